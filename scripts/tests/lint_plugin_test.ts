@@ -1,33 +1,27 @@
 import { expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { bin, root } from "../../packaging/repository.ts";
-import { runCommand } from "../../test/kit/suites.ts";
+import { runProcess } from "../../test/kit/process.ts";
+import { makeTempDir } from "../../test/kit/temporary.ts";
 
 /** Lints a file with these lines in src/tree/ and in src/io/. @returns The findings, as `folder:line`. */
 async function findings(rule: string, lines: readonly string[]): Promise<string[]> {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-lint-"));
-  try {
-    const plugins = [join(root, "scripts", "lint_plugin.ts")];
-    const rules = { tags: [], include: [`zoon/${rule}`] };
-    writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
-    for (const folder of ["tree", "io"]) {
-      mkdirSync(join(directory, "src", folder), { recursive: true });
-      writeFileSync(join(directory, "src", folder, "a.ts"), lines.join("\n"));
-    }
-    let out = "";
-    await runCommand(bin("deno"), ["lint", "--json", "--config", join(directory, "deno.json"), directory], {
-      print: (text) => out += text,
-    });
-    const { diagnostics } = JSON.parse(out.slice(out.indexOf("{")));
-    const places = diagnostics.map((each: { filename: string; range: { start: { line: number } } }) =>
-      `${posix.basename(posix.dirname(each.filename))}:${each.range.start.line}`
-    );
-    return [...new Set<string>(places)];
-  } finally {
-    rmSync(directory, { recursive: true });
+  const directory = makeTempDir();
+  const plugins = [join(root, "scripts", "lint_plugin.ts")];
+  const rules = { tags: [], include: [`zoon/${rule}`] };
+  writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
+  for (const folder of ["tree", "io"]) {
+    mkdirSync(join(directory, "src", folder), { recursive: true });
+    writeFileSync(join(directory, "src", folder, "a.ts"), lines.join("\n"));
   }
+  const config = join(directory, "deno.json");
+  const { out } = await runProcess([bin("deno"), "lint", "--json", "--config", config, directory]);
+  const { diagnostics } = JSON.parse(out.slice(out.indexOf("{")));
+  const places = diagnostics.map((each: { filename: string; range: { start: { line: number } } }) =>
+    `${posix.basename(posix.dirname(each.filename))}:${each.range.start.line}`
+  );
+  return [...new Set<string>(places)];
 }
 
 test("the linter finds clocks, randomness, timers and globals of the runtime, but in io/", async () => {

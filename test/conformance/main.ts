@@ -1,10 +1,11 @@
 #!/usr/bin/env bun
 /** Runs the conformance suite against a running server, Apache's, or the compiled Zoon. */
-import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { startProcess } from "../kit/process.ts";
 import type { Flavor, RunningServer } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { environment, startPrepared } from "./settings.ts";
 import { flavors } from "../interop/target.ts";
@@ -53,7 +54,7 @@ if (values.workers !== undefined && (wanted ?? "zoon") !== "zoon") refuse("Only 
 
 /** Waits until all workers serve clients. */
 async function workersServe({ log }: RunningServer, count: number): Promise<void> {
-  while (log().split("A worker serves").length <= count) await Bun.sleep(20);
+  await until("the workers to serve", () => log().split("A worker serves").length > count);
 }
 
 let server: RunningServer | undefined;
@@ -98,9 +99,9 @@ const files = values.workers === undefined
   ? [suite]
   : workerTests.map((name) => join(suite, `${name}_test.ts`));
 const args = ["test", ...files, ...(values.pattern ? ["-t", values.pattern] : [])];
-const child = spawn(process.execPath, args, { stdio: "inherit", cwd: root, env: { ...process.env, ...env } });
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => child.kill(signal));
-const code = await new Promise<number>((done) => child.once("exit", (status) => done(status ?? 1)));
+const child = startProcess([process.execPath, ...args], { output: "inherit", cwd: root, env: { ...env } });
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => child.signal(signal));
+const { code } = await child.ended;
 if (server !== undefined) {
   if (code !== 0 && await Promise.race([server.ended, Bun.sleep(0)]) !== undefined) {
     console.error(`The server did not survive the suite; its log ends with:\n${server.log().slice(-4000)}`);

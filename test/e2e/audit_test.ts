@@ -1,10 +1,10 @@
 /** The audit log of the executable. The expected fields are what Apache 3.9.5 wrote for the same commands. */
-import { spawnSync } from "node:child_process";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { zoonBinary } from "../kit/zoon.ts";
-import { freshPath, runZoon } from "./process.ts";
+import { startZoon, zoonBinary } from "../kit/zoon.ts";
 
 const script = `addauth digest bob:secret
 create /a x
@@ -19,18 +19,18 @@ create -c /c
 `;
 
 test("each change is logged with who asked for it, from where, and whether it was done", async () => {
-  const server = runZoon([
-    ...["server", "--client-port", "0", "--data-dir", freshPath(), "--log-level", "error"],
+  const server = startZoon([
+    ...["server", "--client-port", "0", "--data-dir", makeTempPath(), "--log-level", "error"],
     ...["--set", "audit.enable=true"],
   ]);
   const [, address] = await server.line(/^ready standalone (\S+)/m);
-  spawnSync(zoonBinary, ["shell", "--keep-going", "-s", address], { input: script });
+  runProcessSync([zoonBinary, "shell", "--keep-going", "-s", address], { input: script });
   const zk = await connect(address);
   await zk.multi().create("/m1", "a").setData("/a", "b").commit();
   await zk.multi().create("/m2", "a").delete("/nope").commit().catch(() => {});
   await zk.close();
 
-  const lines = () => server.stderr().split("\n").filter((line) => line.includes(" audit: "));
+  const lines = () => server.err.split("\n").filter((line) => line.includes(" audit: "));
   await until("the last line", () => lines().find((line) => line.includes("multiOperation")));
   expect(lines().map((line) => line.slice(line.indexOf("operation=")))).toEqual([
     "operation=create\tznode=/a\tznode_type=persistent\tresult=success",
@@ -47,6 +47,6 @@ test("each change is logged with who asked for it, from where, and whether it wa
     "operation=multiOperation\tresult=failure",
   ]);
   expect(lines()[0]).toMatch(/ audit: session=0x[0-9a-f]+\tuser=127\.0\.0\.1,bob\tip=127\.0\.0\.1\t/);
-  expect(server.stderr()).not.toContain("secret");
+  expect(server.err).not.toContain("secret");
   await server.stop();
 });

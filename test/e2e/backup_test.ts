@@ -6,24 +6,31 @@ import { join } from "node:path";
 import { connect, Perms, type ZooKeeper } from "../../mod.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
+import type { RunningProcess } from "../kit/process.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, type ReadyServer, type Run, runZoon, startServer } from "./process.ts";
+import { runZoon, startZoon } from "../kit/zoon.ts";
 
 setDefaultTimeout(60_000);
 
-const dataDir = freshPath();
-const files = freshPath();
+const dataDir = makeTempPath();
+const files = makeTempPath();
 const backup = join(files, "monday");
-let server: ReadyServer;
+let server: RunningServer;
 let zk: ZooKeeper;
 
 beforeAll(async () => {
   mkdirSync(files);
   const superDigest = digestId(systemHasher, "SHA1", "super:secret");
-  server = await startServer(dataDir, [
-    ...["--set", "admin.serverPort=0", "--set", "admin.serverAddress=127.0.0.1"],
-    ...["--set", `DigestAuthenticationProvider.superDigest=${superDigest}`],
-  ]);
+  server = await startServer({
+    cfg: null,
+    dataDir,
+    flags: [
+      ...["--set", "admin.serverPort=0", "--set", "admin.serverAddress=127.0.0.1"],
+      ...["--set", `DigestAuthenticationProvider.superDigest=${superDigest}`],
+    ],
+  });
   zk = await connect(`127.0.0.1:${server.port}`);
   await zk.create("/large");
   // Random, so that packing takes long enough to be interrupted.
@@ -36,25 +43,23 @@ afterAll(async () => {
 });
 
 /** Kills a run as soon as `directory` has an unfinished file. */
-async function killMidway(run: Run, directory: string): Promise<void> {
+async function killMidway(run: RunningProcess, directory: string): Promise<void> {
   let hasEnded = false;
   void run.ended.then(() => hasEnded = true);
   while (!readdirSync(directory).some((name) => name.endsWith(".partial"))) {
-    if (hasEnded) throw new Error(`it ended before it was killed:\n${run.stdout()}${run.stderr()}`);
+    if (hasEnded) throw new Error(`it ended before it was killed:\n${run.out}${run.err}`);
     await Bun.sleep(0);
   }
-  expect((await run.stop("SIGKILL")).signal).toBe("SIGKILL");
+  expect((await run.stop("SIGKILL")).code).toBe(137);
 }
 
-async function zoon(...words: string[]) {
-  const run = runZoon(words);
-  const { code } = await run.ended;
-  return { code, out: run.stdout(), err: run.stderr() };
+function zoon(...words: string[]) {
+  return runZoon(words);
 }
 
 /** The numbers of the znodes below /n in a data directory, by a server of its own. */
 async function numbersIn(directory: string): Promise<number[]> {
-  const reader = await startServer(directory);
+  const reader = await startServer({ cfg: null, dataDir: directory });
   const client = await connect(`127.0.0.1:${reader.port}`);
   const { children } = await client.getChildren("/n");
   await client.close();
@@ -62,7 +67,7 @@ async function numbersIn(directory: string): Promise<number[]> {
   return children.map(Number).sort((a, b) => a - b);
 }
 
-const http = () => `127.0.0.1:${/HTTP port open address=127\.0\.0\.1:(\d+)/.exec(server.stderr())![1]}`;
+const http = () => `127.0.0.1:${/HTTP port open address=127\.0\.0\.1:(\d+)/.exec(server.err)![1]}`;
 
 test.each([
   { from: "a directory", source: () => [dataDir], file: backup },
@@ -86,7 +91,7 @@ test.each([
     isWriting = false;
     await writer;
     expect(save).toMatchObject({ code: 0, err: "" });
-    const restored = freshPath();
+    const restored = makeTempPath();
     expect(await zoon("backup", "restore", file, restored)).toMatchObject({ code: 0, err: "" });
     const numbers = await numbersIn(restored);
     expect(numbers.length).toBeGreaterThanOrEqual(before);
@@ -96,7 +101,7 @@ test.each([
 
 test("a save that is killed leaves no backup, and the next one succeeds", async () => {
   const file = join(files, "killed.gz");
-  await killMidway(runZoon(["backup", "save", dataDir, file]), files);
+  await killMidway(startZoon(["backup", "save", dataDir, file]), files);
   expect(existsSync(file)).toBe(false);
   expect((await zoon("backup", "save", dataDir, file)).code).toBe(0);
   expect(readdirSync(files).filter((name) => name.endsWith(".partial"))).toEqual([]);
@@ -104,15 +109,15 @@ test("a save that is killed leaves no backup, and the next one succeeds", async 
 });
 
 test("a restore that is killed leaves the old data", async () => {
-  const directory = freshPath();
-  const old = await startServer(directory);
+  const directory = makeTempPath();
+  const old = await startServer({ cfg: null, dataDir: directory });
   const client = await connect(`127.0.0.1:${old.port}`);
   await client.create("/n");
   await client.create("/n/1000000");
   await client.close();
   await old.stop();
   const words = ["backup", "restore", "--move-old", backup, directory];
-  await killMidway(runZoon(words), join(directory, "version-2"));
+  await killMidway(startZoon(words), join(directory, "version-2"));
   expect(await numbersIn(directory)).toEqual([1000000]);
   const again = await zoon(...words, "--json");
   expect(readdirSync(JSON.parse(again.out).oldData[0])).toContain("snapshot.0");
@@ -121,14 +126,14 @@ test("a restore that is killed leaves the old data", async () => {
 
 test("what cannot be saved or restored is refused, and nothing changes", async () => {
   const small = join(files, "small");
-  const empty = freshPath();
-  await (await startServer(empty)).stop();
+  const empty = makeTempPath();
+  await (await startServer({ cfg: null, dataDir: empty })).stop();
   expect((await zoon("backup", "save", empty, small)).code).toBe(0);
   const cut = join(files, "cut");
   writeFileSync(cut, readFileSync(small).subarray(0, 200));
   const wrong = join(files, "wrong");
   copyFileSync(join(dataDir, "version-2", "log.1"), wrong);
-  const never = freshPath();
+  const never = makeTempPath();
   const refusals = await Promise.all([
     zoon("backup", "save", empty, small),
     zoon("backup", "save", never, join(files, "new")),

@@ -6,21 +6,22 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "../../cli/bench/report/report.ts";
-import { freshPath, runZoon, startServer, startServerWith } from "./process.ts";
+import { type RunningProcess, startProcess } from "../kit/process.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { startZoon } from "../kit/zoon.ts";
 
-const mockAt = new Map<string, Bun.Subprocess>();
+const mockAt = new Map<string, RunningProcess>();
 afterAll(() => mockAt.forEach((mock) => mock.kill()));
 
 /** Starts a server that does this number of requests a second, and stores nothing. @returns Its address. */
 async function startMock(capacity: number): Promise<string> {
-  const mock = Bun.spawn([
+  const mock = startProcess([
     process.execPath,
     join(import.meta.dir, "../wire/canned_server.ts"),
     String(capacity),
   ]);
-  const address = `127.0.0.1:${
-    new TextDecoder().decode((await mock.stdout.getReader().read()).value).trim()
-  }`;
+  const address = `127.0.0.1:${(await mock.line(/\d+/))[0]}`;
   mockAt.set(address, mock);
   return address;
 }
@@ -28,23 +29,23 @@ async function startMock(capacity: number): Promise<string> {
 const brief = "--warmup 100ms --connections 4 --keys 10";
 
 async function bench(words: string, more: string[] = [], env: Record<string, string> = {}) {
-  const run = runZoon(["bench", ...words.split(" "), ...more], { env });
+  const run = startZoon(["bench", ...words.split(" "), ...more], { env });
   const { code } = await run.ended;
-  return { code, out: run.stdout(), err: run.stderr(), report: () => JSON.parse(run.stdout()) as Report };
+  return { code, out: run.out, err: run.err, report: () => JSON.parse(run.out) as Report };
 }
 
 describe.concurrent("true figures", () => {
   test.each(["--mix get", "--mix set --rate 200", "--mix watch --workers 2", "--mix connect"])(
     "requests to a server that hangs count with their wait: %s",
     async (flags) => {
-      const server = await startServer(freshPath());
-      const run = runZoon(
+      const server = await startServer({ cfg: null });
+      const run = startZoon(
         `bench -s ${server.host}:${server.port} ${brief} ${flags} --duration 3s --ticks --json`,
       );
       await run.line(/"event":"tick"/);
-      server.child.kill("SIGSTOP");
+      server.signal("SIGSTOP");
       const { input } = await run.line(/"event":"report"/);
-      server.child.kill("SIGCONT");
+      server.signal("SIGCONT");
       const [{ all, operations, ratesPerSecond, remarks, problem }] = (JSON.parse(input) as Report).results;
       expect(operations[0].errors.NOTANSWERED).toBeGreaterThan(0);
       expect(all.maxMs).toBeGreaterThan(2000);
@@ -91,9 +92,9 @@ describe.concurrent("true figures", () => {
   });
 
   test("each session of a load sends the credentials of ZOON_AUTH", async () => {
-    const cfg = `${freshPath()}.cfg`;
-    writeFileSync(cfg, `dataDir=${freshPath()}\nenforce.auth.enabled=true\nenforce.auth.schemes=digest\n`);
-    const server = await startServerWith([cfg, "--client-port", "0"]);
+    const cfg = `${makeTempPath()}.cfg`;
+    writeFileSync(cfg, `dataDir=${makeTempPath()}\nenforce.auth.enabled=true\nenforce.auth.schemes=digest\n`);
+    const server = await startServer({ words: [cfg, "--client-port", "0"] });
     for (
       const mix of [
         "get,exists,children,set,create,delete,create-ephemeral,multi,sync --workers 2",
@@ -132,9 +133,9 @@ describe.concurrent("questions", () => {
   });
 
   test("a list makes a series, and later steps and rounds create znodes of their own", async () => {
-    const server = await startServer(freshPath());
+    const server = await startServer({ cfg: null });
     const words = `-s ${server.host}:${server.port} --warmup 0 --connections 2 --ops 50 --mix set,create`;
-    const page = `${freshPath()}.html`;
+    const page = `${makeTempPath()}.html`;
     const { code, out } = await bench(`${words} --value-size 10,1k --markdown --html ${page}`);
     expect(out).toMatch(/^\| value-size \| 10 \| 1k \|\n.*\n\| \*\*ops\/s\*\*( \| \*\*[\d,]+\*\*){2} \|$/m);
     expect(out).toContain("fsync: not known: add mntr to the servers' 4lw.commands.whitelist");
@@ -156,7 +157,7 @@ describe.concurrent("questions", () => {
       /\nA \(.*\) does [\d.]+ times \(.*\) as many sets as B \(.*\)\.\n\n(.* limited .*\n\n)?FAIL {2}B is more than 10 % slower than A\n$/,
     );
     expect(code).toBe(1);
-    const files = [freshPath(), freshPath()];
+    const files = [makeTempPath(), makeTempPath()];
     for (const [at, hosts] of [fast, slow].entries()) {
       writeFileSync(files[at], (await bench(`-s ${hosts} ${words} --json`)).out);
     }
@@ -165,7 +166,7 @@ describe.concurrent("questions", () => {
   }, 90_000);
 
   test("a value of a list that cannot work is refused before the first round", async () => {
-    const server = await startServer(freshPath());
+    const server = await startServer({ cfg: null });
     const words = `-s ${server.host}:${server.port} ${brief} --value-size 1,2m,2 --duration 60s --ticks`;
     const { code, out, err } = await bench(words);
     expect([code, out]).toEqual([1, ""]);
@@ -174,7 +175,7 @@ describe.concurrent("questions", () => {
   });
 
   test("a hand-over of the fair lock wakes one connection, and one of the naive lock wakes the herd", async () => {
-    const server = await startServer(freshPath());
+    const server = await startServer({ cfg: null });
     const [fair, herd] = await Promise.all(["lock", "herd-lock"].map(async (mix) => {
       const words =
         `-s ${server.host}:${server.port} --warmup 0 --connections 10 --ops 60 --json --mix ${mix}`;
@@ -196,8 +197,8 @@ describe.concurrent("questions", () => {
   });
 
   test("several faults in one run lose no write of any kind, and are undone", async () => {
-    const dataDir = freshPath();
-    const ensemble = runZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, "--json"]);
+    const dataDir = makeTempPath();
+    const ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, "--json"]);
     await ensemble.line(/"ready"/);
     const faults = "--fault pause:leader@300ms+700ms --fault kill:follower@2s";
     const mix = "--mix set,multi,create,delete,create-ephemeral --rate 300";

@@ -1,15 +1,17 @@
 /** `zoon bench` as a process against Zoon servers: its measurements and its clean-up. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { startProcess } from "../kit/process.ts";
+import { readyPattern, type RunningServer, startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { WireSession } from "../wire/session.ts";
-import { zoonBinary } from "../kit/zoon.ts";
-import { freshPath, readyPattern, type ReadyServer, runZoon, startServer } from "./process.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 
-let server: ReadyServer;
+let server: RunningServer;
 let hosts = "";
 
 beforeAll(async () => {
-  server = await startServer(freshPath());
+  server = await startServer({ cfg: null });
   hosts = `${server.host}:${server.port}`;
   const session = await WireSession.open(server);
   await session.create("/app", { data: "" });
@@ -20,10 +22,8 @@ afterAll(async () => {
 });
 
 /** Runs `zoon bench` with short durations. */
-async function bench(...words: string[]) {
-  const run = runZoon(`bench --warmup 100ms ${words.join(" ")}`);
-  const { code } = await run.ended;
-  return { code, out: run.stdout(), err: run.stderr() };
+function bench(...words: string[]) {
+  return runZoon(`bench --warmup 100ms ${words.join(" ")}`);
 }
 
 async function childrenOf(path: string): Promise<readonly (string | null)[]> {
@@ -94,16 +94,16 @@ describe("zoon bench", () => {
   });
 
   test("in an open loop, requests that a paused server delays count as late and are not left out", async () => {
-    const paused = await startServer(freshPath());
-    const run = runZoon(
+    const paused = await startServer({ cfg: null });
+    const run = startZoon(
       `bench -s ${paused.host}:${paused.port} --warmup 0 --duration 3s --ticks --json --rate 400 --connections 2 --mix get --session-timeout 30s`,
     );
     await run.line(/"event":"tick"/);
-    paused.child.kill("SIGSTOP");
+    paused.signal("SIGSTOP");
     await Bun.sleep(1000);
-    paused.child.kill("SIGCONT");
+    paused.signal("SIGCONT");
     expect((await run.ended).code).toBe(0);
-    const { all } = JSON.parse(run.stdout().trim().split("\n").at(-1)!).results[0];
+    const { all } = JSON.parse(run.out.trim().split("\n").at(-1)!).results[0];
     expect(Math.abs(all.count + all.failed - 1200)).toBeLessThanOrEqual(20);
     // A third of all requests were due in that second. In a closed loop two connections would have sent two.
     expect(all.p90Ms).toBeGreaterThan(300);
@@ -134,11 +134,11 @@ describe("zoon bench", () => {
 
   for (const workers of ["1", "2"]) {
     test(`when it is stopped it prints what it measured and cleans up, with ${workers} workers`, async () => {
-      const run = runZoon(`bench -s ${hosts} --warmup 0 --duration 60s --ticks --workers ${workers}`);
+      const run = startZoon(`bench -s ${hosts} --warmup 0 --duration 60s --ticks --workers ${workers}`);
       await run.line(/"event":"tick"/);
       expect((await childrenOf("/")).filter((name) => name!.startsWith("zoon-bench-"))).toHaveLength(1);
-      expect(await run.stop("SIGINT")).toEqual({ code: 130, signal: null });
-      expect(run.stderr()).toMatch(/^all +[0-9,]+ /m);
+      expect(await run.stop("SIGINT")).toMatchObject({ code: 130 });
+      expect(run.err).toMatch(/^all +[0-9,]+ /m);
       expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
     });
   }
@@ -146,21 +146,21 @@ describe("zoon bench", () => {
   test.skipIf(process.platform !== "linux").each(["get", "watch"])(
     "a worker that dies under --mix %s ends the run, which cleans up",
     async (mix) => {
-      const run = runZoon(`bench -s ${hosts} --mix ${mix} --warmup 0 --duration 60s --ticks --workers 3`);
+      const run = startZoon(`bench -s ${hosts} --mix ${mix} --warmup 0 --duration 60s --ticks --workers 3`);
       await run.line(/"event":"tick"/);
       const { pid } = run.child;
       process.kill(parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")), "SIGKILL");
       expect((await run.ended).code).toBe(1);
-      expect(run.stderr()).toContain("a worker ended before its time");
+      expect(run.err).toContain("a worker ended before its time");
       expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
     },
   );
 
   test.skipIf(process.platform !== "linux")("under nohup it survives its terminal", async () => {
     const words = `bench -s ${hosts} --warmup 0 --duration 2s --ticks --json`.split(" ");
-    const child = Bun.spawn(["sh", "-c", 'trap "" HUP; exec "$0" "$@"', zoonBinary, ...words]);
-    for await (const _ticks of child.stdout) child.kill("SIGHUP");
-    expect(await child.exited).toBe(0);
+    const child = startProcess(["sh", "-c", 'trap "" HUP; exec "$0" "$@"', zoonBinary, ...words]);
+    child.child.stdout!.on("data", () => child.signal("SIGHUP"));
+    expect(await child.ended).toMatchObject({ code: 0 });
   });
 
   test("counts the txns that it writes, and mentions the znodes of a run that was killed", async () => {
@@ -180,7 +180,7 @@ describe("zoon bench", () => {
   });
 
   test("cleans up even if the reader closes its output", async () => {
-    const run = runZoon(["bench", "-s", hosts, "--warmup", "0", "--duration", "60s", "--ticks"]);
+    const run = startZoon(["bench", "-s", hosts, "--warmup", "0", "--duration", "60s", "--ticks"]);
     await run.line(/"event":"tick"/);
     run.child.stdout!.destroy();
     expect((await run.ended).code).toBe(130);
@@ -188,19 +188,19 @@ describe("zoon bench", () => {
   });
 
   test("counts errors by name while a server is down, and continues the load afterwards", async () => {
-    const dataDir = freshPath();
-    const first = await startServer(dataDir);
+    const dataDir = makeTempPath();
+    const first = await startServer({ cfg: null, dataDir });
     const target = `${first.host}:${first.port}`;
-    const run = runZoon(`bench -s ${target} --warmup 0 --duration 120s --ticks --json --connections 8`);
+    const run = startZoon(`bench -s ${target} --warmup 0 --duration 120s --ticks --json --connections 8`);
     await run.line(/"event":"tick"/);
     await first.stop("SIGKILL");
-    const second = runZoon(["server", "--client-port", String(first.port), "--data-dir", dataDir]);
+    const second = startZoon(["server", "--client-port", String(first.port), "--data-dir", dataDir]);
     await second.line(readyPattern);
-    const seconds = run.stdout().split("\n").length;
+    const seconds = run.out.split("\n").length;
     // A second that starts after the restart and has successful requests.
     await run.line(new RegExp(`"second":(?:${seconds + 1}|${seconds + 2}|${seconds + 3}),"done":[1-9]`));
     expect((await run.stop("SIGINT")).code).toBe(130);
-    const report = JSON.parse(run.stdout().trim().split("\n").at(-1)!);
+    const report = JSON.parse(run.out.trim().split("\n").at(-1)!);
     const [{ operations, lostConnections, longestSilenceMs }] = report.results;
     expect(lostConnections).toBeGreaterThanOrEqual(8);
     expect(longestSilenceMs).toBeGreaterThan(0);
@@ -216,7 +216,7 @@ describe("zoon bench", () => {
   });
 
   test("compares two clusters in alternating rounds, each with a tree of its own", async () => {
-    const other = await startServer(freshPath());
+    const other = await startServer({ cfg: null });
     const against = `${other.host}:${other.port}`;
     const words = ["-s", hosts, "--against", against, "--rounds", "2", "--duration", "300ms", "--mix", "get"];
     const { code, out } = await bench(...words, "--json");
@@ -247,8 +247,8 @@ describe("zoon bench", () => {
   test.each([1, 2])(
     "kills the leader, reports the outage for clients of %d workers, and starts it again",
     async (workers) => {
-      const dataDir = freshPath();
-      const ensemble = runZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, "--json"]);
+      const dataDir = makeTempPath();
+      const ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, "--json"]);
       await ensemble.line(/"ready"/);
       const { code, out, err } = await bench(
         ...[
@@ -275,18 +275,18 @@ describe("zoon bench", () => {
       expect(failover.writeSilenceMs).toBeGreaterThanOrEqual(failover.silenceMs);
       expect(failover.connectionsMs.max).toBeGreaterThanOrEqual(failover.connectionsMs.median);
       expect(results[0].lostConnections).toBeGreaterThan(0);
-      const status = runZoon(["ensemble", "status", "--data-dir", dataDir, "--json"]);
+      const status = startZoon(["ensemble", "status", "--data-dir", dataDir, "--json"]);
       expect((await status.ended).code).toBe(0);
-      const nodes: { id: number; state: string }[] = JSON.parse(status.stdout()).nodes;
+      const nodes: { id: number; state: string }[] = JSON.parse(status.out).nodes;
       expect(nodes.find(({ id }) => id === failover.node)?.state).not.toBe("down");
       await ensemble.stop();
     },
   );
 
   test("check says PASS or FAIL line by line, and its exit code says whether all passed", async () => {
-    const run = runZoon(["bench", "check", "-s", hosts, "--duration", "1s"]);
+    const run = startZoon(["bench", "check", "-s", hosts, "--duration", "1s"]);
     const { code } = await run.ended;
-    const verdicts = run.stdout().trim().split("\n").filter((line) => /^(PASS|FAIL)\b/.test(line));
+    const verdicts = run.out.trim().split("\n").filter((line) => /^(PASS|FAIL)\b/.test(line));
     expect(verdicts).toHaveLength(8);
     const failed = verdicts.some((line) => line.startsWith("FAIL "));
     expect(verdicts.at(-1)).toBe(failed ? "FAIL" : "PASS");

@@ -1,7 +1,6 @@
 /** Drives a headless Chromium over its DevTools protocol. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { type RunningProcess, startProcess } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 
 /** Path of the browser; null if this machine has none. */
 export const chromium: string | null = Bun.which("chromium") ?? Bun.which("chromium-browser");
@@ -20,23 +19,21 @@ const openMaxMs = 30_000;
 export class Browser implements AsyncDisposable {
   /** What the page logged as an error, uncaught exceptions included. */
   readonly errors: string[] = [];
-  readonly #process: Bun.Subprocess;
+  readonly #process: RunningProcess;
   readonly #socket: WebSocket;
-  readonly #profile: string;
   readonly #waiting = new Map<number, PromiseWithResolvers<Record<string, unknown>>>();
   #lastId = 0;
 
-  private constructor(process: Bun.Subprocess, socket: WebSocket, profile: string) {
+  private constructor(process: RunningProcess, socket: WebSocket) {
     this.#process = process;
     this.#socket = socket;
-    this.#profile = profile;
     socket.onmessage = ({ data }) => this.#onReply(JSON.parse(String(data)));
   }
 
   /** Opens a page of this size on a browser with a new profile. It reaches loopback only. */
   static async open(path: string, size: { width: number; height: number }): Promise<Browser> {
-    const profile = mkdtempSync(join(tmpdir(), "zoon-browser-"));
-    const process = Bun.spawn([
+    const profile = makeTempDir();
+    const process = startProcess([
       path,
       "--headless",
       ...(globalThis.process.getuid?.() === 0 ? ["--no-sandbox"] : []),
@@ -48,8 +45,11 @@ export class Browser implements AsyncDisposable {
         `--window-size=${size.width},${size.height}`,
       ],
       "about:blank",
-    ], { stdout: "ignore", stderr: "pipe" });
-    const port = await debuggingPort(process.stderr);
+    ], { ownGroup: true });
+    const port = await process.until(
+      "the debugging port",
+      () => /ws:\/\/127\.0\.0\.1:(\d+)\//.exec(process.err)?.[1],
+    );
     const targets = await (await fetch(`http://127.0.0.1:${port}/json/list`)).json() as {
       type: string;
       webSocketDebuggerUrl: string;
@@ -59,7 +59,7 @@ export class Browser implements AsyncDisposable {
       socket.onopen = done;
       socket.onerror = fail;
     });
-    const browser = new Browser(process, socket, profile);
+    const browser = new Browser(process, socket);
     await Promise.all(["Page.enable", "Runtime.enable", "Log.enable"].map((method) => browser.send(method)));
     await browser.resize(size);
     return browser;
@@ -143,9 +143,7 @@ export class Browser implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#socket.close();
-    this.#process.kill();
-    await this.#process.exited;
-    rmSync(this.#profile, { recursive: true, force: true, maxRetries: 5 });
+    await this.#process.kill();
   }
 
   #onReply({ id, method, params, result, error }: Reply): void {
@@ -159,15 +157,4 @@ export class Browser implements AsyncDisposable {
     if (error === undefined) waiting.resolve(result ?? {});
     else waiting.reject(new Error(error.message));
   }
-}
-
-/** Reads the port that Chromium chose from its messages. */
-async function debuggingPort(stderr: ReadableStream<Uint8Array>): Promise<string> {
-  let text = "";
-  for await (const chunk of stderr.pipeThrough(new TextDecoderStream() as never) as ReadableStream<string>) {
-    text += chunk;
-    const [, port] = /ws:\/\/127\.0\.0\.1:(\d+)/.exec(text) ?? [];
-    if (port !== undefined) return port;
-  }
-  throw new Error(`Chromium did not start:\n${text}`);
 }

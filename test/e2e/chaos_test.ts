@@ -3,10 +3,10 @@
  * `npm run chaos` runs longer and with every kind of fault.
  */
 import { describe, expect, test } from "bun:test";
-import { spawn } from "node:child_process";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import type { ChaosReport } from "../chaos/chaos_run.ts";
 import { runLocks } from "../chaos/lock_run.ts";
+import { runProcess } from "../kit/process.ts";
 
 const script = resolve(import.meta.dir, "../chaos/main.ts");
 const kinds = [
@@ -19,20 +19,14 @@ const kinds = [
 const minutes = "0.5";
 
 interface Ended {
-  readonly code: number | null;
+  readonly code: number;
   readonly report: ChaosReport;
   readonly progress: string;
 }
 
 async function chaos(...more: string[]): Promise<Ended> {
   const args = ["--minutes", minutes, "--faults", kinds.join(","), "--json", ...more];
-  const child = spawn(process.execPath, [join(script), ...args], { stdio: ["ignore", "pipe", "pipe"] });
-  process.once("exit", () => child.kill("SIGTERM"));
-  let stdout = "";
-  let progress = "";
-  child.stdout.setEncoding("utf8").on("data", (text: string) => stdout += text);
-  child.stderr.setEncoding("utf8").on("data", (text: string) => progress += text);
-  const code = await new Promise<number | null>((done) => child.once("close", done));
+  const { code, out: stdout, err: progress } = await runProcess([process.execPath, script, ...args]);
   if (!stdout.startsWith("{")) throw new Error(`chaos ended with code ${code}:\n${progress}`);
   return { code, report: JSON.parse(stdout), progress };
 }

@@ -3,17 +3,18 @@ import { beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { freshPath, type Run, runZoon } from "./process.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { runZoon, zoonBinary } from "../kit/zoon.ts";
+import { type RunningProcess, runProcessSync } from "../kit/process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { startZoon } from "../kit/zoon.ts";
 import { withoutReport } from "./shell_harness.ts";
 
-const cwd = freshPath();
+const cwd = makeTempPath();
 const env = { ZOON_SERVER: "" };
-let server: Run;
+let server: RunningProcess;
 
-async function zoon(words: string, options = { cwd, env }) {
-  const run = runZoon(words, options);
-  return { code: (await run.ended).code, out: run.stdout(), err: run.stderr() };
+function zoon(words: string, options = { cwd, env }) {
+  return runZoon(words, options);
 }
 
 const write = (name: string, text: string) => writeFileSync(join(cwd, name), text);
@@ -24,7 +25,7 @@ beforeAll(async () => {
   env.ZOON_SERVER = `127.0.0.1:${port}`;
   const { out: sample } = await zoon("server --sample-config");
   write("zoo.cfg", sample.replace("clientPort=2181", `clientPort=${port}\nclientPortAddress=127.0.0.1`));
-  server = runZoon("server zoo.cfg --jute-maxbuffer 4000000", { cwd });
+  server = startZoon("server zoo.cfg --jute-maxbuffer 4000000", { cwd });
   await server.line(/^ready/);
 });
 
@@ -57,7 +58,7 @@ test.each([
   ["lock /l --holders 1", "lock /l"],
   ["lock /l --holders 2", "elect /l"],
 ])("while %s runs, %s is refused", async (first, second) => {
-  const holder = runZoon(first, { env });
+  const holder = startZoon(first, { env });
   await holder.line(/^\/l/);
   expect(await zoon(`${second} -- echo ran`)).toMatchObject({ code: 125, out: "" });
   await holder.stop();
@@ -90,10 +91,10 @@ test("the backup of a stopped server warns, or fails with --require-serving", as
 });
 
 test("a server that is started from another directory names the data next to its zoo.cfg", async () => {
-  const elsewhere = runZoon(["server", join(cwd, "zoo.cfg")]);
+  const elsewhere = startZoon(["server", join(cwd, "zoo.cfg")]);
   await elsewhere.line(/^ready/);
   await elsewhere.stop();
-  expect(elsewhere.stderr()).toContain(`data nearby, in ${join(cwd, "zoon-data")}`);
+  expect(elsewhere.err).toContain(`data nearby, in ${join(cwd, "zoon-data")}`);
 });
 
 test("doctor finds a directory and an address that would stop the start", async () => {
@@ -105,6 +106,6 @@ test("doctor finds a directory and an address that would stop the start", async 
 
 test.if(process.platform === "linux")("a server that could accept no client does not start", () => {
   const script = 'ulimit -n 64; exec "$0" server zoo.cfg';
-  const { exitCode, stderr } = Bun.spawnSync(["sh", "-c", script, zoonBinary], { cwd, timeout: 30_000 });
-  expect([exitCode, stderr.toString()]).toEqual([1, expect.stringContaining("limit of open files is 64")]);
+  const { code, err } = runProcessSync(["sh", "-c", script, zoonBinary], { cwd, timeoutMs: 30_000 });
+  expect([code, err]).toEqual([1, expect.stringContaining("limit of open files is 64")]);
 });

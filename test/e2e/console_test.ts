@@ -7,20 +7,22 @@ import { mayLogIn } from "../../cli/console/logins.ts";
 import type { DeletedReply, HistoryEntry, RowsReply } from "../../cli/console/messages.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
+import type { RunningProcess } from "../kit/process.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { startZoon } from "../kit/zoon.ts";
 import { Browser, chromium } from "./browser.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, type Run, runZoon } from "./process.ts";
 
 setDefaultTimeout(60_000);
 
-let ensemble: Run;
+let ensemble: RunningProcess;
 let hosts: string;
 let dataDir: string;
 let zk: ZooKeeper;
 
 beforeAll(async () => {
-  dataDir = freshPath();
-  ensemble = runZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);
+  dataDir = makeTempPath();
+  ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);
   [, hosts] = await ensemble.line(/^ready (\S+)/);
   zk = await connect(hosts);
 });
@@ -31,18 +33,18 @@ afterAll(async () => {
 
 /** A running console, and a page of it that is not in a browser. */
 class Console {
-  readonly run: Run;
+  readonly run: RunningProcess;
   readonly url: string;
   readonly #headers: Record<string, string>;
 
-  private constructor(run: Run, url: string, headers: Record<string, string>) {
+  private constructor(run: RunningProcess, url: string, headers: Record<string, string>) {
     this.run = run;
     this.url = url;
     this.#headers = headers;
   }
 
   static async start(...flags: string[]): Promise<Console> {
-    const run = runZoon(["console", "--data-dir", dataDir, ...flags]);
+    const run = startZoon(["console", "--data-dir", dataDir, ...flags]);
     const [, url] = await run.line(/^(http:\S+)\//);
     const [, token] = /name="zoon-token" content="([^"]+)"/.exec(await (await fetch(url)).text()) ?? [];
     return new Console(run, url, { origin: url, "x-zoon-token": token ?? "" });
@@ -90,7 +92,7 @@ describe("over HTTP", () => {
       bytes += (await response.arrayBuffer()).byteLength;
     }
     expect(bytes).toBeLessThan(100 * 1024);
-    expect(await run.stop("SIGTERM")).toEqual({ code: 0, signal: null });
+    expect(await run.stop("SIGTERM")).toMatchObject({ code: 0 });
   });
 
   test("a container is not called persistent", async () => {
@@ -173,7 +175,7 @@ describe("over HTTP", () => {
     const events = await fetch(`${page.url}/api/events`);
     await zk.getChildren("/mine", { watch: () => {} });
     const watchers = async () => JSON.stringify((await page.get("watchers?path=/mine")).body);
-    while (!(await watchers()).includes('"parts":["data","children"]')) await Bun.sleep(20);
+    await until("the watches", async () => (await watchers()).includes('"parts":["data","children"]'));
     await events.body?.cancel();
     const acl = ["world:anyone:r", "ip:127.0.0.1:cdrwa"];
     expect((await page.post("write", { op: "setAcl", path: "/mine", acl, version: 1 })).status).toBe(409);
@@ -279,10 +281,10 @@ describe("over HTTP", () => {
     const ann = { authorization: `Basic ${base64("ann:secret")}` };
     const owner = await connect(hosts, { auth: [{ scheme: "digest", auth: "ann:secret" }] });
     await owner.create("/ops", "", { acl: [{ scheme: "auth", id: "", perms: Perms.read }] });
-    const open = runZoon(["console", "--data-dir", dataDir, "--login", "/zookeeper"]);
+    const open = startZoon(["console", "--data-dir", dataDir, "--login", "/zookeeper"]);
     expect((await open.ended).code).toBe(1);
-    expect(open.stderr()).toContain("any password would do");
-    const run = runZoon(["console", "--data-dir", dataDir, "--login", "/ops"]);
+    expect(open.err).toContain("any password would do");
+    const run = startZoon(["console", "--data-dir", dataDir, "--login", "/ops"]);
     const [, url] = await run.line(/^(http:\S+)\//);
     expect((await fetch(url)).status).toBe(401);
     expect((await fetch(url, { headers: { authorization: `Basic ${base64("ann:guess")}` } })).status).toBe(
@@ -308,7 +310,7 @@ describe("over HTTP", () => {
     await ann.delete("/vault");
     await eve.sync("/");
     await eve.create("/vault", "mine", { acl: own });
-    const run = runZoon(["console", "--data-dir", dataDir, "--login", "/staff", "--write"]);
+    const run = startZoon(["console", "--data-dir", dataDir, "--login", "/staff", "--write"]);
     const [, url] = await run.line(/^(http:\S+)\//);
     const ask = async (login: string, path: string) => {
       const response = await fetch(`${url}/api/${path}`, { headers: loginOf(login) });
@@ -350,15 +352,15 @@ describe("over HTTP", () => {
 
   test("a server has its console built in, which tells all about that server", async () => {
     // Its logs have a disk of their own.
-    const [directory, dataDir, dataLogDir] = [freshPath(), freshPath(), freshPath()];
+    const [directory, dataDir, dataLogDir] = [makeTempPath(), makeTempPath(), makeTempPath()];
     for (const each of [directory, dataDir, dataLogDir]) mkdirSync(each);
     const zooCfg = join(directory, "zoo.cfg");
     writeFileSync(zooCfg, `clientPort=0\ndataDir=${dataDir}\ndataLogDir=${dataLogDir}\n`);
-    const server = runZoon(["server", zooCfg, "--console", "0", "--console-write"]);
+    const server = startZoon(["server", zooCfg, "--console", "0", "--console-write"]);
     const [, client] = await server.line(/^ready \S+ (\S+)/);
     const urlIn = (log: string) => /Console open address=(http:\S+)\//.exec(log)?.[1];
-    while (urlIn(server.stderr()) === undefined) await Bun.sleep(10);
-    const url = urlIn(server.stderr());
+    await until("the address of the console", () => urlIn(server.err) !== undefined);
+    const url = urlIn(server.err);
     const events = await fetch(`${url}/api/events`);
     let text = "";
     for await (const chunk of events.body!) {
@@ -372,7 +374,7 @@ describe("over HTTP", () => {
     await own.delete("/gone");
     await own.close();
     expect(await (await fetch(`${url}/api/undelete?path=/gone`)).json()).toMatchObject({ paths: ["/gone"] });
-    expect(await server.stop("SIGTERM")).toEqual({ code: 0, signal: null });
+    expect(await server.stop("SIGTERM")).toMatchObject({ code: 0 });
   });
 
   test("bad requests are explained", async () => {
@@ -385,14 +387,13 @@ describe("over HTTP", () => {
   });
 
   test("an address that others reach needs a password", async () => {
-    const refused = runZoon(["console", "--host", "0.0.0.0"]);
+    const refused = startZoon(["console", "--host", "0.0.0.0"]);
     expect((await refused.ended).code).toBe(2);
-    expect(refused.stderr()).toContain("--password-file");
-    const directory = freshPath();
-    mkdirSync(directory);
+    expect(refused.err).toContain("--password-file");
+    const directory = makeTempDir();
     const file = join(directory, "password");
     writeFileSync(file, "secret\n");
-    const run = runZoon(["console", "--password-file", file, "--data-dir", dataDir]);
+    const run = startZoon(["console", "--password-file", file, "--data-dir", dataDir]);
     const [, url] = await run.line(/^(http:\S+)\//);
     const refusal = await fetch(url);
     expect(refusal.status).toBe(401);
@@ -529,7 +530,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.until(`document.querySelector(".line")`);
     await page.run.stop();
     await browser.untilText("cannot be reached");
-    const file = freshPath();
+    const file = makeTempPath();
     writeFileSync(file, "secret");
     const next = await Console.start("--port", port, "--password-file", file);
     const logIn = async (password: string) => {

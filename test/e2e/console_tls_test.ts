@@ -3,18 +3,20 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect, Perms } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { freshPath, runZoon, startServer } from "./process.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { runZoon, startZoon } from "../kit/zoon.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 const tls = { ca: readFileSync(store("ca.pem"), "utf8") };
 
 test("the page is served by HTTPS alone, and takes changes", async () => {
-  const server = await startServer(freshPath());
-  const password = freshPath();
+  const server = await startServer({ cfg: null });
+  const password = makeTempPath();
   await Bun.write(password, "open sesame\n");
   const at = ["-s", `127.0.0.1:${server.port}`];
   const flags = ["--https", store("plain.pem"), "--password-file", password, "--write"];
-  const page = runZoon(["console", ...at, ...flags]);
+  const page = startZoon(["console", ...at, ...flags]);
   const [, url] = await page.line(/^(https:\S+)\//);
   expect((await fetch(url, { tls })).status).toBe(401);
   const authorization = `Basic ${Buffer.from("ann:open sesame").toString("base64")}`;
@@ -39,8 +41,8 @@ test("the page is served by HTTPS alone, and takes changes", async () => {
 }, 60_000);
 
 test("people who log in do not get the rights of the console's own certificate", async () => {
-  const certificates = freshPath();
-  await runZoon(["certificates", certificates, "127.0.0.1", "--client", "page"]).ended;
+  const certificates = makeTempPath();
+  await runZoon(["certificates", certificates, "127.0.0.1", "--client", "page"]);
   const port = String(await freePort());
   const start = (clientAuth: string) => {
     const settings = {
@@ -50,10 +52,10 @@ test("people who log in do not get the rights of the console's own certificate",
       "ssl.trustStore.location": `${certificates}/ca.pem`,
       "ssl.clientAuth": clientAuth,
     };
-    return startServer(
-      freshPath(),
-      Object.entries(settings).flatMap(([key, value]) => ["--set", `${key}=${value}`]),
-    );
+    return startServer({
+      cfg: null,
+      flags: Object.entries(settings).flatMap(([key, value]) => ["--set", `${key}=${value}`]),
+    });
   };
   const flags = [
     "-s",
@@ -69,7 +71,7 @@ test("people who log in do not get the rights of the console's own certificate",
   });
   await ann.create("/staff", "", { acl: [{ scheme: "auth", id: "", perms: Perms.read }] });
   await ann.create("/of-page", "", { acl: [{ scheme: "x509", id: "CN=page", perms: Perms.all }] });
-  const run = runZoon(["console", ...flags, "--login", "/staff"]);
+  const run = startZoon(["console", ...flags, "--login", "/staff"]);
   const [, url] = await run.line(/^(http:\S+)\//);
   const headers = { authorization: `Basic ${Buffer.from("ann:secret").toString("base64")}` };
   expect((await fetch(`${url}/api/znode?path=/staff`, { headers })).status).toBe(200);
@@ -82,22 +84,22 @@ test("people who log in do not get the rights of the console's own certificate",
   await server.stop();
 
   server = await start("need");
-  const refused = runZoon(["console", ...flags, "--login", "/staff"]);
+  const refused = startZoon(["console", ...flags, "--login", "/staff"]);
   expect((await refused.ended).code).toBe(1);
-  expect(refused.stderr()).toContain("name a port with ssl.clientAuth=want");
+  expect(refused.err).toContain("name a port with ssl.clientAuth=want");
   await server.stop();
 }, 60_000);
 
 test("a port that is taken ends the console", async () => {
   const taken = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
-  const run = runZoon(["console", "-s", "127.0.0.1:1", "--port", String(taken.port)]);
+  const run = startZoon(["console", "-s", "127.0.0.1:1", "--port", String(taken.port)]);
   expect((await run.ended).code).toBe(1);
-  expect(run.stderr()).toContain("choose another with --port");
+  expect(run.err).toContain("choose another with --port");
   taken.stop();
 }, 60_000);
 
 test("a file without a key stops the console", async () => {
-  const run = runZoon(["console", "-s", "127.0.0.1:1", "--https", store("ca.pem")]);
+  const run = startZoon(["console", "-s", "127.0.0.1:1", "--https", store("ca.pem")]);
   expect((await run.ended).code).toBe(2);
-  expect(run.stderr()).toContain("ca.pem must have a private key and its certificate");
+  expect(run.err).toContain("ca.pem must have a private key and its certificate");
 }, 60_000);

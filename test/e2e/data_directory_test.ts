@@ -2,17 +2,19 @@
 import { expect, test } from "bun:test";
 import { copyFileSync, cpSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
+import { startZoon } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
-import { freshPath, type ReadyServer, runZoon, startServer, startServerWith } from "./process.ts";
 
 test("a standalone server continues after its 2^32nd txn, and can be restarted there", async () => {
-  const dataDir = freshPath();
-  await (await startServer(dataDir)).stop();
+  const dataDir = makeTempPath();
+  await (await startServer({ cfg: null, dataDir })).stop();
   const version2 = join(dataDir, "version-2");
   renameSync(join(version2, "snapshot.0"), join(version2, "snapshot.fffffff8"));
   for (const round of [1, 2]) {
-    const server = await startServer(dataDir);
+    const server = await startServer({ cfg: null, dataDir });
     const session = await WireSession.open(server);
     for (let i = 0; i < 10; i++) expect((await session.create(`/${round}-${i}`)).name).toBe("OK");
     // Each session takes a txn to open and one to close.
@@ -23,8 +25,8 @@ test("a standalone server continues after its 2^32nd txn, and can be restarted t
 }, 30_000);
 
 test("a copy of a log in the data directory brings back no old values", async () => {
-  const dataDir = freshPath();
-  const first = await startServer(dataDir);
+  const dataDir = makeTempPath();
+  const first = await startServer({ cfg: null, dataDir });
   const writer = await WireSession.open(first);
   await writer.create("/a", { data: "old" });
   await writer.create("/deleted");
@@ -35,18 +37,22 @@ test("a copy of a log in the data directory brings back no old values", async ()
   await writer.close();
   await first.stop();
 
-  const server = await startServer(dataDir);
+  const server = await startServer({ cfg: null, dataDir });
   const reader = await WireSession.open(server);
   expect((await reader.getData("/a")).body.text).toBe("new");
   expect((await reader.exists("/deleted")).name).toBe("NONODE");
-  expect(server.stderr()).toContain("log.1.bak");
+  expect(server.err).toContain("log.1.bak");
   await reader.close();
   await server.stop();
 }, 30_000);
 
 test("a znode written under a higher jute.maxbuffer is still there without it", async () => {
-  const dataDir = freshPath();
-  const first = await startServer(dataDir, ["--jute-maxbuffer", "8388608", "--snap-count", "2"]);
+  const dataDir = makeTempPath();
+  const first = await startServer({
+    cfg: null,
+    dataDir,
+    flags: ["--jute-maxbuffer", "8388608", "--snap-count", "2"],
+  });
   const writer = await WireSession.open(first);
   const data = "x".repeat(4_000_000);
   for (let i = 0; i < 3; i++) expect((await writer.create(`/large-${i}`, { data })).name).toBe("OK");
@@ -56,47 +62,50 @@ test("a znode written under a higher jute.maxbuffer is still there without it", 
   await writer.close();
   await first.stop();
 
-  const server = await startServer(dataDir);
+  const server = await startServer({ cfg: null, dataDir });
   const reader = await WireSession.open(server);
   expect((await reader.getData("/large-0")).body.text).toBe(data);
   await reader.close();
   await server.stop();
-  expect(server.stderr()).not.toMatch(/ERROR|WARN/);
+  expect(server.err).not.toMatch(/ERROR|WARN/);
 }, 30_000);
 
 test("a copy of a live data directory starts, and the directory itself is still refused", async () => {
-  const dataDir = freshPath();
-  const live = await startServer(dataDir);
+  const dataDir = makeTempPath();
+  const live = await startServer({ cfg: null, dataDir });
   const session = await WireSession.open(live);
   await session.create("/a");
-  const copy = freshPath();
+  const copy = makeTempPath();
   // The server may rename a temporary file meanwhile.
   cpSync(dataDir, copy, { recursive: true, filter: (path) => !path.endsWith(".tmp") });
-  const server = await startServer(copy);
+  const server = await startServer({ cfg: null, dataDir: copy });
   const reader = await WireSession.open(server);
   expect((await reader.exists("/a")).name).toBe("OK");
-  const refused = runZoon(["server", "--client-port", "0", "--data-dir", dataDir]);
+  const refused = startZoon(["server", "--client-port", "0", "--data-dir", dataDir]);
   expect((await refused.ended).code).not.toBe(0);
-  expect(refused.stderr()).toContain("belongs to a running server");
+  expect(refused.err).toContain("belongs to a running server");
   for (const each of [session, reader]) await each.close();
   for (const each of [live, server]) await each.stop();
 }, 30_000);
 
 test("TTL znodes are created only where Apache would keep them, and those that exist stay", async () => {
-  const dataDir = freshPath();
-  const zooCfg = `${freshPath()}.cfg`;
+  const dataDir = makeTempPath();
+  const zooCfg = `${makeTempPath()}.cfg`;
   writeFileSync(zooCfg, `dataDir=${dataDir}\nclientPort=0\nclientPortAddress=127.0.0.1\n`);
-  const createTtl = async (server: ReadyServer, path: string) => {
+  const createTtl = async (server: RunningServer, path: string) => {
     const session = await WireSession.open(server);
     const answers = [await session.createTTL(path, 3_600_000n), await session.exists("/before")];
     await session.close();
     await server.stop();
     return answers.map((answer) => answer.name);
   };
-  expect(await createTtl(await startServerWith([zooCfg]), "/refused")).toEqual(["UNIMPLEMENTED", "NONODE"]);
+  expect(await createTtl(await startServer({ words: [zooCfg] }), "/refused")).toEqual([
+    "UNIMPLEMENTED",
+    "NONODE",
+  ]);
   // Without a zoo.cfg there is none that Apache could be started with.
-  expect(await createTtl(await startServer(dataDir), "/before")).toEqual(["OK", "OK"]);
-  const server = await startServerWith([zooCfg]);
+  expect(await createTtl(await startServer({ cfg: null, dataDir }), "/before")).toEqual(["OK", "OK"]);
+  const server = await startServer({ words: [zooCfg] });
   expect(await createTtl(server, "/after")).toEqual(["OK", "OK"]);
-  expect(server.stderr()).toContain("extendedTypesEnabled=true");
+  expect(server.err).toContain("extendedTypesEnabled=true");
 }, 30_000);

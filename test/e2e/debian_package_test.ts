@@ -1,17 +1,16 @@
 /** The Debian package's files, with a small script in the executable's place. */
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "bun:test";
 import { scriptNames } from "../../cli/setup/zk_scripts/names.ts";
 import { buildDebianPackage } from "../../packaging/debian/build.ts";
-import { freshPath } from "./process.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 
 /** A package whose program is an empty script. */
 async function buildSmallPackage(architecture: string): Promise<{ file: string; directory: string }> {
-  const directory = freshPath();
-  mkdirSync(directory);
+  const directory = makeTempDir();
   const executable = join(directory, "zoon");
   writeFileSync(executable, "#!/bin/sh\n");
   return { file: await buildDebianPackage(architecture, executable, directory), directory };
@@ -21,7 +20,7 @@ test.skipIf(Bun.which("dpkg-deb") === null)(
   "the Debian package has program, unit, configuration, links, manual page and completion",
   async () => {
     const { file, directory } = await buildSmallPackage("arm64");
-    const dpkgDeb = (...args: string[]) => spawnSync("dpkg-deb", args, { encoding: "utf8" }).stdout;
+    const dpkgDeb = (...args: string[]) => runProcessSync(["dpkg-deb", ...args]).out;
     expect(dpkgDeb("--field", file, "Package", "Architecture")).toBe("Package: zoon\nArchitecture: arm64\n");
 
     const tree = join(directory, "tree");
@@ -55,23 +54,22 @@ function onSystemCopy(script: string) {
     cd /mnt/system
     rm -rf etc/zookeeper etc/alternatives/zookeeper-conf var/lib/dpkg/alternatives/zookeeper-conf
     exec chroot /mnt/system sh -ec "$0"`;
-  const { status, stdout, stderr } = spawnSync("unshare", ["--mount", "sh", "-ec", prepare, script], {
-    encoding: "utf8",
-    env: { ...process.env, LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
+  const { code, out, err } = runProcessSync(["unshare", "--mount", "sh", "-ec", prepare, script], {
+    env: { LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
   });
-  return { status, output: stdout + stderr };
+  return { code, output: out + err };
 }
 
 /** False where tests may not mount, or without Debian's tools. */
 const canInstall = Bun.which("dpkg") !== null && Bun.which("adduser") !== null &&
-  onSystemCopy("true").status === 0;
+  onSystemCopy("true").code === 0;
 const installed = '(dpkg -i "$deb" </dev/null 2>&1)';
 
 test.skipIf(!canInstall)(
   "an upgrade keeps a zoo.cfg that reconfig has changed, and asks nothing",
   async () => {
     const { file } = await buildSmallPackage(debianArchitecture());
-    const { status, output } = onSystemCopy(`
+    const { code, output } = onSystemCopy(`
     deb=${file}
     ${installed}
     echo dynamicConfigFile=zoo.cfg.dynamic.1 >> /etc/zookeeper/conf/zoo.cfg
@@ -79,13 +77,13 @@ test.skipIf(!canInstall)(
     tail -n 1 /etc/zookeeper/conf/zoo.cfg
     stat -c %U /etc/zookeeper/conf/zoo.cfg`);
     expect(output).toEndWith("dynamicConfigFile=zoo.cfg.dynamic.1\nzookeeper\n");
-    expect(status).toBe(0);
+    expect(code).toBe(0);
   },
 );
 
 test.skipIf(!canInstall)("the package can be removed when systemctl fails", async () => {
   const { file } = await buildSmallPackage(debianArchitecture());
-  const { status, output } = onSystemCopy(`
+  const { code, output } = onSystemCopy(`
     deb=${file}
     mkdir -p /run/systemd/system
     rm -f /usr/bin/systemctl
@@ -95,14 +93,14 @@ test.skipIf(!canInstall)("the package can be removed when systemctl fails", asyn
     dpkg --purge zoon
     test ! -e /etc/zookeeper/conf_zoon`);
   expect(output).toContain("systemctl disable --now zoon.service");
-  expect(status).toBe(0);
+  expect(code).toBe(0);
 });
 
 test.skipIf(!canInstall)(
   "the configuration of Debian's package zookeeper stays in use, with a warning about /tmp",
   async () => {
     const { file } = await buildSmallPackage(debianArchitecture());
-    const { status, output } = onSystemCopy(`
+    const { code, output } = onSystemCopy(`
     deb=${file}
     mkdir -p /etc/zookeeper/conf_example
     echo dataDir=/tmp/zookeeper > /etc/zookeeper/conf_example/zoo.cfg
@@ -118,7 +116,7 @@ test.skipIf(!canInstall)(
     expect(output).toContain("WARNING: /etc/zookeeper/conf/zoo.cfg says dataDir=/tmp/zookeeper");
     expect(output).toContain("\n/etc/zookeeper/conf_example\n");
     expect(output).toEndWith("\n/etc/zookeeper/conf_zoon\ndataDir=/tmp/zookeeper\n");
-    expect(status).toBe(0);
+    expect(code).toBe(0);
   },
 );
 
@@ -126,17 +124,17 @@ test.skipIf(!canInstall)(
   "Debian's package zookeeper does not replace the configuration of a server that runs already",
   async () => {
     const { file } = await buildSmallPackage(debianArchitecture());
-    const { status, output } = onSystemCopy(`
+    const { code, output } = onSystemCopy(`
     deb=${file}
     ${installed}
     mkdir -p /etc/zookeeper/conf_example
     update-alternatives --install /etc/zookeeper/conf zookeeper-conf /etc/zookeeper/conf_example 5
     readlink -f /etc/zookeeper/conf`);
     expect(output).toEndWith("/etc/zookeeper/conf_zoon\n");
-    expect(status).toBe(0);
+    expect(code).toBe(0);
   },
 );
 
 function debianArchitecture(): string {
-  return spawnSync("dpkg", ["--print-architecture"], { encoding: "utf8" }).stdout.trim();
+  return runProcessSync(["dpkg", "--print-architecture"]).out.trim();
 }

@@ -4,24 +4,29 @@
  * thread. After each fault the server is killed, and must come back with exactly its acknowledged writes.
  */
 import { beforeAll, describe, expect, test } from "bun:test";
-import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { runProcessSync } from "../kit/process.ts";
+import { readyPattern, startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { startZoon } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
-import { freshPath, readyPattern, runZoon, startServer } from "./process.ts";
 
 /** In the order of disk_faults.c. */
 const faults = ["none", "watch thread", "failed fsync", "no thread"] as const;
-const library = `${freshPath()}.so`;
+const library = `${makeTempPath()}.so`;
 /** SystemError of KeeperException. */
 const systemError = -1;
 
 async function startFaultyServer(writer: "pool" | "thread") {
-  const [dataDir, faultFile] = [freshPath(), freshPath()];
+  const [dataDir, faultFile] = [makeTempPath(), makeTempPath()];
   writeFileSync(faultFile, Int32Array.of(0, 0));
-  const run = runZoon(["server", "--client-port", "0", "--data-dir", dataDir, "--set", "preAllocSize=1024"], {
-    env: { LD_PRELOAD: library, FAULT_FILE: faultFile },
-  });
+  const run = startZoon(
+    ["server", "--client-port", "0", "--data-dir", dataDir, "--set", "preAllocSize=1024"],
+    {
+      env: { LD_PRELOAD: library, FAULT_FILE: faultFile },
+    },
+  );
   const [, , host, port] = await run.line(readyPattern);
   const session = await WireSession.open({ host, port: Number(port) }, { timeoutMs: 40_000 });
   const acknowledged: string[] = [];
@@ -47,15 +52,15 @@ async function startFaultyServer(writer: "pool" | "thread") {
       const directory = join(dataDir, "version-2");
       const log = readFileSync(join(directory, readdirSync(directory).find((name) => /^log\./.test(name))!));
       const limit = bytes === "unlimited" ? bytes : log.findLastIndex((byte) => byte !== 0) + 1 + bytes;
-      execFileSync("prlimit", ["--pid", String(run.child.pid), `--fsize=${limit}:`]);
+      runProcessSync(["prlimit", "--pid", String(run.pid), `--fsize=${limit}:`], { mustSucceed: true });
     },
     async expectAcknowledgedAfterRestart() {
       await run.stop("SIGKILL");
-      const again = await startServer(dataDir);
+      const again = await startServer({ cfg: null, dataDir });
       const reader = await WireSession.open(again);
       const { children } = (await reader.getChildren("/")).body;
       expect(children.toSorted()).toEqual([...acknowledged, "zookeeper"].toSorted());
-      expect(again.stdout() + again.stderr()).not.toMatch(/\b(WARN|ERROR)\b/);
+      expect(again.out + again.err).not.toMatch(/\b(WARN|ERROR)\b/);
       await again.stop("SIGKILL");
     },
   };
@@ -67,7 +72,10 @@ async function startFaultyServer(writer: "pool" | "thread") {
 
 describe.skipIf(process.platform !== "linux" || Bun.which("cc") === null)("on a real disk", () => {
   beforeAll(() => {
-    execFileSync("cc", ["-shared", "-fPIC", "-o", library, join(import.meta.dir, "disk_faults.c"), "-ldl"]);
+    runProcessSync(
+      ["cc", "-shared", "-fPIC", "-o", library, join(import.meta.dir, "disk_faults.c"), "-ldl"],
+      { mustSucceed: true },
+    );
   });
 
   for (const writer of ["pool", "thread"] as const) {
@@ -86,7 +94,7 @@ describe.skipIf(process.platform !== "linux" || Bun.which("cc") === null)("on a 
       server.setFault("failed fsync");
       expect((await server.write()).lost).toBe(true);
       expect((await server.run.ended).code).toBeGreaterThan(0);
-      expect(server.run.stdout() + server.run.stderr()).toContain("The txn log could not be fsynced");
+      expect(server.run.out + server.run.err).toContain("The txn log could not be fsynced");
       await server.expectAcknowledgedAfterRestart();
     });
   }

@@ -1,16 +1,16 @@
 /** `dns-srv://NAME` in the client on each runtime, and in the commands, with a name server of this test. */
 import { afterAll, expect, test } from "bun:test";
-import { execFile } from "node:child_process";
 import dns from "node:dns";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { connect } from "../../mod.ts";
 import { root } from "../../packaging/repository.ts";
 import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
 import { startNameServer } from "../kit/name_server.ts";
+import { runProcess } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, runZoon } from "./process.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 const nameServer = await startNameServer();
 const ensemble = await createEnsemble(alike("zoon"));
@@ -29,8 +29,7 @@ publish("_zk._tcp.zoon.test", ensemble.members);
 publish("_one._tcp.zoon.test", [ensemble.member(1)]);
 const all = "dns-srv://_zk._tcp.zoon.test";
 
-const directory = freshPath();
-mkdirSync(directory);
+const directory = makeTempDir();
 const setup = join(directory, "setup.mjs");
 writeFileSync(setup, `import dns from "node:dns"; dns.setServers(["${nameServer.address}"]);`);
 await Bun.build({
@@ -52,15 +51,18 @@ await connect("dns-srv://_none._tcp", { connectTimeoutMs: 30000, onAttemptFailed
   process.exit();
 } });`,
   );
-  const [runtime, ...flags] = line.split(" ");
-  const env = { ...process.env, LOCALDOMAIN: "other.test zoon.test" };
-  const { stdout } = await promisify(execFile)(runtime, [...flags, "program.mjs"], { cwd: directory, env });
-  expect(stdout).toStartWith("true\ndns-srv://_none._tcp: DNS has no SRV record with this name");
+  const env = { LOCALDOMAIN: "other.test zoon.test" };
+  const { out } = await runProcess([...line.split(" "), "program.mjs"], {
+    cwd: directory,
+    env,
+    mustSucceed: true,
+  });
+  expect(out).toStartWith("true\ndns-srv://_none._tcp: DNS has no SRV record with this name");
 });
 
 async function zoon(...words: string[]) {
-  const run = runZoon(words, { env: { BUN_OPTIONS: `--preload ${setup}` } });
-  return { code: (await run.ended).code, text: run.stdout() + run.stderr() };
+  const run = startZoon(words, { env: { BUN_OPTIONS: `--preload ${setup}` } });
+  return { code: (await run.ended).code, text: run.out + run.err };
 }
 
 test("commands that open a session, or ask each server, take the name", async () => {

@@ -1,9 +1,9 @@
 /** Real servers with host names and TLS, while their lookups hang or fail. */
 import { expect, test } from "bun:test";
-import { spawnSync } from "node:child_process";
 import { delayLookups, failLookups, preload, useHostNames } from "../../bench/sick/machine.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
 import { othersThan } from "../kit/leader_faults.ts";
+import { runProcessSync } from "../kit/process.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 const cfg = {
@@ -27,10 +27,8 @@ test.if(process.platform === "linux" && Bun.which("cc") !== null)(
     await ensemble.settled();
     for (const server of [failing, hanging]) await server.logs(/DNS lookup of a member failed/);
     for (const command of ["status", "doctor"]) {
-      const { stdout } = spawnSync(leader.binary, [command, "-s", ensemble.connectString], {
-        encoding: "utf8",
-      });
-      const text = stdout.replace(/\s+/g, " ");
+      const { out } = runProcessSync([leader.binary, command, "-s", ensemble.connectString]);
+      const text = out.replace(/\s+/g, " ");
       expect(text).toContain(".test fails: the name service fails (EAI_AGAIN). It uses the last known");
       expect(text).toContain(".test fails: no answer within 2000 ms");
     }

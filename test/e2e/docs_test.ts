@@ -3,20 +3,11 @@
  * `examplesOf` says which blocks are run. Each page has three servers of its own. TypeScript runs with the
  * sources of the package, shell commands in the directory of that ensemble.
  */
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { createInterface } from "node:readline";
 import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { runProcessSync, startProcess } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { examplesOf, matches, programOf } from "./docs_examples.ts";
 
@@ -25,14 +16,12 @@ setDefaultTimeout(60_000);
 const root = resolve(import.meta.dir, "../..");
 const guide = join(root, "docs", "guide");
 // Inside the repository, where its tsconfig.json says what "zoon" is.
-mkdirSync(join(root, ".cache"), { recursive: true });
-const scratch = mkdtempSync(join(root, ".cache", "docs-"));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const scratch = makeTempDir(join(root, ".cache"));
 
 const bin = join(scratch, "bin");
 mkdirSync(bin);
 symlinkSync(zoonBinary, join(bin, "zoon"));
-const environment = { ...process.env, PATH: `${bin}:${process.env.PATH}`, NO_COLOR: "1", NODE_ENV: "" };
+const environment = { PATH: `${bin}:${process.env.PATH}`, NO_COLOR: "1", NODE_ENV: "" };
 
 interface Servers {
   readonly address: string;
@@ -42,22 +31,9 @@ interface Servers {
 /** Starts an ensemble as `zoon ensemble` does. */
 async function startServers(directory: string, flags: readonly string[]): Promise<Servers> {
   const words = ["ensemble", "--json", "--base-port", "0", "--exit-with-parent", ...flags];
-  const child = spawn(join(bin, "zoon"), words, {
-    cwd: directory,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const ended = once(child, "exit");
-  const stop = () => {
-    child.kill("SIGTERM");
-    return ended;
-  };
-  for await (const line of createInterface({ input: child.stdout })) {
-    const event = JSON.parse(line);
-    if (event.event !== "ready") continue;
-    child.stdout.resume();
-    return { address: event.connectionString, stop };
-  }
-  throw new Error("the ensemble has ended");
+  const child = startProcess([join(bin, "zoon"), ...words], { cwd: directory });
+  const [ready] = await child.line(/^.*"event":"ready".*$/);
+  return { address: JSON.parse(ready).connectionString, stop: () => child.stop() };
 }
 
 const pages = readdirSync(guide).filter((name) => name.endsWith(".md")).sort().map((name) =>
@@ -92,10 +68,9 @@ for (const path of [join(root, "README.md"), ...pages]) {
         files.push(file);
         command = isTest ? [process.execPath, "test", "--timeout=60000", file] : [process.execPath, file];
       }
-      const [program, ...args] = command;
-      const run = spawnSync(program, args, { cwd: directory, encoding: "utf8", env: environment });
-      expect(run.status, run.stdout + run.stderr).toBe(0);
-      if (output !== null && !matches(run.stdout, output)) expect(run.stdout).toBe(output);
+      const run = runProcessSync(command, { cwd: directory, env: environment });
+      expect(run.code, run.out + run.err).toBe(0);
+      if (output !== null && !matches(run.out, output)) expect(run.out).toBe(output);
     });
   });
 }
@@ -105,5 +80,5 @@ test("the types of all examples are right", () => {
   const project = { extends: "../../tsconfig.json", compilerOptions, include: [], files };
   writeFileSync(join(scratch, "tsconfig.json"), JSON.stringify(project));
   const tsc = join(root, "node_modules", ".bin", "tsc");
-  expect(spawnSync(tsc, ["--project", scratch], { encoding: "utf8" }).stdout).toBe("");
+  expect(runProcessSync([tsc, "--project", scratch]).out).toBe("");
 });

@@ -7,18 +7,20 @@ import { expect, test } from "bun:test";
 import { checkLog } from "../../cli/lib/checks/log_checks.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { freshPath, runZoon, startServer } from "./process.ts";
 import { failure } from "../kit/failure.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
+import { runZoon, startZoon } from "../kit/zoon.ts";
 
 async function doctor(...words: string[]) {
-  const run = runZoon(["doctor", "--json", ...words]);
+  const run = startZoon(["doctor", "--json", ...words]);
   const { code } = await run.ended;
-  return { code, findings: JSON.parse(run.stdout()).findings as { seen: string; advice: string }[] };
+  return { code, findings: JSON.parse(run.out).findings as { seen: string; advice: string }[] };
 }
 
 test("a zoo.cfg is examined with its directories, and nothing is changed", async () => {
-  const directory = freshPath();
+  const directory = makeTempPath();
   mkdirSync(join(directory, "version-2"), { recursive: true });
   for (let i = 1; i <= 12; i++) writeFileSync(join(directory, "version-2", `snapshot.${i}`), "x".repeat(100));
   const zooCfg = join(directory, "zoo.cfg");
@@ -33,15 +35,15 @@ test("a zoo.cfg is examined with its directories, and nothing is changed", async
 });
 
 test("a dataDir in /tmp is a finding, also where /tmp is a link", async () => {
-  const zooCfg = freshPath();
+  const zooCfg = makeTempPath();
   writeFileSync(zooCfg, "dataDir=/tmp/zoon-never-made\nclientPort=2181\n");
   expect((await doctor(zooCfg)).findings.map(({ seen }) => seen))
     .toContain("dataDir=/tmp/zoon-never-made: the system deletes files in /tmp, at the latest when it boots");
 });
 
 test("the data is loaded as by a server, which finds damage and znodes near the size limit", async () => {
-  const dataDir = freshPath();
-  const server = await startServer(dataDir);
+  const dataDir = makeTempPath();
+  const server = await startServer({ cfg: null, dataDir });
   const client = await connect(`127.0.0.1:${server.port}`);
   await client.create("/large", new Uint8Array(900_000));
   await client.close();
@@ -65,7 +67,7 @@ test("the data is loaded as by a server, which finds damage and znodes near the 
 });
 
 test("other members, ports and epochs are checked from this machine", async () => {
-  const dataDir = freshPath();
+  const dataDir = makeTempPath();
   mkdirSync(join(dataDir, "version-2"), { recursive: true });
   writeFileSync(join(dataDir, "version-2", "currentEpoch"), "7");
   writeFileSync(join(dataDir, "version-2", "acceptedEpoch"), "6");
@@ -94,7 +96,7 @@ test("other members, ports and epochs are checked from this machine", async () =
 });
 
 test("a log of Apache's servers tells of clients that use another protocol", async () => {
-  const log = freshPath();
+  const log = makeTempPath();
   writeFileSync(
     log,
     "java.io.IOException: Len error. A message from /10.0.0.7:60928 with advertised length of 1195725856 is\n",
@@ -108,20 +110,20 @@ test("a log of Apache's servers tells of clients that use another protocol", asy
 
 test("the log of a server tells of its slow fsyncs, refused clients and other protocols", async () => {
   const flags = ["--max-client-cnxns", "1", "--set", "fsync.warningthresholdms=0"];
-  const server = await startServer(freshPath(), flags);
+  const server = await startServer({ cfg: null, flags });
   const client = await connect(`127.0.0.1:${server.port}`);
   await client.create("/a", "");
   // The second connection from this address:
   await failure(fetch(`http://127.0.0.1:${server.port}/`));
   await client.close();
-  const isLogged = () => server.stderr().includes("it speaks HTTP") || undefined;
+  const isLogged = () => server.err.includes("it speaks HTTP") || undefined;
   await until("HTTP in the log", async () => {
     await fetch(`http://127.0.0.1:${server.port}/`).catch(() => {});
     return isLogged();
   });
   await server.stop();
-  const log = freshPath();
-  writeFileSync(log, server.stderr());
+  const log = makeTempPath();
+  writeFileSync(log, server.err);
   const { findings } = await doctor("--log", log);
   expect(findings.map(({ seen }) => seen.replace(/ \(.*/s, "")).sort()).toEqual([
     "clients speak HTTP to a port for ZooKeeper's own protocol",
@@ -131,7 +133,7 @@ test("the log of a server tells of its slow fsyncs, refused clients and other pr
 });
 
 test("a line that stops the start is an error with its place", async () => {
-  const zooCfg = `${freshPath()}.cfg`;
+  const zooCfg = `${makeTempPath()}.cfg`;
   writeFileSync(zooCfg, "dataDir=/data\nclientPort=70000\n");
   const { code, findings } = await doctor(zooCfg);
   expect(code).toBe(2);
@@ -140,7 +142,7 @@ test("a line that stops the start is an error with its place", async () => {
 });
 
 test("a new server that may answer nothing but srvr has no fault", async () => {
-  const server = await startServer(freshPath());
+  const server = await startServer({ cfg: null });
   const { code, findings } = await doctor("-s", `127.0.0.1:${server.port}`);
   expect(findings).toEqual([expect.objectContaining({ severity: "note" })]);
   expect(code).toBe(0);
@@ -150,14 +152,14 @@ test("a new server that may answer nothing but srvr has no fault", async () => {
 test.skipIf(process.getuid?.() !== 0)(
   "a key that the server's user may not read, and a directory where it may not write, are errors for root, too",
   async () => {
-    const directory = freshPath();
+    const directory = makeTempPath();
     const dataDir = join(directory, "data");
     mkdirSync(dataDir, { recursive: true });
     const nobody = 65534;
     chownSync(dataDir, nobody, nobody);
     // The test's own directory is closed to other users.
     chmodSync(dirname(directory), 0o755);
-    await runZoon(["certificates", directory, "zk1"]).ended;
+    await runZoon(["certificates", directory, "zk1"]);
     const key = join(directory, "zk1.pem");
     const zooCfg = join(directory, "zoo.cfg");
     const lines = [
@@ -189,12 +191,12 @@ test.skipIf(process.getuid?.() !== 0)(
 );
 
 test("nothing is found on a healthy server that answers all four-letter words", async () => {
-  const server = runZoon([
+  const server = startZoon([
     "server",
     "--client-port",
     "0",
     "--data-dir",
-    freshPath(),
+    makeTempPath(),
     "--four-letter-words",
     "*",
   ]);
@@ -205,7 +207,7 @@ test("nothing is found on a healthy server that answers all four-letter words", 
 });
 
 test("a sickness is found in a log", () => {
-  const log = freshPath();
+  const log = makeTempPath();
   const reasons = [
     "an fsync in /d took 1.2 s",
     "the process stood still for 0.7 s",

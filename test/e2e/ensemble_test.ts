@@ -1,49 +1,39 @@
 /** `zoon ensemble` as its user sees it: real servers, commands from other terminals, messages. */
 import { describe, expect, test } from "bun:test";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { connect } from "../../mod.ts";
-import { freshPath, type Run, runZoon } from "./process.ts";
 import { until } from "../kit/wait.ts";
-import { zoonBinary } from "../kit/zoon.ts";
-import { RunningProcess } from "./shell_harness.ts";
-import { TerminalRun } from "./terminal.ts";
-
-/** Output and exit code of a command. */
-interface Said {
-  readonly code: number | null;
-  readonly out: string;
-  readonly err: string;
-}
+import { type Finished, type RunningProcess, startProcess } from "../kit/process.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
+import { TerminalRun } from "../kit/terminal.ts";
 
 /** Runs `zoon` until it ends. */
-async function zoon(...words: string[]): Promise<Said> {
-  const run = runZoon(words);
-  const { code } = await run.ended;
-  return { code, out: run.stdout(), err: run.stderr() };
+function zoon(...words: string[]) {
+  return runZoon(words);
 }
 
 /** A running ensemble. */
-interface ReadyEnsemble extends Run {
+interface ReadyEnsemble extends RunningProcess {
   readonly dataDir: string;
   readonly hosts: string;
   readonly leader: number;
-  order(...words: string[]): Promise<Said>;
+  order(...words: string[]): Promise<Finished>;
   status(): Promise<{ leader: number | null; nodes: { id: number; state: string; pid: number | null }[] }>;
 }
 
 const readyPattern = /^ready (\S+) leader (\d+) data (.+) in (\d+) ms$/;
 
 /** Starts `zoon ensemble` on free ports and waits until it is ready. */
-async function launch(words: string[] = [], dataDir = freshPath()): Promise<ReadyEnsemble> {
-  const run = runZoon(["ensemble", ...words, "--base-port", "0", "--data-dir", dataDir]);
+async function launch(words: string[] = [], dataDir = makeTempPath()): Promise<ReadyEnsemble> {
+  const run = startZoon(["ensemble", ...words, "--base-port", "0", "--data-dir", dataDir]);
   const [, hosts, leader, , startMs] = await run.line(readyPattern);
   console.log(`ready after ${startMs} ms`);
   const order = (...rest: string[]) => zoon("ensemble", ...rest, "--data-dir", dataDir);
-  return {
-    ...run,
+  return Object.assign(run, {
     dataDir,
     hosts,
     leader: Number(leader),
@@ -51,28 +41,26 @@ async function launch(words: string[] = [], dataDir = freshPath()): Promise<Read
     async status() {
       return JSON.parse((await order("status", "--json")).out);
     },
-  };
+  });
 }
 
 /** Waits until there is another leader than at the start. */
-async function otherLeader(ensemble: ReadyEnsemble): Promise<number> {
-  for (;;) {
+function otherLeader(ensemble: ReadyEnsemble): Promise<number> {
+  return until("another leader", async () => {
     const { leader } = await ensemble.status();
-    if (leader !== null && leader !== ensemble.leader) return leader;
-    await Bun.sleep(20);
-  }
+    return leader !== null && leader !== ensemble.leader && leader;
+  });
 }
 
 const pidOf = (dataDir: string, id: number) =>
   Number(readFileSync(join(dataDir, String(id), "zoon.pid"), "utf8"));
 
-/** Waits until a process has ended. The test's own time limit ends the wait. */
 async function hasEnded(pid: number): Promise<void> {
   const state = () => {
     const path = `/proc/${pid}/stat`;
     return existsSync(path) ? readFileSync(path, "latin1").replace(/^.*\) /s, "")[0] : "Z";
   };
-  while (state() !== "Z") await Bun.sleep(5);
+  await until("the process to end", () => state() === "Z");
 }
 
 /** Listens on a free port of 127.0.0.1. */
@@ -132,9 +120,9 @@ describe("three servers", () => {
       code: 0,
       out: `the ensemble in ${ensemble.dataDir} is down\n`,
     });
-    expect(await ensemble.ended).toEqual({ code: 0, signal: null });
-    expect(ensemble.stdout()).toEndWith(" all nodes are down\n");
-    expect(ensemble.stderr()).toBe("");
+    expect(await ensemble.ended).toMatchObject({ code: 0 });
+    expect(ensemble.out).toEndWith(" all nodes are down\n");
+    expect(ensemble.err).toBe("");
   });
 
   test("elect another leader while theirs is cut off, and it follows once it is connected again", async () => {
@@ -179,7 +167,7 @@ describe("three servers", () => {
       others.map((id) => `node ${id} is stopped\n`).join(""),
     );
     // The leader steps down when it notices that they are missing.
-    while ((await ensemble.status()).leader !== null) await Bun.sleep(20);
+    await until("the leader to step down", async () => (await ensemble.status()).leader === null);
     const status = await ensemble.order("status");
     expect(status.out).toEndWith("\nThere is no leader.\n");
     expect(status.code).toBe(1);
@@ -189,9 +177,9 @@ describe("three servers", () => {
 });
 
 test("observers follow without a vote, settings reach every node, and --json prints one object for each event", async () => {
-  const dataDir = freshPath();
+  const dataDir = makeTempPath();
   const words = ["--observers", "1", "--set", "snapCount=1234", "--json"];
-  const run = runZoon(["ensemble", "1", ...words, "--base-port", "0", "--data-dir", dataDir]);
+  const run = startZoon(["ensemble", "1", ...words, "--base-port", "0", "--data-dir", dataDir]);
   const ready = JSON.parse((await run.line(/"event":"ready"/)).input);
   expect(ready).toMatchObject({ event: "ready", leader: 1, dataDir, startMs: expect.any(Number) });
   expect(ready.connectionString.split(",")).toHaveLength(2);
@@ -202,8 +190,8 @@ test("observers follow without a vote, settings reach every node, and --json pri
     expect(readFileSync(join(dataDir, String(id), "data", "myid"), "utf8")).toBe(`${id}\n`);
     expect(readFileSync(join(dataDir, String(id), "zoon.log"), "utf8")).toContain("Serving");
   }
-  expect(await run.stop("SIGINT")).toEqual({ code: 0, signal: null });
-  const events = run.stdout().trimEnd().split("\n").map((each) => JSON.parse(each));
+  expect(await run.stop("SIGINT")).toMatchObject({ code: 0 });
+  const events = run.out.trimEnd().split("\n").map((each) => JSON.parse(each));
   expect(events[0]).toMatchObject({
     event: "ensemble",
     nodes: [{ role: "participant" }, { role: "observer" }],
@@ -221,7 +209,7 @@ describe("nodes end with their launcher", () => {
     const paused = ensemble.leader === 1 ? "2" : "1";
     await ensemble.order("pause", paused);
     const pids = [1, 2, 3].map((id) => pidOf(ensemble.dataDir, id));
-    expect(await ensemble.stop("SIGKILL")).toEqual({ code: null, signal: "SIGKILL" });
+    expect(await ensemble.stop("SIGKILL")).toMatchObject({ code: 137 });
     await Promise.all(pids.map(hasEnded));
 
     const again = await launch([], ensemble.dataDir);
@@ -234,7 +222,7 @@ describe("nodes end with their launcher", () => {
   test("and stop before it does on SIGTERM", async () => {
     const ensemble = await launch();
     const pids = [1, 2, 3].map((id) => pidOf(ensemble.dataDir, id));
-    expect(await ensemble.stop("SIGTERM")).toEqual({ code: 0, signal: null });
+    expect(await ensemble.stop("SIGTERM")).toMatchObject({ code: 0 });
     await Promise.all(pids.map(hasEnded));
     expect(existsSync(join(ensemble.dataDir, "1", "zoon.pid"))).toBe(false);
     expect(existsSync(join(ensemble.dataDir, "control.sock"))).toBe(false);
@@ -249,7 +237,7 @@ describe("the directory", () => {
       expect(code).toBe(1);
       expect(out).toBe("");
       expect(err).toContain(
-        `the ensemble in ${ensemble.dataDir} runs already (process ${ensemble.child.pid})`,
+        `the ensemble in ${ensemble.dataDir} runs already (process ${ensemble.pid})`,
       );
       expect(err).toContain(`ensemble status --data-dir ${ensemble.dataDir}"`);
       expect(err).toContain(`ensemble down --data-dir ${ensemble.dataDir}"`);
@@ -259,7 +247,7 @@ describe("the directory", () => {
   });
 
   test("is started again with its own size, and replaced only by --fresh", async () => {
-    const dataDir = freshPath();
+    const dataDir = makeTempPath();
     const first = await launch(["1"], dataDir);
     const zk = await connect(first.hosts);
     await zk.create("/old", null);
@@ -274,7 +262,7 @@ describe("the directory", () => {
     await using reader = await connect(second.hosts);
     expect(await reader.exists("/old")).not.toBeNull();
     expect(second.hosts).toBe(first.hosts);
-    expect(second.stdout()).toContain(
+    expect(second.out).toContain(
       `${dataDir} holds an ensemble of 1 server, which is started as it is; --fresh would replace it by one of 3 servers`,
     );
     await second.stop();
@@ -289,7 +277,7 @@ describe("the directory", () => {
 
 test("busy ports are named with their processes and the remedy, and no files stay behind", async () => {
   const { server, port } = await takePort();
-  const dataDir = freshPath();
+  const dataDir = makeTempPath();
   // The busy port is the client port of node 2.
   const { code, out, err } = await zoon("ensemble", "--base-port", String(port - 1), "--data-dir", dataDir);
   server.close();
@@ -302,29 +290,28 @@ test("busy ports are named with their processes and the remedy, and no files sta
 
 describe("arguments", () => {
   test("for a missing ensemble get the command that creates one", async () => {
-    const { code, err } = await zoon("ensemble", "down", "--data-dir", freshPath());
+    const { code, err } = await zoon("ensemble", "down", "--data-dir", makeTempPath());
     expect(err).toContain("there is no ensemble in ");
     expect(code).toBe(1);
   });
 });
 
 test("zoon status and zoon shell use the ensemble in the default directory", async () => {
-  const cwd = freshPath();
-  mkdirSync(cwd);
-  const run = runZoon(["ensemble", "1", "--base-port", "0"], { cwd });
+  const cwd = makeTempDir();
+  const run = startZoon(["ensemble", "1", "--base-port", "0"], { cwd });
   const [, hosts] = await run.line(readyPattern);
-  expect(run.stdout()).toContain("shell create /hello world\n");
-  const shell = runZoon(["shell", "create", "/hello", "world"], { cwd });
-  expect(await shell.ended).toEqual({ code: 0, signal: null });
-  expect(shell.stdout()).toBe("Created /hello\n");
-  const status = runZoon(["status"], { cwd });
-  expect(await status.ended).toEqual({ code: 0, signal: null });
-  expect(status.stdout()).toContain(`${hosts} serves, standalone.`);
+  expect(run.out).toContain("shell create /hello world\n");
+  const shell = startZoon(["shell", "create", "/hello", "world"], { cwd });
+  expect(await shell.ended).toMatchObject({ code: 0 });
+  expect(shell.out).toBe("Created /hello\n");
+  const status = startZoon(["status"], { cwd });
+  expect(await status.ended).toMatchObject({ code: 0 });
+  expect(status.out).toContain(`${hosts} serves, standalone.`);
   await run.stop();
 });
 
 test("on a terminal a table is kept up to date, with a line for each event above it", async () => {
-  const dataDir = freshPath();
+  const dataDir = makeTempPath();
   const words = ["ensemble", "--base-port", "0", "--data-dir", dataDir];
   const terminal = new TerminalRun([zoonBinary, ...words], {
     columns: 110,
@@ -346,7 +333,7 @@ test("on a terminal a table is kept up to date, with a line for each event above
   expect(lines.findLastIndex((line) => line.includes(`node ${victim} down: killed`)))
     .toBeLessThan(lines.findIndex((line) => line.startsWith("node  state")));
   terminal.signal("SIGINT");
-  expect(await terminal.exited).toBe(0);
+  expect(await terminal.ended).toMatchObject({ code: 0 });
   expect(terminal.screen.lines.filter((line) => line.startsWith("node  state"))).toHaveLength(1);
   await terminal.end();
 });
@@ -354,23 +341,26 @@ test("on a terminal a table is kept up to date, with a line for each event above
 test.skipIf(!existsSync("/dev/full"))(
   "output to a full disk: the cause once, servers that run on, and exit code 1",
   async () => {
-    const dataDir = freshPath();
+    const dataDir = makeTempPath();
     const words = ["ensemble", "1", "--base-port", "0", "--data-dir", dataDir, "--exit-with-parent"];
-    const run = new RunningProcess(["sh", "-c", 'exec "$@" > /dev/full', "sh", zoonBinary, ...words]);
-    while ((await zoon("ensemble", "status", "--data-dir", dataDir)).code !== 0) await Bun.sleep(50);
+    const run = startProcess(["sh", "-c", 'exec "$@" > /dev/full', "sh", zoonBinary, ...words]);
+    await until(
+      "the ensemble to serve",
+      async () => (await zoon("ensemble", "status", "--data-dir", dataDir)).code === 0,
+    );
     expect((await zoon("ensemble", "down", "--data-dir", dataDir)).code).toBe(0);
-    expect(await run.ended).toBe(1);
+    expect(await run.ended).toMatchObject({ code: 1 });
     expect(run.err).toBe("zoon: cannot write to standard output: the disk is full (ENOSPC)\n");
   },
   60_000,
 );
 
 test("each election gets a line with its winner, the votes and the reason", async () => {
-  const dataDir = freshPath();
-  const run = runZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);
+  const dataDir = makeTempPath();
+  const run = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);
   await run.line(/^ready/);
   const [, first] = await run.line(/Server (\d) won the election/);
-  await runZoon(["ensemble", "kill", first, "--data-dir", dataDir]).ended;
+  await runZoon(["ensemble", "kill", first, "--data-dir", dataDir]);
   const others = ["1", "2", "3"].filter((id) => id !== first);
   const [, reason] = await run.line(
     new RegExp(`won the election with the votes of ${others.join(" and ")}: (.*)`),

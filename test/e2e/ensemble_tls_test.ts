@@ -2,13 +2,14 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
-import { freshPath, runZoon } from "./process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 test(
   "zoon ensemble --tls makes certificates for clients, who use the same ports as those without",
   async () => {
-    const dataDir = freshPath();
-    const run = runZoon(["ensemble", "--tls", "--base-port", "0", "--data-dir", dataDir]);
+    const dataDir = makeTempPath();
+    const run = startZoon(["ensemble", "--tls", "--base-port", "0", "--data-dir", dataDir]);
     const [, hosts] = await run.line(/^ready (\S+) leader/);
     const textOf = (name: string) => readFileSync(join(dataDir, "certificates", `${name}.pem`), "utf8");
     const client = textOf("client");
@@ -20,10 +21,10 @@ test(
     expect((await plain.getData("/by-tls")).text).toBe("1");
     await Promise.all([secure.close(), plain.close()]);
     const files = ["ca", "client"].map((name) => join(dataDir, "certificates", `${name}.pem`));
-    const doctor = runZoon(["doctor", "--ca", files[0], "--cert", files[1], "-s", hosts]);
+    const doctor = startZoon(["doctor", "--ca", files[0], "--cert", files[1], "-s", hosts]);
     await doctor.ended;
-    expect(doctor.stdout().match(/client port \S+ answers without TLS/g)).toHaveLength(3);
-    expect(doctor.stdout()).not.toContain("error");
+    expect(doctor.out.match(/client port \S+ answers without TLS/g)).toHaveLength(3);
+    expect(doctor.out).not.toContain("error");
     await run.stop();
   },
   30_000,

@@ -3,22 +3,22 @@
  * server recovers by itself once there is room.
  */
 import { afterAll, expect, test } from "bun:test";
-import { spawnSync } from "node:child_process";
-import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkLog } from "../../cli/lib/checks/log_checks.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { runZoon } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
-import { freshPath, startServer } from "./process.ts";
-import { runProcess, runShell, zoonCommand } from "./shell_harness.ts";
+import { runShell } from "./shell_harness.ts";
 
-const mountPoint = mkdtempSync(join(tmpdir(), "zoon-small-disk-"));
+const mountPoint = makeTempDir();
 const whyNot = mountSmallDisk();
 afterAll(() => {
   // Lazily: after a failed test a server may still have files open there.
-  if (whyNot === undefined) spawnSync("umount", ["--lazy", mountPoint]);
-  rmSync(mountPoint, { recursive: true, force: true });
+  if (whyNot === undefined) runProcessSync(["umount", "--lazy", mountPoint]);
 });
 
 /** SystemError of KeeperException: the server failed. */
@@ -28,10 +28,8 @@ const systemError = -1;
 function mountSmallDisk(): string | undefined {
   if (process.platform !== "linux") return "only Linux has tmpfs";
   if (process.getuid?.() !== 0) return "mounting needs root";
-  const mount = spawnSync("mount", ["-t", "tmpfs", "-o", "size=24m", "tmpfs", mountPoint], {
-    encoding: "utf8",
-  });
-  return mount.status === 0 ? undefined : `mount is not permitted: ${mount.stderr.trim()}`;
+  const mount = runProcessSync(["mount", "-t", "tmpfs", "-o", "size=24m", "tmpfs", mountPoint]);
+  return mount.code === 0 ? undefined : `mount is not permitted: ${mount.err.trim()}`;
 }
 
 /** Fills the disk with one file, to the last byte. */
@@ -54,7 +52,7 @@ test.skipIf(whyNot !== undefined)(
     const dataDir = join(mountPoint, "data");
     // A small preallocation, else the log has room for a long time.
     const flags = ["--set", "preAllocSize=64", "--four-letter-words", "*", "--set", "tickTime=500"];
-    const server = await startServer(dataDir, flags);
+    const server = await startServer({ cfg: null, dataDir, flags });
     const session = await WireSession.open(server, { timeoutMs: 10_000 });
     const kept = new Map<string, string>();
     const create = async (name: string) => {
@@ -92,7 +90,7 @@ test.skipIf(whyNot !== undefined)(
       expect(await fourLetterWord(server, "ruok")).toBe("imok");
       expect(await fourLetterWord(server, "mntr")).toMatch(/^zk_disk_error_code\tENOSPC$/m);
       const address = `${server.host}:${server.port}`;
-      const { out } = await runProcess([...zoonCommand, "status", "-s", address]);
+      const { out } = await runZoon(["status", "-s", address]);
       expect(out).toContain(`${address}: its disk is full (ENOSPC).`);
       const shell = await runShell(["-s", address, "create", "/from-the-shell", "x".repeat(50_000)]);
       expect(shell.err).toStartWith(
@@ -100,7 +98,7 @@ test.skipIf(whyNot !== undefined)(
       );
       expect((await session.exists(`/full-${round}-more`)).name).toBe("NONODE");
       for (const [path, data] of kept) expect((await session.getData(path)).body.text).toBe(data);
-      const log = server.stderr();
+      const log = server.err;
       expect(log).toMatch(/full|no space|no room|make room|ENOSPC/i);
       // One line per event, not per refused write, else the log would fill its disk, too.
       expect(log.split("\n").filter((line) => /make room|ENOSPC|disk is full/i.test(line)).length)
@@ -117,13 +115,13 @@ test.skipIf(whyNot !== undefined)(
     }
 
     await session.close();
-    expect(await server.stop()).toEqual({ code: 0, signal: null });
-    const log = freshPath();
-    writeFileSync(log, server.stderr());
+    expect(await server.stop()).toMatchObject({ code: 0 });
+    const log = makeTempPath();
+    writeFileSync(log, server.err);
     expect(checkLog(log)).toContainEqual(
       expect.objectContaining({ severity: "error", seen: expect.stringContaining("the disk was full") }),
     );
-    const again = await startServer(dataDir, flags);
+    const again = await startServer({ cfg: null, dataDir, flags });
     const reader = await WireSession.open(again);
     for (const [path, data] of kept) expect((await reader.getData(path)).body.text).toBe(data);
     const children = (await reader.getChildren("/")).body.children.map((name) => `/${name}`).sort();
@@ -140,7 +138,7 @@ test.skipIf(whyNot !== undefined)(
     rmSync(join(mountPoint, "ballast"), { force: true });
     const dataDir = join(mountPoint, "killed");
     const flags = ["--set", "preAllocSize=64"];
-    const server = await startServer(dataDir, flags);
+    const server = await startServer({ cfg: null, dataDir, flags });
     const session = await WireSession.open(server, { timeoutMs: 10_000 });
     const kept: string[] = [];
     const ballast = fillDisk();
@@ -151,7 +149,7 @@ test.skipIf(whyNot !== undefined)(
     }
     await server.stop("SIGKILL");
     rmSync(ballast);
-    const again = await startServer(dataDir, flags);
+    const again = await startServer({ cfg: null, dataDir, flags });
     const reader = await WireSession.open(again);
     const children = (await reader.getChildren("/")).body.children.filter((name) => name !== "zookeeper");
     expect(children.sort()).toEqual(kept.sort());
@@ -166,7 +164,7 @@ test.skipIf(whyNot !== undefined)("a backup for which there is no room leaves no
   const dataDir = join(mountPoint, "data");
   const ballast = fillDisk();
   const names = readdirSync(mountPoint);
-  const save = await runProcess([...zoonCommand, "backup", "save", dataDir, join(mountPoint, "monday")]);
+  const save = await runZoon(["backup", "save", dataDir, join(mountPoint, "monday")]);
   expect([save.code, save.err]).toEqual([1, expect.stringContaining("the disk is full (ENOSPC)")]);
   expect(readdirSync(mountPoint)).toEqual(names);
   rmSync(ballast);

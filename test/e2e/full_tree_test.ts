@@ -1,18 +1,19 @@
 /** A tree that has reached `maxTreeBytes`. */
 import { expect, test } from "bun:test";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { runZoon } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
-import { freshPath, type ReadyServer, startServer } from "./process.ts";
-import { runProcess, zoonCommand } from "./shell_harness.ts";
 
 const systemError = -1;
 const data = new Uint8Array(10_000);
 const start = (dataDir: string, limit: string) =>
-  startServer(dataDir, ["--four-letter-words", "*", "--set", `maxTreeBytes=${limit}`]);
-const zoon = ({ host, port }: ReadyServer, name: string, ...words: string[]) =>
-  runProcess([...zoonCommand, name, "-s", `${host}:${port}`, ...words]);
+  startServer({ cfg: null, dataDir, flags: ["--four-letter-words", "*", "--set", `maxTreeBytes=${limit}`] });
+const zoon = ({ host, port }: RunningServer, name: string, ...words: string[]) =>
+  runZoon([name, "-s", `${host}:${port}`, ...words]);
 
 test("a leak is refused, locks go on, the data loads with a lower limit, and deleteall ends it", async () => {
-  const dataDir = freshPath();
+  const dataDir = makeTempPath();
   const first = await start(dataDir, "2m");
   const leaker = await WireSession.open(first);
   await leaker.create("/leak");
@@ -29,8 +30,8 @@ test("a leak is refused, locks go on, the data loads with a lower limit, and del
       .toMatch(/101 % of maxTreeBytes \(2\.1 MB\).*\(89 so far\).*largest subtree is \/leak,/s);
   }
   await first.stop();
-  expect(first.stderr()).toMatch(/Write refused: the tree is full.* maxTreeBytes=2097152 /);
-  expect(first.stderr()).toContain("largestSubtree=/leak ");
+  expect(first.err).toMatch(/Write refused: the tree is full.* maxTreeBytes=2097152 /);
+  expect(first.err).toContain("largestSubtree=/leak ");
 
   const second = await start(dataDir, "1m");
   const session = await WireSession.open(second);

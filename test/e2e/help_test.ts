@@ -1,13 +1,13 @@
 /** The help and the manual that the executable carries. */
 import { expect, test } from "bun:test";
-import { runZoon } from "./process.ts";
 import { zoonBinary } from "../kit/zoon.ts";
-import { TerminalRun } from "./terminal.ts";
+import { TerminalRun } from "../kit/terminal.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 async function print(...words: string[]): Promise<string> {
-  const run = runZoon(words);
-  expect(await run.ended).toEqual({ code: 0, signal: null });
-  return run.stdout();
+  const run = startZoon(words);
+  expect(await run.ended).toMatchObject({ code: 0 });
+  return run.out;
 }
 
 test("help in a pipe has 80 columns, and leads to the manual", async () => {
@@ -34,6 +34,6 @@ test.each([
   const options = { columns: 60, rows: 10, env: { PAGER } };
   const run = new TerminalRun([zoonBinary, "help", "exit-codes"], options);
   await run.line(line);
-  expect(await run.exited).toBe(0);
+  expect(await run.ended).toMatchObject({ code: 0 });
   await run.end();
 }, 60_000);

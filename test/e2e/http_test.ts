@@ -3,45 +3,51 @@ import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
+import type { RunningProcess } from "../kit/process.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, type Run, runZoon, startServer } from "./process.ts";
+import { startZoon } from "../kit/zoon.ts";
 
-const portOf = (run: Run) =>
-  until("an HTTP port", () => /HTTP port open address=127\.0\.0\.1:(\d+)/.exec(run.stderr())?.[1]);
+const portOf = (run: RunningProcess) =>
+  until("an HTTP port", () => /HTTP port open address=127\.0\.0\.1:(\d+)/.exec(run.err)?.[1]);
 
 const server = (adminPort: string) => [
-  ...["server", "--client-port", "0", "--data-dir", freshPath()],
+  ...["server", "--client-port", "0", "--data-dir", makeTempPath()],
   ...["--set", `admin.serverPort=${adminPort}`, "--set", "admin.serverAddress=127.0.0.1"],
 ];
 
 test("commands, metrics and probes answer on one port", async () => {
-  const run = runZoon(server("0"));
+  const run = startZoon(server("0"));
   const base = `http://127.0.0.1:${await portOf(run)}`;
   expect(await (await fetch(`${base}/commands/ruok`)).text()).toContain('"error" : null\n');
   const snapshot = await (await fetch(`${base}/commands/last_snapshot`)).json();
   expect(snapshot).toMatchObject({ zxid: "0", error: null });
   expect(await (await fetch(`${base}/metrics`)).text()).toContain('zoon_role{role="standalone",} 1.0\n');
   expect((await fetch(`${base}/ready`)).status).toBe(200);
-  expect(await run.stop("SIGTERM")).toEqual({ code: 0, signal: null });
+  expect(await run.stop("SIGTERM")).toMatchObject({ code: 0 });
 });
 
 test("a port that is taken is a warning that names the key, and clients are served", async () => {
-  const first = runZoon(server("0"));
+  const first = startZoon(server("0"));
   const port = await portOf(first);
-  const second = runZoon(server(port));
+  const second = startZoon(server(port));
   await second.line(/^ready /m);
-  await until("a warning", () => /Choose another with admin.serverPort/.exec(second.stderr()) ?? undefined);
+  await until("a warning", () => /Choose another with admin.serverPort/.exec(second.err) ?? undefined);
   await second.stop();
   await first.stop();
 });
 
 test("after a restore the restored tree decides which containers are due, and no session of the backup lives on", async () => {
   const superDigest = digestId(systemHasher, "SHA1", "super:secret");
-  const server = await startServer(freshPath(), [
-    ...["--set", "admin.serverPort=0", "--set", "admin.serverAddress=127.0.0.1"],
-    ...["--set", `DigestAuthenticationProvider.superDigest=${superDigest}`],
-    ...["--set", "znode.container.checkIntervalMs=50"],
-  ]);
+  const server = await startServer({
+    cfg: null,
+    flags: [
+      ...["--set", "admin.serverPort=0", "--set", "admin.serverAddress=127.0.0.1"],
+      ...["--set", `DigestAuthenticationProvider.superDigest=${superDigest}`],
+      ...["--set", "znode.container.checkIntervalMs=50"],
+    ],
+  });
   const commands = `http://127.0.0.1:${await portOf(server)}/commands`;
   const headers = { authorization: "digest super:secret" };
   const before = await connect(`127.0.0.1:${server.port}`);
@@ -66,10 +72,13 @@ test("after a restore the restored tree decides which containers are due, and no
 
 test("the super user can save and restore all data", async () => {
   const superDigest = digestId(systemHasher, "SHA1", "super:secret");
-  const server = await startServer(freshPath(), [
-    ...["--set", "admin.serverPort=0", "--set", "admin.serverAddress=127.0.0.1"],
-    ...["--set", `DigestAuthenticationProvider.superDigest=${superDigest}`],
-  ]);
+  const server = await startServer({
+    cfg: null,
+    flags: [
+      ...["--set", "admin.serverPort=0", "--set", "admin.serverAddress=127.0.0.1"],
+      ...["--set", `DigestAuthenticationProvider.superDigest=${superDigest}`],
+    ],
+  });
   const commands = `http://127.0.0.1:${await portOf(server)}/commands`;
   const headers = { authorization: "digest super:secret" };
   const before = await connect(`127.0.0.1:${server.port}`);

@@ -4,8 +4,10 @@ import { readFileSync } from "node:fs";
 import { connect } from "../../mod.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, runZoon, startServer } from "./process.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 const pem = (name: string) => readFileSync(store(name), "utf8");
@@ -28,10 +30,10 @@ const client = { ...ca, cert: pem("client.pem"), key: pem("client.pem") };
  * @returns What asks it, by TLS or without, and gives the status; 0 for no answer.
  */
 async function serve(lines: Record<string, string>) {
-  const server = await startServer(freshPath(), set(lines));
+  const server = await startServer({ cfg: null, flags: set(lines) });
   const port = await until(
     "an HTTP port",
-    () => /HTTP port open address=127\.0\.0\.1:(\d+)/.exec(server.stderr())?.[1],
+    () => /HTTP port open address=127\.0\.0\.1:(\d+)/.exec(server.err)?.[1],
   );
   const ask = async (path: string, tls?: object, init: RequestInit = {}) => {
     const url = `${tls === undefined ? "http" : "https"}://localhost:${port}${path}`;
@@ -78,7 +80,7 @@ test("admin.portUnification accepts both, and admin.needClientAuth only clients 
     await mutual.status("/health", ca),
     await mutual.status("/health", foreign),
   ]).toEqual([200, 0, 0]);
-  expect(mutual.server.stderr()).toContain("the client has no certificate");
+  expect(mutual.server.err).toContain("the client has no certificate");
   await mutual.server.stop();
 });
 
@@ -112,17 +114,17 @@ test("metricsProvider.httpsPort opens no port without TLS", async () => {
   });
   expect([await status("/metrics", client), await status("/metrics", ca), await status("/metrics")])
     .toEqual([200, 0, 0]);
-  expect(server.stderr().match(/HTTP port open/g)).toHaveLength(1);
+  expect(server.err.match(/HTTP port open/g)).toHaveLength(1);
   // The commands are switched off, so they are not on this port either.
   expect(await status("/commands/configuration", client)).toBe(404);
   await server.stop();
 });
 
 test("a store that cannot be read stops the start", async () => {
-  const run = runZoon([
-    ...["server", "--client-port", "0", "--data-dir", freshPath()],
+  const run = startZoon([
+    ...["server", "--client-port", "0", "--data-dir", makeTempPath()],
     ...set({ ...admin, "admin.forceHttps": "true", "ssl.quorum.keyStore.location": "/none.pem" }),
   ]);
   expect((await run.ended).code).not.toBe(0);
-  expect(run.stderr()).toContain("/none.pem: the file of ssl.quorum.keyStore.location cannot be read");
+  expect(run.err).toContain("/none.pem: the file of ssl.quorum.keyStore.location cannot be read");
 });

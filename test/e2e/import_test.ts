@@ -1,27 +1,22 @@
 /** A subtree as files: export, review, apply. `ZOON_TEST_SERVER` runs these tests against another server. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { connect as dial, createServer } from "node:net";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
 import { connect, NoAuthError, type ZooKeeper } from "../../mod.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { expectFailure } from "../kit/failure.ts";
 import { Chance } from "../kit/chance.ts";
+import { runProcess } from "../kit/process.ts";
+import { startProxy } from "../kit/proxy.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { runZoon, zoonBinary } from "../kit/zoon.ts";
 import { imitateKeeper } from "./keeper_imitation.ts";
-import {
-  runProcess,
-  runShell,
-  type TestServer,
-  testServer,
-  withoutReport,
-  zoonCommand,
-} from "./shell_harness.ts";
+import { runShell, type TestServer, testServer, withoutReport } from "./shell_harness.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
-const directory = mkdtempSync(join(tmpdir(), "zoon-import-"));
+const directory = makeTempDir();
 
 beforeAll(async () => {
   server = await testServer();
@@ -31,7 +26,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-  rmSync(directory, { recursive: true });
 }, 60_000);
 
 const silent = { code: 0, out: "", err: "" };
@@ -66,22 +60,13 @@ async function readAll(
 
 /** Runs a script through a proxy, which calls `meddle` just before it passes on the first multi. */
 async function runRaced(script: string, meddle: () => Promise<unknown>) {
-  const [host, port] = server.address.split(":");
   let meddled: Promise<unknown> | undefined;
-  const proxy = createServer((client) => {
-    const upstream = dial(Number(port), host);
-    client.on("data", (bytes: Buffer) => {
-      if (bytes.length >= 12 && bytes.readInt32BE(8) === OpCode.multi) meddled ??= meddle();
-      void Promise.resolve(meddled).then(() => upstream.write(bytes));
-    });
-    upstream.pipe(client);
-    for (const [one, other] of [[client, upstream], [upstream, client]]) {
-      one.on("error", () => {}).on("close", () => other.end());
-    }
-  });
-  await new Promise<void>((done) => proxy.listen(0, "127.0.0.1", done));
-  const result = await run(script, [], `127.0.0.1:${(proxy.address() as { port: number }).port}`);
-  proxy.close();
+  using proxy = await startProxy(server.address, () => ({
+    async onRequest(frame) {
+      if (frame.readInt32BE(8) === OpCode.multi) await (meddled ??= meddle());
+    },
+  }));
+  const result = await run(script, [], proxy.address);
   expect(meddled).toBeDefined();
   return result;
 }
@@ -347,7 +332,7 @@ test("diff compares an export with servers", async () => {
   );
   await zk.create("/drift/live", null, { mode: "ephemeral" });
   const diff = (file: string, ...path: string[]) =>
-    runProcess([...zoonCommand, "diff", join(directory, file), server.address, ...path]);
+    runZoon(["diff", join(directory, file), server.address, ...path]);
   expect(await diff("drift.json", "/drift2")).toEqual(silent);
   await zk.setData("/drift/a", "2");
   const changed = { code: 1, out: "changed  /drift/a  1 -> 2\n", err: "" };
@@ -369,7 +354,7 @@ test("diff reads a pipe, and a directory that looks like a server's, and shows w
         "-",
         directory,
         server.address,
-        ...zoonCommand,
+        zoonBinary,
       ])
     ),
   );

@@ -3,10 +3,11 @@
  * directory.
  */
 import { expect, test } from "bun:test";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { createFlags } from "../wire/codes.ts";
 import { type ConnectFields } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
-import { freshPath, type ReadyServer, startServer } from "./process.ts";
 
 const rounds = 5;
 const writers = 6;
@@ -28,7 +29,7 @@ interface Promised {
 }
 
 /** Writes until the server dies. */
-async function write(server: ReadyServer, name: string, onAcknowledged: () => void): Promise<Promised> {
+async function write(server: RunningServer, name: string, onAcknowledged: () => void): Promise<Promised> {
   const session = await WireSession.open(server, { timeoutMs: 60_000 });
   const promised: Promised = {
     ticket: session.ticket,
@@ -100,7 +101,7 @@ function sequenceOf(path: string): number {
 test(
   "no acknowledged write is lost and no deleted znode returns, over several kills under load",
   async () => {
-    const dataDir = freshPath();
+    const dataDir = makeTempPath();
     const kept = new Map<string, string>();
     const gone = new Set<string>();
     let sequenceMax = -1;
@@ -108,7 +109,11 @@ test(
     let total = 0;
 
     // With a small snapCount logs roll and snapshots are taken meanwhile.
-    let server = await startServer(dataDir, ["--snap-count", "2000", "--log-level", "warn"]);
+    let server = await startServer({
+      cfg: null,
+      dataDir,
+      flags: ["--snap-count", "2000", "--log-level", "warn"],
+    });
     const prepare = await WireSession.open(server);
     expect((await prepare.create("/load")).name).toBe("OK");
     await prepare.close();
@@ -121,12 +126,16 @@ test(
           if (++acknowledged === acknowledgedPerRound) enough.resolve();
         }));
       await Promise.race([enough.promise, ...writing]);
-      expect(await server.stop("SIGKILL")).toEqual({ code: null, signal: "SIGKILL" });
+      expect(await server.stop("SIGKILL")).toMatchObject({ code: 137 });
       const promised = await Promise.all(writing);
       expect(acknowledged).toBeGreaterThanOrEqual(acknowledgedPerRound);
       total += acknowledged;
 
-      server = await startServer(dataDir, ["--snap-count", "2000", "--log-level", "warn"]);
+      server = await startServer({
+        cfg: null,
+        dataDir,
+        flags: ["--snap-count", "2000", "--log-level", "warn"],
+      });
       const reader = await WireSession.open(server, { timeoutMs: 60_000 });
       for (const one of promised) {
         for (const [path, data] of one.created) {
@@ -165,7 +174,7 @@ test(
       await reader.close();
     }
     console.log(`${total} acknowledged writes over ${rounds} kills, ${kept.size} znodes left`);
-    expect(await server.stop()).toEqual({ code: 0, signal: null });
+    expect(await server.stop()).toMatchObject({ code: 0 });
   },
   180_000,
 );

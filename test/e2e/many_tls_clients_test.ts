@@ -8,8 +8,9 @@ import { text } from "node:stream/consumers";
 import { connect as dialSecurely } from "node:tls";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, runZoon } from "./process.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 const pem = (name: string) => readFileSync(store(name), "utf8");
@@ -25,12 +26,12 @@ async function startSecure(flags: string[] = []) {
     "ssl.trustStore.location": store("ca.pem"),
     maxClientCnxns: "0",
   };
-  const cfg = freshPath();
+  const cfg = makeTempPath();
   await Bun.write(
     cfg,
-    Object.entries({ dataDir: freshPath(), ...lines }).map(([key, value]) => `${key}=${value}\n`).join(""),
+    Object.entries({ dataDir: makeTempPath(), ...lines }).map(([key, value]) => `${key}=${value}\n`).join(""),
   );
-  const server = runZoon(["server", cfg, ...flags]);
+  const server = startZoon(["server", cfg, ...flags]);
   await server.line(/^ready /);
   return { server, port };
 }
@@ -68,7 +69,7 @@ test.skipIf(process.platform !== "linux")(
   "workers serve clients on a port that requires TLS, without another",
   async () => {
     const { server, port } = await startSecure(["--workers", "3"]);
-    await until("two workers", () => server.stderr().split("A worker serves").length > 2 || undefined);
+    await until("two workers", () => server.err.split("A worker serves").length > 2 || undefined);
     const processes = new Set<bigint>();
     await until("a session with each process", async () => {
       await using zk = await connect(`localhost:${port}`, { tls });
@@ -82,7 +83,7 @@ test.skipIf(process.platform !== "linux")(
 
 test.skipIf(process.platform !== "linux")("mntr counts the handshakes that fail at workers", async () => {
   const { server, port } = await startSecure(["--workers", "3", "--four-letter-words", "mntr"]);
-  await until("two workers", () => server.stderr().split("A worker serves").length > 2 || undefined);
+  await until("two workers", () => server.err.split("A worker serves").length > 2 || undefined);
   for (let count = 0; count < 30; count++) {
     const plain = dial(port, "127.0.0.1", () => plain.write("ruok"));
     await new Promise((resolve) => plain.on("error", () => {}).on("close", resolve).resume());

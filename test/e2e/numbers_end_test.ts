@@ -2,17 +2,22 @@
 import { expect, test } from "bun:test";
 import { writeAgedData } from "../kit/aged_data.ts";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { runZoon } from "../kit/zoon.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
-import { freshPath, startServer } from "./process.ts";
-import { runProcess, zoonCommand } from "./shell_harness.ts";
 
 const flags = ["--four-letter-words", "*"];
 
 test("at the end of a sequence counter locks fail, and log, mntr, status and doctor name the znode", async () => {
-  const server = await startServer(writeAgedData(freshPath(), { counter: 0x7ffffffe }), flags);
+  const server = await startServer({
+    cfg: null,
+    dataDir: writeAgedData(makeTempPath(), { counter: 0x7ffffffe }),
+    flags,
+  });
   const zoon = (name: string, ...words: string[]) =>
-    runProcess([...zoonCommand, name, "-s", `${server.host}:${server.port}`, ...words]);
+    runZoon([name, "-s", `${server.host}:${server.port}`, ...words]);
   expect(await fourLetterWord(server, "mntr"))
     .toContain("zk_sequence_numbers_left\t1\nzk_sequence_path\t/old\n");
   expect((await zoon("lock", "/old", "--", "echo", "held")).out).toBe("held\n");
@@ -36,17 +41,17 @@ test("at the end of a sequence counter locks fail, and log, mntr, status and doc
     .toBe("/old/n0000000000");
   await session.close();
   await server.stop();
-  expect(server.stderr()).toMatch(/Sequential create refused.* parent=\/old remedy="delete the znode/);
-  expect(server.stderr()).not.toContain("Digest mismatch");
+  expect(server.err).toMatch(/Sequential create refused.* parent=\/old remedy="delete the znode/);
+  expect(server.err).not.toContain("Digest mismatch");
 });
 
 for (const lastCounter of [-1, 0, 1, 5]) {
   for (const [signal, snapCount] of [["SIGTERM", 2], ["SIGKILL", 1000]] as const) {
     test(`a standalone server's zxids run into the next epoch: ${signal} at counter ${lastCounter}`, async () => {
-      const dataDir = writeAgedData(freshPath(), { zxid: 2 ** 32 - 5 });
+      const dataDir = writeAgedData(makeTempPath(), { zxid: 2 ** 32 - 5 });
       const zxids: bigint[] = [];
       for (const untilZxid of [2 ** 32 + lastCounter, 2 ** 32 + 12, 2 ** 32 + 16]) {
-        const server = await startServer(dataDir, ["--set", `snapCount=${snapCount}`]);
+        const server = await startServer({ cfg: null, dataDir, flags: ["--set", `snapCount=${snapCount}`] });
         const session = await WireSession.open(server);
         expect((await session.exists("/old")).body.stat.version).toBe(zxids.length);
         do {
@@ -55,7 +60,7 @@ for (const lastCounter of [-1, 0, 1, 5]) {
           zxids.at(-1)! < untilZxid
         );
         await server.stop(signal);
-        expect(server.stderr()).not.toContain("ERROR");
+        expect(server.err).not.toContain("ERROR");
       }
       expect(zxids).toEqual([...new Set(zxids)].sort((one, other) => Number(one - other)));
     });

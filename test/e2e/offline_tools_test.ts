@@ -1,27 +1,20 @@
 /** Tools for the files of a server, by the compiled executable and beside a running server. */
 import { afterAll, expect, test } from "bun:test";
-import { spawn, spawnSync } from "node:child_process";
-import {
-  copyFileSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary } from "../../packaging/executable/build.ts";
+import { runProcessSync, startProcess } from "../kit/process.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
-import { freshPath, startServer } from "./process.ts";
 
-const dataDir = freshPath();
+const dataDir = makeTempPath();
 const version2 = join(dataDir, "version-2");
 const log = join(version2, "log.1");
-const server = await startServer(dataDir);
+const server = await startServer({ cfg: null, dataDir });
 const session = await WireSession.open(server);
 await session.create("/app", { data: "one" });
 await session.create("/app/e", { flags: createFlags.ephemeral });
@@ -33,37 +26,36 @@ await session.close();
 afterAll(() => server.stop());
 
 function zoon(...words: string[]) {
-  const { status, stdout, stderr } = spawnSync(binary, words, { encoding: "utf8" });
-  return { status, stdout, stderr };
+  return runProcessSync([binary, ...words]);
 }
 
 test("history names every change of a znode, and no failed one", () => {
-  const { status, stdout } = zoon("history", "/app", "--data-dir", dataDir);
-  const changes = stdout.trim().split("\n").map((line) => line.split(/ {2,}/).slice(3).join(" "));
-  expect([status, changes]).toEqual([0, ["create /app one", "setData /app two", "setData /app three"]]);
-  const below = zoon("history", "/app", "--below", "--json", "--data-dir", dataDir).stdout.trim().split("\n");
+  const { code, out } = zoon("history", "/app", "--data-dir", dataDir);
+  const changes = out.trim().split("\n").map((line) => line.split(/ {2,}/).slice(3).join(" "));
+  expect([code, changes]).toEqual([0, ["create /app one", "setData /app two", "setData /app three"]]);
+  const below = zoon("history", "/app", "--below", "--json", "--data-dir", dataDir).out.trim().split("\n");
   expect(below.map((line) => JSON.parse(line)).map(({ kind, path }) => `${kind} ${path}`)).toEqual([
     ...["create /app", "create /app/e", "setData /app", "setData /app", "delete /app/e"],
   ]);
   expect(JSON.parse(below[0]).session).toBe(`0x${session.id.toString(16)}`);
-  expect(zoon("history", "/none", "--data-dir", dataDir)).toMatchObject({ status: 1, stdout: "" });
+  expect(zoon("history", "/none", "--data-dir", dataDir)).toMatchObject({ code: 1, out: "" });
 });
 
 test("txn-log repairs a damaged log, and the server loads the copy in its place", async () => {
-  expect(zoon("txn-log", log).stdout).toContain("EOF reached after 8 txns.");
-  const damagedDir = freshPath();
-  await (await startServer(damagedDir)).stop();
+  expect(zoon("txn-log", log).out).toContain("EOF reached after 8 txns.");
+  const damagedDir = makeTempPath();
+  await (await startServer({ cfg: null, dataDir: damagedDir })).stop();
   const damaged = join(damagedDir, "version-2", "log.1");
   const bytes = readFileSync(log);
   // The data of the first create.
   bytes[bytes.indexOf("one")] = 0x4f;
   writeFileSync(damaged, bytes);
-  expect(zoon("txn-log", damaged).stdout).toContain("CRC ERROR - ");
-  const { status, stdout } = zoon("txn-log", "--recover", "--yes", damaged);
-  expect([status, stdout]).toEqual([0, expect.stringContaining("written with 1 fixed CRC error(s)")]);
-  expect(zoon("txn-log", "-r", "-y", damaged).status).toBe(1);
+  expect(zoon("txn-log", damaged).out).toContain("CRC ERROR - ");
+  const { code, out } = zoon("txn-log", "--recover", "--yes", damaged);
+  expect([code, out]).toEqual([0, expect.stringContaining("written with 1 fixed CRC error(s)")]);
+  expect(zoon("txn-log", "-r", "-y", damaged).code).toBe(1);
   rmSync(damaged);
-  const repaired = await startServer(damagedDir);
+  const repaired = await startServer({ cfg: null, dataDir: damagedDir });
   const reader = await WireSession.open(repaired);
   expect((await reader.getData("/app")).body.text).toBe("three");
   await reader.close();
@@ -71,8 +63,8 @@ test("txn-log repairs a damaged log, and the server loads the copy in its place"
 });
 
 test("a server with zeros in its log does not start until a repair keeps all that can be read", async () => {
-  const damagedDir = freshPath();
-  const first = await startServer(damagedDir);
+  const damagedDir = makeTempPath();
+  const first = await startServer({ cfg: null, dataDir: damagedDir });
   const writer = await WireSession.open(first);
   for (const name of ["/a", "/b", "/c", "/d"]) await writer.create(name);
   await writer.close();
@@ -84,56 +76,53 @@ test("a server with zeros in its log does not start until a repair keeps all tha
   writeFileSync(damaged, bytes);
 
   const refused = zoon("server", "--client-port", "0", "--data-dir", damagedDir);
-  expect([refused.status, refused.stderr]).toEqual([
+  expect([refused.code, refused.err]).toEqual([
     1,
     expect.stringContaining("Behind it are 3 whole txns, up to 0x6"),
   ]);
-  expect(refused.stderr).toContain(`zoon backup repair ${damagedDir}`);
+  expect(refused.err).toContain(`zoon backup repair ${damagedDir}`);
   const copy = zoon("txn-log", "--recover", "--yes", damaged);
-  expect([copy.status, copy.stderr]).toEqual([0, expect.stringContaining("Left out: ")]);
-  expect(zoon("txn-log", `${damaged}.fixed`).stdout).toMatch(/create '?\/c/);
+  expect([copy.code, copy.err]).toEqual([0, expect.stringContaining("Left out: ")]);
+  expect(zoon("txn-log", `${damaged}.fixed`).out).toMatch(/create '?\/c/);
 
-  expect(zoon("backup", "repair", damagedDir).status).toBe(0);
-  const repaired = await startServer(damagedDir);
+  expect(zoon("backup", "repair", damagedDir).code).toBe(0);
+  const repaired = await startServer({ cfg: null, dataDir: damagedDir });
   const reader = await WireSession.open(repaired);
   expect((await reader.getChildren("/")).body.children?.sort()).toEqual(["a", "c", "d", "zookeeper"]);
   await reader.close();
   await repaired.stop();
-  expect(zoon("backup", "repair", damagedDir).stdout).toContain("is whole: nothing was changed");
+  expect(zoon("backup", "repair", damagedDir).out).toContain("is whole: nothing was changed");
 });
 
 test("a repair that is killed leaves no half log that a server would load", async () => {
-  const directory = freshPath();
-  mkdirSync(directory);
+  const directory = makeTempDir();
   const damaged = join(directory, "log.1");
   const bytes = readFileSync(log);
   bytes[bytes.indexOf("one")] = 0x4f;
   writeFileSync(damaged, bytes);
   // Without --yes it asks about the damaged txn, and waits.
-  const repair = spawn(binary, ["txn-log", "--recover", damaged], { stdio: ["pipe", "ignore", "ignore"] });
-  const ended = new Promise((done) => repair.once("close", done));
+  const repair = startProcess([binary, "txn-log", "--recover", damaged], { keepsInputOpen: true });
   await until("the copy", () => readdirSync(directory).length > 1 || undefined);
-  repair.kill("SIGKILL");
-  await ended;
+  await repair.kill();
   expect(readdirSync(directory).filter((name) => !name.startsWith("."))).toEqual(["log.1"]);
-  expect(zoon("txn-log", "--recover", "--yes", damaged).status).toBe(0);
+  expect(zoon("txn-log", "--recover", "--yes", damaged).code).toBe(0);
   expect(readdirSync(directory).sort()).toEqual(["log.1", "log.1.fixed"]);
 });
 
 test("txn-log writes a copy that ends with a txn", () => {
-  const copy = join(freshPath());
+  const copy = join(makeTempPath());
   copyFileSync(log, copy);
-  expect(zoon("txn-log", "--chop", "--zxid", "0x3", copy).stdout).toBe(
+  expect(zoon("txn-log", "--chop", "--zxid", "0x3", copy).out).toBe(
     "Chopping at 3 new log has 3 records\n",
   );
-  expect(zoon("txn-log", `${copy}.chopped3`).stdout).toContain("EOF reached after 3 txns.");
-  expect(zoon("txn-log", "--chop", "--zxid", "99", copy).status).toBe(1);
-  expect(zoon("txn-log", "--chop", copy).status).toBe(2);
+  expect(zoon("txn-log", `${copy}.chopped3`).out).toContain("EOF reached after 3 txns.");
+  expect(zoon("txn-log", "--chop", "--zxid", "99", copy).code).toBe(1);
+  expect(zoon("txn-log", "--chop", copy).code).toBe(2);
 });
 
 test("snapshot shows znodes, their data and the sizes of subtrees", async () => {
-  const ownDir = freshPath();
-  const own = await startServer(ownDir, ["--snap-count", "2"]);
+  const ownDir = makeTempPath();
+  const own = await startServer({ cfg: null, dataDir: ownDir, flags: ["--snap-count", "2"] });
   const writer = await WireSession.open(own);
   for (const path of ["/a", "/a/b", "/a/b/c"]) await writer.create(path, { data: "12345" });
   const files = join(ownDir, "version-2");
@@ -144,38 +133,38 @@ test("snapshot shows znodes, their data and the sizes of subtrees", async () => 
   await writer.close();
   await own.stop();
   const file = join(files, newest()!);
-  expect(zoon("snapshot", file).stdout).toMatch(/\/a\/b\n {2}cZxid = 0x0{13}3\n[^/]* {2}dataLength = 5\n/);
-  expect(zoon("snapshot", "--data", file).stdout).toContain("  data = MTIzNDU=\n");
-  expect(zoon("snapshot", "--sizes", file, "/a", "0").stdout).toBe(
+  expect(zoon("snapshot", file).out).toMatch(/\/a\/b\n {2}cZxid = 0x0{13}3\n[^/]* {2}dataLength = 5\n/);
+  expect(zoon("snapshot", "--data", file).out).toContain("  data = MTIzNDU=\n");
+  expect(zoon("snapshot", "--sizes", file, "/a", "0").out).toBe(
     " /a\n   children: 2\n   data: 15\n-- /a/b\n--   children: 1\n--   data: 10\n\n",
   );
-  expect(JSON.parse(zoon("snapshot", "--json", file).stdout)[2].progname).toBe("SnapshotFormatter.java");
-  expect(zoon("snapshot", join(files, "none")).status).toBe(2);
-  expect(zoon("snapshot", join(files, "log.1")).status).toBe(1);
+  expect(JSON.parse(zoon("snapshot", "--json", file).out)[2].progname).toBe("SnapshotFormatter.java");
+  expect(zoon("snapshot", join(files, "none")).code).toBe(2);
+  expect(zoon("snapshot", join(files, "log.1")).code).toBe(1);
 });
 
 test("purge removes what three newer snapshots make superfluous, and shows it first", () => {
-  const purged = freshPath();
-  spawnSync("cp", ["-r", dataDir, purged]);
+  const purged = makeTempPath();
+  runProcessSync(["cp", "-r", dataDir, purged]);
   const files = join(purged, "version-2");
   for (const zxid of [5, 6, 7]) copyFileSync(join(files, "snapshot.0"), join(files, `snapshot.${zxid}`));
   renameSync(join(files, "log.1"), join(files, "log.2"));
   copyFileSync(join(files, "log.2"), join(files, "log.1"));
-  expect(zoon("purge", purged, "--dry-run").stdout.match(/Would remove/g)).toHaveLength(2);
+  expect(zoon("purge", purged, "--dry-run").out.match(/Would remove/g)).toHaveLength(2);
   expect(readdirSync(files)).toContain("snapshot.0");
-  expect(zoon("purge", purged).stdout.match(/^Removing file: .*\t.*(snapshot\.0|log\.1)$/gm)).toHaveLength(2);
-  expect(zoon("purge", purged)).toMatchObject({ status: 0, stdout: "" });
-  expect(zoon("purge", purged, "-n", "2").status).toBe(2);
-  expect(zoon("purge", freshPath()).status).toBe(1);
+  expect(zoon("purge", purged).out.match(/^Removing file: .*\t.*(snapshot\.0|log\.1)$/gm)).toHaveLength(2);
+  expect(zoon("purge", purged)).toMatchObject({ code: 0, out: "" });
+  expect(zoon("purge", purged, "-n", "2").code).toBe(2);
+  expect(zoon("purge", makeTempPath()).code).toBe(1);
 });
 
 test("snapshot compare prints which subtrees differ in size, as Apache's tool", () => {
-  const later = join(freshPath());
-  expect(zoon("backup", "save", dataDir, later).status).toBe(0);
-  const { status, stdout } = zoon(
+  const later = join(makeTempPath());
+  expect(zoon("backup", "save", dataDir, later).code).toBe(0);
+  const { code, out } = zoon(
     ...["snapshot", "compare", "-l", join(version2, "snapshot.0"), "-r", later, "-b", "0", "-n", "1"],
   );
-  expect([status, stdout.split("\n\n")[2]]).toEqual([
+  expect([code, out.split("\n\n")[2]]).toEqual([
     0,
     "Printing analysis for nodes difference larger than 0 bytes or node count difference larger than 1.\n" +
     "Analysis for depth 0\nNode  found in both trees. Delta: 5 bytes, 1 descendants\n" +

@@ -1,14 +1,15 @@
 /** The first minute: one terminal of 80 × 24, and commands in any directory. */
-import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
+import { realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { freshPath, runZoon } from "./process.ts";
 import { zoonBinary } from "../kit/zoon.ts";
-import { TerminalRun } from "./terminal.ts";
+import { runProcess, runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { TerminalRun } from "../kit/terminal.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 function makeDirectory(): string {
-  const directory = freshPath();
-  mkdirSync(directory);
+  const directory = makeTempDir();
   return realpathSync(directory);
 }
 
@@ -26,9 +27,9 @@ test("a script's session and its ephemeral znode outlast each fault", async () =
   ];
   const lines = faults.flatMap((fault) => [`ensemble ${fault}`, "set /me again", "status"]);
   writeFileSync(file, ["create -e /me", ...lines, "get /me"].join("\n"));
-  const run = runZoon(["ensemble", "--", zoonBinary, "shell", "--json", "-k", "-f", file]);
+  const run = startZoon(["ensemble", "--", zoonBinary, "shell", "--json", "-k", "-f", file]);
   await run.ended;
-  const results = run.stdout().trimEnd().split("\n").map((line) => JSON.parse(line));
+  const results = run.out.trimEnd().split("\n").map((line) => JSON.parse(line));
   expect(results.filter(({ error }) => error !== undefined)).toEqual([]);
   const leaders = results.filter(({ servers }) => servers !== undefined).map(({ leader }) => leader);
   expect(leaders).toEqual(faults.map(() => expect.stringMatching(/^127/)));
@@ -39,10 +40,10 @@ test("a script's session and its ephemeral znode outlast each fault", async () =
 test("the shell causes no fault in an ensemble that it does not use, and zkCli.sh causes none", async () => {
   const script = '"$ZOON" shell -s 127.0.0.1:1 ensemble kill 1; "$ZOON" shell --as-zkcli ensemble kill 1; ' +
     'echo "code $?"; "$ZOON" shell ensemble status';
-  const run = runZoon(["ensemble", "1", "--", "sh", "-c", script], { env: { ZOON: zoonBinary } });
+  const run = startZoon(["ensemble", "1", "--", "sh", "-c", script], { env: { ZOON: zoonBinary } });
   expect((await run.ended).code).toBe(0);
-  expect(run.stderr()).toContain("This shell uses 127.0.0.1:1, which is not the ensemble in ");
-  expect(run.stdout()).toMatch(/code 127\n[^]*1 {2}standalone/);
+  expect(run.err).toContain("This shell uses 127.0.0.1:1, which is not the ensemble in ");
+  expect(run.out).toMatch(/code 127\n[^]*1 {2}standalone/);
 }, 60_000);
 
 test.each([[[]], [["shell", "help"]]])("zoon %j fits the screen", async (words) => {
@@ -56,7 +57,7 @@ test.each([[[]], [["shell", "help"]]])("zoon %j fits the screen", async (words) 
 /** The default ports are free only in a network of the test's own. */
 const ownNetwork = ["unshare", "--user", "--map-root-user", "--net", "sh", "-ec"];
 const hasOwnNetwork = Bun.which("unshare") !== null &&
-  Bun.spawnSync([...ownNetwork, "ip link set lo up"]).success;
+  runProcessSync([...ownNetwork, "ip link set lo up"]).code === 0;
 
 test.if(hasOwnNetwork)("commands in another directory find the ensemble on the default ports", async () => {
   const [home, other] = [makeDirectory(), makeDirectory()];
@@ -71,9 +72,9 @@ test.if(hasOwnNetwork)("commands in another directory find the ensemble on the d
     mkdir zoon-ensemble
     "$ZOON" ensemble down || rmdir zoon-ensemble
     "$ZOON" ensemble down`;
-  const env = { ...process.env, ZOON: zoonBinary, OTHER: other };
-  const run = Bun.spawn([...ownNetwork, script], { cwd: home, env, stderr: "pipe" });
-  const [[status, ...out], err] = [(await run.stdout.text()).split("\n"), await run.stderr.text()];
+  const env = { ZOON: zoonBinary, OTHER: other };
+  const run = await runProcess([...ownNetwork, script], { cwd: home, env });
+  const [[status, ...out], err] = [run.out.split("\n"), run.err];
   const dataDir = join(home, "zoon-ensemble");
   expect(JSON.parse(status).servers).toHaveLength(3);
   const killed = [1, 2, 3].map((id) => `node ${id} is killed`);

@@ -1,24 +1,16 @@
 /** The npm package as users get it: packed, installed into a project, used from each runtime. */
-import { spawnSync } from "node:child_process";
-import {
-  cpSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { packForNpm } from "../../packaging/release/build.ts";
-import { type TestServer, testServer, zoonCommand } from "./shell_harness.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { zoonBinary } from "../kit/zoon.ts";
+import { type TestServer, testServer } from "./shell_harness.ts";
 
 const root = resolve(import.meta.dir, "../..");
 const bin = join(root, "node_modules", ".bin");
-const project = mkdtempSync(join(tmpdir(), "zoon-package-"));
+const project = makeTempDir();
 const installed = join(project, "node_modules", "zoon");
 let server: TestServer;
 // Each of these tools takes seconds to start on a busy machine.
@@ -27,13 +19,11 @@ setDefaultTimeout(60_000);
 /** Runs a program in the project. @returns What it printed. */
 function run(command: string, ...args: string[]): string {
   const path = `${bin}:${process.env.PATH}`;
-  const { status, stdout, stderr } = spawnSync(command, args, {
+  return runProcessSync([command, ...args], {
     cwd: project,
-    encoding: "utf8",
-    env: { ...process.env, PATH: path, NO_COLOR: "1", XDG_CACHE_HOME: join(project, "cache") },
-  });
-  if (status !== 0) throw new Error(`${command} ${args.join(" ")} ended with ${status}:\n${stdout}${stderr}`);
-  return stdout;
+    env: { PATH: path, NO_COLOR: "1", XDG_CACHE_HOME: join(project, "cache") },
+    mustSucceed: true,
+  }).out;
 }
 
 beforeAll(async () => {
@@ -45,7 +35,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await server.stop();
-  rmSync(project, { recursive: true, force: true });
 });
 
 /** The files that importing one of the package's files loads: modules, or their types. */
@@ -170,14 +159,13 @@ console.log("leader", (await ensemble.leader()).id);
   );
   const deno = join(root, "node_modules", "deno", "deno");
   const runWith = (PATH: string) =>
-    spawnSync(deno, ["run", "-A", "alone.mjs"], {
+    runProcessSync([deno, "run", "-A", "alone.mjs"], {
       cwd: project,
-      encoding: "utf8",
+      replacesEnv: true,
       env: { PATH, HOME: project, NO_COLOR: "1" },
     });
-  expect(runWith(project).stderr).toContain("Put bun (https://bun.sh) or npm in the PATH");
-  // Without a built executable, the command is Bun with the sources.
-  if (zoonCommand.length === 1) expect(runWith(dirname(zoonCommand[0])).stdout).toBe("leader 1\n");
+  expect(runWith(project).err).toContain("Put bun (https://bun.sh) or npm in the PATH");
+  expect(runWith(dirname(zoonBinary)).out).toBe("leader 1\n");
 });
 
 test("the example of a service passes its own tests", () => {

@@ -1,7 +1,6 @@
 /** The rules of a plan, for random sources and targets. The commands run in this process. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findDifferences } from "../../cli/data/diff/find_differences.ts";
 import { formatDifference } from "../../cli/data/diff/run.ts";
@@ -12,11 +11,12 @@ import { listSubtree, type ZnodeContent } from "../../cli/lib/subtrees/subtree.t
 import { subtreeToJson } from "../../cli/lib/subtrees/subtree_json.ts";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Chance } from "../kit/chance.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { shellOn } from "../unit/cli/shell/shell_on.ts";
 import { type TestServer, testServer } from "./shell_harness.ts";
 
 const seeds = Array.from({ length: Number(process.env.ZOON_PLAN_SEEDS ?? 120) }, (_, seed) => seed);
-const directory = mkdtempSync(join(tmpdir(), "zoon-plans-"));
+const directory = makeTempDir();
 let server: TestServer;
 let zk: ZooKeeper;
 
@@ -28,7 +28,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-  rmSync(directory, { recursive: true });
 }, 60_000);
 
 const bob = "digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=:cdrwa";

@@ -1,6 +1,7 @@
 /** Read-only mode (`readonlymode.enabled`) with real processes: a server without a quorum serves reads. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { NotReadOnlyError, openClient } from "../../mod.ts";
+import { runProcessSync } from "../kit/process.ts";
 import { until } from "../kit/wait.ts";
 import { errorCode } from "../wire/codes.ts";
 import { WireConnection } from "../wire/connection.ts";
@@ -26,8 +27,8 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
   });
 
   function run(...words: string[]): { code: number; out: string } {
-    const ended = Bun.spawnSync([survivor.member.binary, "shell", "-s", survivor.member.address, ...words]);
-    return { code: ended.exitCode, out: `${ended.stdout}${ended.stderr}` };
+    const ended = runProcessSync([survivor.member.binary, "shell", "-s", survivor.member.address, ...words]);
+    return { code: ended.code, out: `${ended.out}${ended.err}` };
   }
 
   test(

@@ -4,12 +4,14 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connectionProblem } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { readyPattern } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, readyPattern, runZoon } from "./process.ts";
+import { runZoon, startZoon } from "../kit/zoon.ts";
 
 test("an observer gets a vote, opens a port without TLS, and closes it again", async () => {
-  const directory = freshPath();
-  await runZoon(["certificates", directory, "127.0.0.1"]).ended;
+  const directory = makeTempPath();
+  await runZoon(["certificates", directory, "127.0.0.1"]);
   const [ca, own, client] = ["ca", "127.0.0.1", "client"].map((name) => join(directory, `${name}.pem`));
   const [plain, ...ports] = await Promise.all(Array.from({ length: 10 }, freePort));
   const securePort = (id: number) => ports[3 * id - 1];
@@ -26,15 +28,14 @@ test("an observer gets a vote, opens a port without TLS, and closes it again", a
       id === 3 ? line(3, ":observer") : "",
     ];
     writeFileSync(join(data, "zoo.cfg"), lines.join("\n"));
-    return runZoon(["server", join(data, "zoo.cfg"), "--id", String(id)]);
+    return startZoon(["server", join(data, "zoo.cfg"), "--id", String(id)]);
   });
   await Promise.all(servers.map((server) => server.line(readyPattern)));
   const add = async (member: string) => {
     const flags = ["--ca", ca, "--cert", client, "-s", `127.0.0.1:${securePort(1)}`];
-    expect((await runZoon(["shell", ...flags, "reconfig", "-add", member]).ended).code).toBe(0);
+    expect((await runZoon(["shell", ...flags, "reconfig", "-add", member])).code).toBe(0);
   };
-  const logs = (id: number, text: string) =>
-    until(text, () => servers[id - 1].stderr().includes(text) || undefined);
+  const logs = (id: number, text: string) => until(text, () => servers[id - 1].err.includes(text));
 
   await add(line(3));
   await logs(3, "mode=follower");

@@ -2,14 +2,14 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
-import { runZoon } from "./process.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 setDefaultTimeout(60_000);
 
 async function recoverQuorum(...words: string[]) {
-  const run = runZoon(["recover-quorum", ...words]);
+  const run = startZoon(["recover-quorum", ...words]);
   const { code } = await run.ended;
-  return { code, out: run.stdout(), err: run.stderr() };
+  return { code, out: run.out, err: run.err };
 }
 
 async function childrenAt(address: string): Promise<string[]> {

@@ -3,15 +3,15 @@
  * printed advice works.
  */
 import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
-import { execSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { zoonBinary } from "../kit/zoon.ts";
-import { freshPath, runZoon } from "./process.ts";
+import { startZoon, zoonBinary } from "../kit/zoon.ts";
 
 setDefaultTimeout(90_000);
 
@@ -21,9 +21,9 @@ afterEach(() => ensemble.destroy());
 const zooCfg = (id: number) => ensemble.member(id).zooCfg;
 const fileOf = (id: number, name: string) => join(ensemble.member(id).versionDir, name);
 
-async function zoon(...words: string[]): Promise<{ code: number | null; out: string }> {
-  const run = runZoon(words);
-  return { code: (await run.ended).code, out: run.stdout() + run.stderr() };
+async function zoon(...words: string[]): Promise<{ code: number; out: string }> {
+  const run = startZoon(words);
+  return { code: (await run.ended).code, out: run.out + run.err };
 }
 
 /** Starts three servers that have the znode /a. */
@@ -72,7 +72,7 @@ function advice(id: number, text: string): Promise<string> {
 
 test("one backup in two epochs is one history, and a forgotten server says what it gives up", async () => {
   await begin();
-  const backup = `${freshPath()}.gz`;
+  const backup = `${makeTempPath()}.gz`;
   expect((await zoon("backup", "save", zooCfg(1), backup)).code).toBe(0);
   await down(1, 2, 3);
   await ensemble.start(1, 2, 3);
@@ -108,9 +108,8 @@ test("the guide's commands save the old files of a member that was damaged", asy
   const script = /^cp -r [^`]+/m.exec(guide)![0]
     .replace(/\S+-TIME/, join(dataDir, replaced.at(-1)!))
     .replaceAll(/^zoon/gm, zoonBinary);
-  const cwd = freshPath();
-  mkdirSync(cwd);
-  expect(execSync(`set -e\n${script}`, { cwd, stdio: "pipe" }).toString()).toMatch(
+  const cwd = makeTempDir();
+  expect(runProcessSync(["sh", "-c", `set -e\n${script}`], { mustSucceed: true, cwd }).out).toMatch(
     /^Damaged: [^]*\nSaved 5 znodes/,
   );
 });
@@ -162,7 +161,11 @@ test("a server that had more waits for a person, and says what that gives up", a
     if (name.startsWith("log.")) rmSync(fileOf(3, name));
   }
   start(1, 2, 3);
-  for (const id of [2, 3]) execSync(/`(touch .*)`/.exec(await advice(id, "all voters are there"))![1]);
+  for (const id of [2, 3]) {
+    runProcessSync(["sh", "-c", /`(touch .*)`/.exec(await advice(id, "all voters are there"))![1]], {
+      mustSucceed: true,
+    });
+  }
   expect(await zoon("doctor", "-s", ensemble.connectString)).toMatchObject({
     code: 2,
     out: expect.stringContaining("initialize"),
@@ -184,7 +187,7 @@ test("the advice to move another history away can be followed again and again", 
     start(3);
     const [, command] = /`(mv .*)`/.exec(await advice(3, "another history"))!;
     await down(3);
-    execSync(command);
+    runProcessSync(["sh", "-c", command], { mustSucceed: true });
     await ensemble.start(3);
     await expectZnodes(3, name);
   }
@@ -201,16 +204,16 @@ test("status names the log and the whitelist if a server may not say why it wait
 
 test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and can be promoted", async () => {
   await begin();
-  const copy = freshPath();
+  const copy = makeTempPath();
   const port = await freePort();
-  const mirror = runZoon(["mirror", "--client-port", `${port}`, ensemble.connectString, copy]);
+  const mirror = startZoon(["mirror", "--client-port", `${port}`, ensemble.connectString, copy]);
   await mirror.line(/^Following/);
   await down(1, 2, 3);
   for (const id of [1, 2, 3]) ensemble.member(id).wipe();
   await ensemble.start(1, 2, 3);
   await until(
     "the mirror to refuse",
-    () => mirror.stderr().includes("the copy stays as it is") || undefined,
+    () => mirror.err.includes("the copy stays as it is") || undefined,
     60_000,
   );
   const listed = await until("the copy to be readable", async () => {
@@ -231,8 +234,8 @@ test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and 
 
 test("a damaged copy can be promoted after the repair that is advised", async () => {
   await begin();
-  const copy = freshPath();
-  const mirror = runZoon(["mirror", ensemble.connectString, copy]);
+  const copy = makeTempPath();
+  const mirror = startZoon(["mirror", ensemble.connectString, copy]);
   await mirror.line(/^Following/);
   await mirror.stop();
   hurt(join(copy, "version-2"));
@@ -267,24 +270,24 @@ test("the newest data counts, although an older one was repaired first", async (
   start(1, 2, 3);
   const [, command] = /`(mv .*)`/.exec(await advice(1, "stop server 1"))!;
   await down(1, 2, 3);
-  execSync(command);
+  runProcessSync(["sh", "-c", command], { mustSucceed: true });
   await ensemble.start();
   for (const id of [1, 2, 3]) await expectZnodes(id, "a", "b");
 });
 
 test("a mirror says what it gives up for a restore", async () => {
   await begin();
-  const backup = `${freshPath()}.gz`;
+  const backup = `${makeTempPath()}.gz`;
   expect((await zoon("backup", "save", zooCfg(1), backup)).code).toBe(0);
   await create(1, "/later");
-  const mirror = runZoon(["mirror", ensemble.connectString, freshPath()]);
+  const mirror = startZoon(["mirror", ensemble.connectString, makeTempPath()]);
   await mirror.line(/^Following/);
   await down(1, 2, 3);
   const { out } = await zoon("backup", "restore", "--json", "--move-old", backup, ...[1, 2, 3].map(zooCfg));
   expect(JSON.parse(out).givenUp).toEqual({ after: "0x100000003", upTo: expect.stringMatching(/^0x1/) });
   await ensemble.start(1, 2, 3);
   const told = /are given up.*upTo=0x1\w{8}.*version-2\.replaced-/;
-  await until("the mirror to say so", () => told.exec(mirror.stderr()) ?? undefined, 60_000);
+  await until("the mirror to say so", () => told.exec(mirror.err) ?? undefined, 60_000);
   expect((await mirror.stop()).code).toBe(0);
 });
 
@@ -310,7 +313,7 @@ test("the others stop serving when they meet the server that went on alone, with
 test("recover-quorum says what it gives up for a backup that was restored", async () => {
   ensemble = await createEnsemble(alike("zoon", 5));
   await ensemble.start(1, 2, 3, 4, 5);
-  const backup = `${freshPath()}.gz`;
+  const backup = `${makeTempPath()}.gz`;
   await create(1, "/a");
   expect((await zoon("backup", "save", zooCfg(1), backup)).code).toBe(0);
   await create(2, "/later");

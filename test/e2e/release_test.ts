@@ -9,10 +9,10 @@ import { archive, fillTemplate, releaseUrl, writeInstallers } from "../../packag
 import { partsList } from "../../packaging/parts_list.ts";
 import { platformNames } from "../../packaging/executable/build.ts";
 import { serveFiles } from "../kit/file_server.ts";
-import { freshPath } from "./process.ts";
-import { runProcess } from "./shell_harness.ts";
+import { runProcess } from "../kit/process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 
-const release = freshPath();
+const release = makeTempPath();
 const server = serveFiles(release);
 const url = `http://127.0.0.1:${server.port}`;
 
@@ -34,7 +34,7 @@ const install = (directory: string, more: Record<string, string> = {}, ...words:
 test.skipIf(process.platform === "win32")(
   "the install script installs the program for this machine, with manual page and completion, and removes them",
   async () => {
-    const prefix = freshPath(), directory = join(prefix, "bin");
+    const prefix = makeTempPath(), directory = join(prefix, "bin");
     const files = () =>
       globSync("**", { cwd: prefix }).filter((name) => statSync(join(prefix, name)).isFile()).sort();
     const { code, out } = await install(directory);
@@ -62,7 +62,7 @@ test.skipIf(process.platform === "win32")(
 );
 
 test.skipIf(process.platform === "win32")("a download with a wrong sum is not installed", async () => {
-  const directory = freshPath();
+  const directory = makeTempPath();
   const other = Bun.serve({ port: 0, hostname: "127.0.0.1", fetch: () => new Response("other bytes") });
   try {
     const { code, err } = await install(directory, { ZOON_URL: `http://127.0.0.1:${other.port}` });

@@ -1,16 +1,17 @@
 /** The sample configuration that releases ship. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { checkConfig } from "../../cli/lib/checks/file_checks.ts";
 import { connect } from "../../mod.ts";
 import { root } from "../../packaging/repository.ts";
-import { freshPath, startServerWith } from "./process.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 
 const sample = join(root, "conf/zoo_sample.cfg");
 
 test("a server starts with it and serves a client, and doctor finds no fault in it", async () => {
-  const server = await startServerWith([sample, "--client-port", "0", "--data-dir", freshPath()]);
+  const server = await startServer({ words: [sample, "--client-port", "0", "--data-dir", makeTempPath()] });
   const client = await connect(`127.0.0.1:${server.port}`);
   await client.create("/greeting", "hello");
   expect(await client.exists("/greeting")).not.toBeNull();
@@ -20,8 +21,7 @@ test("a server starts with it and serves a client, and doctor finds no fault in 
 });
 
 test("it is valid with all of its optional lines, too", () => {
-  const directory = freshPath();
-  mkdirSync(directory);
+  const directory = makeTempDir();
   writeFileSync(join(directory, "myid"), "2\n");
   const text = readFileSync(sample, "utf8").replace(/^#(?=\w)/gm, "");
   writeFileSync(join(directory, "zoo.cfg"), text.replace(/^(data(?:Log)?Dir)=.*/gm, `$1=${directory}`));

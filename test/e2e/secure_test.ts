@@ -7,15 +7,18 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import type { RunningProcess } from "../kit/process.ts";
+import { readyPattern } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { freshPath, readyPattern, type Run, runZoon } from "./process.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 const ids = [1, 2, 3];
 /** All servers use the same ports, as on machines of their own. */
 const hostOf = (id: number) => `127.0.0.${id + 1}`;
 
 test.skipIf(process.platform !== "linux")("an ensemble changes to TLS while a client goes on", async () => {
-  const directory = freshPath();
+  const directory = makeTempPath();
   const [open, secure, quorum, election] = await Promise.all(Array.from({ length: 4 }, freePort));
   const zooCfg = (id: number) => join(directory, String(id), "zoo.cfg");
   const members = ids.map((id) => `server.${id}=${hostOf(id)}:${quorum}:${election}\n`).join("");
@@ -29,9 +32,9 @@ test.skipIf(process.platform !== "linux")("an ensemble changes to TLS while a cl
         `clientPort=${open}\n${members}`,
     );
   }
-  const servers = new Map<number, Run>();
+  const servers = new Map<number, RunningProcess>();
   const start = async (id: number) => {
-    const server = runZoon(["server", zooCfg(id)]);
+    const server = startZoon(["server", zooCfg(id)]);
     servers.set(id, server);
     await server.line(readyPattern);
   };
@@ -40,12 +43,12 @@ test.skipIf(process.platform !== "linux")("an ensemble changes to TLS while a cl
   const hosts = ids.map((id) => `${hostOf(id)}:${open}`).join(",");
   const certificates = join(directory, "certificates");
   const flags = ["--secure-port", String(secure), "--path", certificates];
-  const guide = runZoon(["secure", certificates, "-s", hosts, ...flags]);
+  const guide = startZoon(["secure", certificates, "-s", hosts, ...flags]);
   let read = 0;
   /** Waits for the next line that matches. */
   const line = (pattern: RegExp) =>
     until(String(pattern), () => {
-      const lines = guide.stdout().split("\n").slice(0, -1);
+      const lines = guide.out.split("\n").slice(0, -1);
       for (; read < lines.length; read++) {
         const found = pattern.exec(lines[read]);
         if (found !== null) return read++, found;
@@ -112,9 +115,9 @@ portUnification=true\nssl.quorum.keyStore.location=${store}\nssl.quorum.trustSto
   await zk.close();
   const identity = ["--ca", join(certificates, "ca.pem"), "--cert", join(certificates, "client.pem")];
   const run = async (words: string[], env?: Record<string, string>) => {
-    const command = runZoon(words, { env });
+    const command = startZoon(words, { env });
     const { code } = await command.ended;
-    return { code, text: command.stdout() + command.stderr() };
+    return { code, text: command.out + command.err };
   };
   /** Asks one server only: the others must be found. */
   const ask = (command: string) => run([command, ...identity, "-s", `${hostOf(1)}:${secure}`]);
@@ -137,7 +140,7 @@ portUnification=true\nssl.quorum.keyStore.location=${store}\nssl.quorum.trustSto
   for (const command of ["doctor", "status"]) {
     expect((await ask(command)).text).not.toContain("answers without");
   }
-  for (const server of servers.values()) expect(server.stderr()).not.toContain("no certificate");
+  for (const server of servers.values()) expect(server.err).not.toContain("no certificate");
 
   // Commands find the port of an installed server, and use its certificate.
   const installed = { ZOO_CONF_DIR: join(directory, "1") };

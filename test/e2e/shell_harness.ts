@@ -1,25 +1,11 @@
-/**
- * Runs `zoon shell` as a process: the compiled binary where there is one, else from source. The server is the
- * one named by `ZOON_TEST_SERVER=host:port`, else Zoon's own binary, else an installed Apache 3.8.
- */
+/** Runs `zoon shell`, against a server of its own or the one named by `ZOON_TEST_SERVER=host:port`. */
 import { afterAll, beforeAll } from "bun:test";
-import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { constants, tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { existsSync } from "node:fs";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
-import { zoonBinary } from "../kit/zoon.ts";
-
-const root = resolve(import.meta.dir, "../..");
-
-/** The words that start zoon. */
-export const zoonCommand: readonly string[] = existsSync(zoonBinary)
-  ? [zoonBinary]
-  : [process.execPath, join(root, "cli", "main.ts")];
-
-/** The words that start the shell. */
-export const shellCommand: readonly string[] = [...zoonCommand, "shell"];
+import type { Finished, RunOptions } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { runZoon } from "../kit/zoon.ts";
 
 const debianJar = "/usr/share/java/zookeeper.jar";
 
@@ -64,7 +50,7 @@ export interface ShellFixture {
 /** Starts a server and a client before the tests of the calling file, and removes them afterwards. */
 export function useShellFixture(): ShellFixture {
   const fixture: { server?: RunningServer; zk?: ZooKeeper; directory: string } = {
-    directory: mkdtempSync(join(tmpdir(), "zoon-shell-")),
+    directory: makeTempDir(),
   };
   beforeAll(async () => {
     fixture.server = await startOwnServer();
@@ -73,16 +59,8 @@ export function useShellFixture(): ShellFixture {
   afterAll(async () => {
     await fixture.zk?.close();
     await fixture.server?.stop();
-    rmSync(fixture.directory, { recursive: true });
   });
   return fixture as ShellFixture;
-}
-
-/** What a process left behind. */
-export interface Finished {
-  readonly code: number | null;
-  readonly out: string;
-  readonly err: string;
 }
 
 /** @returns The result without the lines of stderr that name what a command has changed. */
@@ -92,97 +70,7 @@ export function withoutReport(finished: Finished): Finished {
   return { ...finished, err: finished.err.replace(line, "") };
 }
 
-/** How a process is run. */
-export interface RunOptions {
-  /** All of its standard input; by default nothing. */
-  readonly input?: string;
-  /** How long to wait between two reads of its output, in ms: a slow reader. */
-  readonly readDelayMs?: number;
-  readonly env?: Readonly<Record<string, string>>;
-}
-
 /** Runs `zoon shell` to its end. */
 export function runShell(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
-  return runProcess([...shellCommand, ...args], options);
-}
-
-/** Runs any process to its end. */
-export async function runProcess(words: readonly string[], options: RunOptions = {}): Promise<Finished> {
-  const child = spawn(words[0], words.slice(1), {
-    stdio: ["pipe", "pipe", "pipe"],
-    env: { ...process.env, ZOON_HISTORY: "", ...options.env },
-  });
-  const ended = new Promise<number | null>((done) => child.once("close", (code) => done(code)));
-  child.stdin.on("error", () => {});
-  child.stdin.end(options.input ?? "");
-  const [out, err] = await Promise.all([
-    readAll(child, "stdout", options.readDelayMs ?? 0),
-    readAll(child, "stderr", 0),
-  ]);
-  return { code: await ended, out, err };
-}
-
-async function readAll(child: ChildProcess, name: "stdout" | "stderr", delayMs: number): Promise<string> {
-  const stream = child[name];
-  if (stream === null) return "";
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of stream) {
-    chunks.push(chunk);
-    if (delayMs > 0) await Bun.sleep(delayMs);
-  }
-  return new TextDecoder().decode(Buffer.concat(chunks));
-}
-
-/** A running process whose output is read line by line. */
-export class RunningProcess {
-  readonly pid: number;
-  /** Its exit code; 128 and the signal's number if a signal ended it. */
-  readonly ended: Promise<number>;
-  readonly #child: ChildProcess;
-  #out = "";
-  #err = "";
-  #onOutput = () => {};
-
-  constructor(words: readonly string[], options: { readonly env?: Readonly<Record<string, string>> } = {}) {
-    this.#child = spawn(words[0], words.slice(1), {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, ...options.env },
-    });
-    this.pid = this.#child.pid ?? 0;
-    this.#child.stdout?.on("data", (chunk) => this.#take(() => this.#out += chunk));
-    this.#child.stderr?.on("data", (chunk) => this.#take(() => this.#err += chunk));
-    this.ended = new Promise((done) =>
-      this.#child.once("close", (code, signal) => done(code ?? 128 + constants.signals[signal ?? "SIGKILL"]))
-    );
-  }
-
-  get out(): string {
-    return this.#out;
-  }
-
-  get err(): string {
-    return this.#err;
-  }
-
-  signal(name: NodeJS.Signals): void {
-    this.#child.kill(name);
-  }
-
-  /** Waits until stdout contains a text; fails if the process ends without it. */
-  async printed(text: string): Promise<void> {
-    const found = Promise.withResolvers<void>();
-    this.#onOutput = () => {
-      if (this.#out.includes(text)) found.resolve();
-    };
-    this.#onOutput();
-    void this.ended.then((code) => {
-      found.reject(new Error(`ended with ${code} before ${JSON.stringify(text)}:\n${this.#out}${this.#err}`));
-    });
-    await found.promise;
-  }
-
-  #take(keep: () => void): void {
-    keep();
-    this.#onOutput();
-  }
+  return runZoon(["shell", ...args], { cwd: process.cwd(), input: "", ...options });
 }

@@ -1,25 +1,21 @@
 /** `zoon lock`, `elect`, `barrier` and `discover` as processes. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createConnection, createServer, type Socket } from "node:net";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Services } from "../../src/recipes/mod.ts";
-import {
-  RunningProcess,
-  runProcess,
-  startOwnServer,
-  type TestServer,
-  testServer,
-  zoonCommand,
-} from "./shell_harness.ts";
-import { TerminalRun } from "./terminal.ts";
+import { runProcess, startProcess } from "../kit/process.ts";
+import { startProxy } from "../kit/proxy.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
+import { startOwnServer, type TestServer, testServer } from "./shell_harness.ts";
+import { TerminalRun } from "../kit/terminal.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
-const directory = mkdtempSync(join(tmpdir(), "zoon-shell-recipes-"));
+const directory = makeTempDir();
 
 beforeAll(async () => {
   server = await testServer();
@@ -29,22 +25,21 @@ beforeAll(async () => {
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-  rmSync(directory, { recursive: true });
 }, 60_000);
 
 const words = (
   command: string,
   ...args: string[]
-) => [...zoonCommand, command, "-s", server.address, ...args];
+) => [zoonBinary, command, "-s", server.address, ...args];
 const run = (command: string, ...args: string[]) => runProcess(words(command, ...args));
-const start = (command: string, ...args: string[]) => new RunningProcess(words(command, ...args));
+const start = (command: string, ...args: string[]) => startProcess(words(command, ...args));
 
 /** The words for a command that is a script. */
 const sh = (script: string) => ["--", "sh", "-c", script];
 
 /** Waits for a file that a test's command creates. */
 async function made(name: string): Promise<void> {
-  while (!existsSync(join(directory, name))) await Bun.sleep(20);
+  await until(`the file ${name}`, () => existsSync(join(directory, name)));
 }
 
 function isAlive(pid: number): boolean {
@@ -66,7 +61,7 @@ test.each([["lock", "--strict"], ["elect", "--once"], ["watch", "--initial"]])(
     await holder.printed("\n");
     holder.signal("SIGKILL");
     // It ends when the last process has closed standard output.
-    expect(await holder.ended).toBe(137);
+    expect(await holder.ended).toMatchObject({ code: 137 });
     expect(holder.out).toMatch(/^\d+ \d+ \d+\n$/);
   },
   60_000,
@@ -103,7 +98,7 @@ describe("zoon lock", () => {
         err: 'zoon: /locks/busy is locked by "host-7", and was not free within 200 ms\n',
       });
       holder.signal("SIGTERM");
-      expect(await holder.ended).toBe(0);
+      expect(await holder.ended).toMatchObject({ code: 0 });
       expect((await run("lock", "/locks/busy", "--try", "--", "true")).code).toBe(0);
     },
     60_000,
@@ -120,7 +115,7 @@ describe("zoon lock", () => {
     for (const holder of holders) await holder.printed("\n");
     expect((await run("lock", "/locks/two", "--holders", "2", "--try", "-q", "--", "true")).code).toBe(124);
     for (const each of [...readers, ...holders]) each.signal("SIGTERM");
-    for (const each of [...readers, ...holders]) expect(await each.ended).toBe(0);
+    for (const each of [...readers, ...holders]) expect(await each.ended).toMatchObject({ code: 0 });
   }, 60_000);
 
   test("passes TERM on, waits for the command, and releases only then", async () => {
@@ -130,8 +125,8 @@ describe("zoon lock", () => {
     await holder.printed("on\n");
     const next = start("lock", "/locks/order", ...sh(`test -e ${directory}/cleaned && echo after`));
     holder.signal("SIGTERM");
-    expect(await holder.ended).toBe(5);
-    expect(await next.ended).toBe(0);
+    expect(await holder.ended).toMatchObject({ code: 5 });
+    expect(await next.ended).toMatchObject({ code: 0 });
     expect(next.out).toBe("after\n");
   }, 60_000);
 
@@ -139,9 +134,12 @@ describe("zoon lock", () => {
     const holder = start("lock", "/locks/wait");
     await holder.printed("\n");
     const waiting = start("lock", "/locks/wait", "--", "true");
-    while ((await zk.getChildren("/locks/wait")).children.length < 2) await Bun.sleep(20);
+    await until(
+      "the second contender",
+      async () => (await zk.getChildren("/locks/wait")).children.length >= 2,
+    );
     waiting.signal("SIGINT");
-    expect(await waiting.ended).toBe(130);
+    expect(await waiting.ended).toMatchObject({ code: 130 });
     expect((await zk.getChildren("/locks/wait")).children.length).toBe(1);
     holder.signal("SIGTERM");
     await holder.ended;
@@ -153,7 +151,7 @@ describe("zoon lock", () => {
     const pids = holder.out.trim().split(" ").map(Number);
     const [node] = (await zk.getChildren("/locks/deleted")).children;
     await zk.delete(`/locks/deleted/${node}`);
-    expect(await holder.ended).toBe(123);
+    expect(await holder.ended).toMatchObject({ code: 123 });
     expect(pids.filter(isAlive)).toEqual([]);
     expect(holder.err).toContain("zoon: the lock /locks/deleted was lost: ");
   }, 60_000);
@@ -166,12 +164,12 @@ describe("zoon lock", () => {
       await client.create("/there", null);
       const script = `trap "touch ${directory}/told" TERM; echo on; while :; do sleep 0.05; done`;
       const flags = ["--session-timeout", "4s", "--grace", "500ms"];
-      const holder = new RunningProcess(
-        [...zoonCommand, "lock", "-s", own.address, ...flags, "/lock", ...sh(script)],
+      const holder = startProcess(
+        [zoonBinary, "lock", "-s", own.address, ...flags, "/lock", ...sh(script)],
       );
       await holder.printed("on\n");
       await Promise.all([own.kill(), client.close()]);
-      expect(await holder.ended).toBe(123);
+      expect(await holder.ended).toMatchObject({ code: 123 });
       await made("told");
     },
     60_000,
@@ -188,7 +186,7 @@ describe("zoon lock", () => {
     const pids = /hello Ann (\d+) (\d+)/.exec(holder.screen.lines.join("\n"))!.slice(1).map(Number);
     const [node] = (await zk.getChildren("/locks/tty")).children;
     await zk.delete(`/locks/tty/${node}`);
-    expect(await holder.exited).toBe(123);
+    expect(await holder.ended).toMatchObject({ code: 123 });
     expect(pids.map(isAlive)).toEqual([false, false]);
     await holder.end();
   }, 60_000);
@@ -201,9 +199,12 @@ describe("zoon lock", () => {
     await holder.line(/^pids /);
     const pids = /pids (\d+) (\d+)/.exec(holder.screen.lines.join("\n"))!.slice(1).map(Number);
     // A shell can lose a signal that comes while it starts a process.
-    while (pids.some((pid) => readFileSync(`/proc/${pid}/comm`, "latin1") !== "sleep\n")) await Bun.sleep(5);
+    await until(
+      "the commands to start",
+      () => !pids.some((pid) => readFileSync(`/proc/${pid}/comm`, "latin1") !== "sleep\n"),
+    );
     holder.type("\x03");
-    expect(await holder.exited).toBe(130);
+    expect(await holder.ended).toMatchObject({ code: 130 });
     expect(pids.map(isAlive)).toEqual([false, false]);
     await holder.end();
   }, 60_000);
@@ -222,7 +223,7 @@ describe("zoon lock", () => {
     await holder.printed("done\n");
     expect((await run("lock", "/locks/hold", "--try", "-q", "--", "true")).code).toBe(124);
     holder.signal("SIGTERM");
-    expect(await holder.ended).toBe(0);
+    expect(await holder.ended).toMatchObject({ code: 0 });
     expect((await run("lock", "/locks/hold", "--try", "-q", "--", "true")).code).toBe(0);
   }, 60_000);
 
@@ -230,22 +231,23 @@ describe("zoon lock", () => {
     const clientPort = await freePort();
     const late = ["-s", `127.0.0.1:${clientPort}`, "/late", "--", "echo", "done"];
     const commands = [["lock"], ["elect"], ["watch", "--initial", "--once"]].map((words) =>
-      new RunningProcess([...zoonCommand, ...words, ...late])
+      startZoon([...words, ...late])
     );
-    const stopped = new RunningProcess([...zoonCommand, "watch", ...late]);
-    while (![...commands, stopped].every(({ err }) => err.endsWith("waiting for a server\n"))) {
-      await Bun.sleep(20);
-    }
+    const stopped = startZoon(["watch", ...late]);
+    await until(
+      "the commands to say that they wait",
+      () => [...commands, stopped].every(({ err }) => err.endsWith("waiting for a server\n")),
+    );
     stopped.signal("SIGTERM");
-    expect(await stopped.ended).toBe(143);
+    expect(await stopped.ended).toMatchObject({ code: 143 });
     const own = await startOwnServer({ clientPort });
-    for (const command of commands) expect(await command.ended).toBe(0);
+    for (const command of commands) expect(await command.ended).toMatchObject({ code: 0 });
     await own.stop();
   }, 60_000);
 
   test("has exit codes for each failure: no server 125, no such command 127, wrong usage 2", async () => {
     const nowhere = await runProcess([
-      ...zoonCommand,
+      zoonBinary,
       "lock",
       "-s",
       "127.0.0.1:1",
@@ -263,33 +265,26 @@ describe("zoon lock", () => {
 });
 
 test("a signal ends a command whose server has stopped answering", async () => {
-  const [host, port] = server.address.split(":");
   // Passes on nothing but the connect request and its answer.
   let unanswered = 0;
-  const clients: Socket[] = [];
-  const mute = createServer((client) => {
-    clients.push(client);
-    const upstream = createConnection(Number(port), host);
-    upstream.once("data", (answer) => client.write(answer));
-    client.once("data", (request) => {
-      upstream.write(request);
-      client.once("data", () => unanswered++);
-    });
-    for (const socket of [client, upstream]) socket.on("error", () => {});
+  const mute = await startProxy(server.address, () => {
+    let requests = 0;
+    return {
+      onRequest() {
+        if (++requests === 2) unanswered++;
+        if (requests > 1) return null;
+      },
+    };
   });
-  await new Promise<void>((done) => mute.listen(0, "127.0.0.1", done));
-  const address = `127.0.0.1:${(mute.address() as AddressInfo).port}`;
+  const { address } = mute;
   const commands = [["lock", "/a", "--try"], ["barrier", "/a", "--set"], ["discover", "/a"], ["watch", "/a"]];
-  const running = commands.map(([command, ...rest]) =>
-    new RunningProcess([...zoonCommand, command, "-s", address, ...rest])
-  );
-  while (unanswered < commands.length) await Bun.sleep(20);
+  const running = commands.map(([command, ...rest]) => startZoon([command, "-s", address, ...rest]));
+  await until("a request of each command", () => unanswered >= commands.length);
   for (const each of running) each.signal("SIGTERM");
   // They would wait 5 s for an answer to the end of their sessions.
   await Bun.sleep(200);
   mute.close();
-  for (const client of clients) client.destroy();
-  for (const each of running) expect(await each.ended).toBe(143);
+  for (const each of running) expect(await each.ended).toMatchObject({ code: 143 });
 }, 60_000);
 
 describe("zoon elect", () => {
@@ -312,18 +307,21 @@ describe("zoon elect", () => {
       "two",
       ...sh('echo "lead $ZOON_LEADER_PATH"; sleep 0.2'),
     );
-    while ((await zk.getChildren("/leaders/a")).children.length < 2) await Bun.sleep(20);
+    await until(
+      "the second candidate",
+      async () => (await zk.getChildren("/leaders/a")).children.length >= 2,
+    );
     expect(await run("elect", "/leaders/a", "--timeout", "100ms")).toMatchObject({
       code: 124,
       err: "zoon: not elected within 100 ms: one leads /leaders/a\n",
     });
     first.signal("SIGTERM");
-    expect(await first.ended).toBe(0);
-    expect(await second.ended).toBe(0);
+    expect(await first.ended).toMatchObject({ code: 0 });
+    expect(await second.ended).toMatchObject({ code: 0 });
     expect(second.out).toBe("lead /leaders/a\n");
     await observer.printed("two\nnobody\n");
     observer.signal("SIGTERM");
-    expect(await observer.ended).toBe(143);
+    expect(await observer.ended).toMatchObject({ code: 143 });
   }, 60_000);
 
   test("campaigns again after it has lost leadership, or ends with 123 for --once", async () => {
@@ -333,11 +331,11 @@ describe("zoon elect", () => {
     await zk.delete(leader.out.trim().split(" ")[1]);
     await leader.printed("\nterm ");
     leader.signal("SIGTERM");
-    expect(await leader.ended).toBe(143);
+    expect(await leader.ended).toMatchObject({ code: 143 });
     const once = start("elect", "/leaders/b", "--once", ...sh(script));
     await once.printed("\n");
     await zk.delete(once.out.trim().split(" ")[1]);
-    expect(await once.ended).toBe(123);
+    expect(await once.ended).toMatchObject({ code: 123 });
   }, 60_000);
 });
 
@@ -352,7 +350,7 @@ describe("zoon barrier", () => {
     });
     const waiting = start("barrier", "/gate");
     expect((await run("barrier", "/gate", "--remove")).code).toBe(0);
-    expect(await waiting.ended).toBe(0);
+    expect(await waiting.ended).toMatchObject({ code: 0 });
   }, 60_000);
 
   test("--count starts and ends all programs together", async () => {
@@ -361,9 +359,9 @@ describe("zoon barrier", () => {
     const quick = member("quick", "0");
     expect(existsSync(join(directory, "quick"))).toBe(false);
     const slow = member("slow", "0.5");
-    expect(await quick.ended).toBe(0);
+    expect(await quick.ended).toMatchObject({ code: 0 });
     expect(existsSync(join(directory, "slow"))).toBe(true);
-    expect(await slow.ended).toBe(0);
+    expect(await slow.ended).toMatchObject({ code: 0 });
     expect((await run("barrier", "/step", "--", "true")).code).toBe(2);
   }, 60_000);
 });
@@ -394,7 +392,7 @@ describe("zoon discover", () => {
       payload: { zone: "a" },
     }]);
     writeFileSync(join(directory, "stop"), "");
-    expect(await service.ended).toBe(4);
+    expect(await service.ended).toMatchObject({ code: 4 });
     expect(await run("discover", "/services", "api")).toEqual({ code: 1, out: "", err: "" });
   }, 60_000);
 
@@ -408,7 +406,7 @@ describe("zoon discover", () => {
       err: "zoon: no instance of db in /later within 200 ms\n",
     });
     await instance.update({ enabled: true });
-    expect([await waiting.ended, waiting.out]).toEqual([0, "a:1\n"]);
+    expect([(await waiting.ended).code, waiting.out]).toEqual([0, "a:1\n"]);
     expect((await run("discover", "/later", "db", "--timeout", "0s")).out).toBe("a:1\n");
   }, 60_000);
 
@@ -423,7 +421,7 @@ describe("zoon discover", () => {
 test("Tab offers the paths of znodes, and nothing without a server", async () => {
   await zk.create("/tab/one/below", null, { parents: true });
   const complete = async (servers: string) =>
-    (await runProcess([...zoonCommand, "complete", "--", "shell", "-s", servers, "get", "/tab/o"])).out;
+    (await runZoon(["complete", "--", "shell", "-s", servers, "get", "/tab/o"])).out;
   // Tab does not wait for a slow machine.
   let offered;
   do offered = await complete(server.address); while (offered === ":4\n");

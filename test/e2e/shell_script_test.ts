@@ -9,17 +9,11 @@ import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { expectFailure } from "../kit/failure.ts";
 import { Chance } from "../kit/chance.ts";
+import { type RunningProcess, type RunOptions, runProcess } from "../kit/process.ts";
 import type { RunningServer } from "../kit/server.ts";
-import {
-  RunningProcess,
-  type RunOptions,
-  runProcess,
-  runShell,
-  shellCommand,
-  startOwnServer,
-  useShellFixture,
-  zoonCommand,
-} from "./shell_harness.ts";
+import { until } from "../kit/wait.ts";
+import { startZoon, zoonBinary } from "../kit/zoon.ts";
+import { runShell, startOwnServer, useShellFixture } from "./shell_harness.ts";
 
 setDefaultTimeout(60_000);
 
@@ -34,7 +28,7 @@ const textOf = async (path: string) => (await fixture.zk.getData(path)).text;
  * Runs a line of sh, in which `zoon` is the program under test and the server is named by the environment.
  */
 const sh = (line: string) =>
-  runProcess(["sh", "-c", `zoon() { ${zoonCommand.map(shellWord).join(" ")} "$@"; }; ${line}`], {
+  runProcess(["sh", "-c", `zoon() { ${shellWord(zoonBinary)} "$@"; }; ${line}`], {
     env: { ZOON_SERVER: fixture.server.address },
   });
 
@@ -279,11 +273,14 @@ describe("wait", () => {
     at = fixture.server,
     flags: readonly string[] = [],
   ): Promise<RunningProcess> {
-    const child = new RunningProcess([...shellCommand, "-s", at.address, ...flags, "-f", fileOf(script)]);
+    const child = startZoon(["shell", "-s", at.address, ...flags, "-f", fileOf(script)]);
     const path = /wait (\S+)/.exec(script)![1];
     let hasEnded = false;
     void child.ended.then(() => hasEnded = true);
-    while (!hasEnded && !(await fourLetterWord(at, "wchp")).split("\n").includes(path)) await Bun.sleep(10);
+    await until(
+      "the watch of the shell",
+      async () => hasEnded || (await fourLetterWord(at, "wchp")).split("\n").includes(path),
+    );
     return child;
   }
 
@@ -300,7 +297,7 @@ describe("wait", () => {
     const { path } = await fixture.zk.create("/w", "", { sequential: true });
     const child = await waiting(`wait ${path}${condition}`);
     await change(`${path}${condition}`.split(" ")[0]);
-    expect([await child.ended, child.err]).toEqual([0, ""]);
+    expect([(await child.ended).code, child.err]).toEqual([0, ""]);
   });
 
   test("does not poll", async () => {
@@ -319,7 +316,7 @@ describe("wait", () => {
     await using other = await connect(second.address);
     for (let count = 0; count < 10; count++) await other.create("/n", null, { sequential: true });
     await other.create("/later");
-    expect([await plain.ended, await member.ended]).toEqual([0, 3]);
+    expect([(await plain.ended).code, await member.ended]).toEqual([0, 3]);
     expect(member.err).toContain("has lost its ephemeral znodes, such as /me");
     await other.close();
     await second.stop();

@@ -1,21 +1,14 @@
 /** `zoon shell` with slips, lost replies, copies and scripts that run twice. */
 import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { symlinkSync, writeFileSync } from "node:fs";
-import { connect as dial, createServer } from "node:net";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import {
-  RunningProcess,
-  runProcess,
-  runShell,
-  shellCommand,
-  startOwnServer,
-  useShellFixture,
-  withoutReport,
-  zoonCommand,
-} from "./shell_harness.ts";
+import { runProcess, startProcess } from "../kit/process.ts";
+import { startProxy } from "../kit/proxy.ts";
+import { until } from "../kit/wait.ts";
+import { runShell, startOwnServer, useShellFixture, withoutReport } from "./shell_harness.ts";
 import { expectFailure } from "../kit/failure.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 
 setDefaultTimeout(60_000);
 
@@ -84,7 +77,7 @@ describe("a copy", () => {
       err: "",
     });
     await runProcess([
-      ...zoonCommand,
+      zoonBinary,
       "undelete",
       "/lost",
       "-s",
@@ -140,25 +133,17 @@ describe("a lost reply", () => {
    */
   async function runCut(script: string, ...flags: string[]) {
     let state = "waiting" as "waiting" | "armed" | "done";
-    const proxy = createServer((client) => {
-      const upstream = dial(fixture.server.port, "127.0.0.1");
-      client.on("data", (bytes) => {
-        if (state === "waiting" && bytes.includes("/cut")) state = "armed";
-        upstream.write(bytes);
-      });
-      upstream.on("data", (bytes) => {
-        if (state !== "armed") return void client.write(bytes);
+    using proxy = await startProxy(fixture.server.address, (cut) => ({
+      onRequest(frame) {
+        if (state === "waiting" && frame.includes("/cut")) state = "armed";
+      },
+      onReply() {
+        if (state !== "armed") return;
         state = "done";
-        client.destroy();
-      });
-      for (const [one, other] of [[client, upstream], [upstream, client]]) {
-        one.on("error", () => {}).on("close", () => other.end());
-      }
-    });
-    await new Promise<void>((done) => proxy.listen(0, "127.0.0.1", done));
-    const { port } = proxy.address() as { port: number };
-    const result = await runShell(["-s", `127.0.0.1:${port}`, ...flags], { input: script });
-    proxy.close();
+        cut();
+      },
+    }));
+    const result = await runShell(["-s", proxy.address, ...flags], { input: script });
     expect(state).toBe("done");
     return result;
   }
@@ -197,18 +182,10 @@ describe("a lost reply", () => {
 
 test("wait waits for a server that is not up yet", async () => {
   const port = await freePort();
-  const waiting = new RunningProcess([
-    ...shellCommand,
-    "-s",
-    `127.0.0.1:${port}`,
-    "wait",
-    "/zookeeper",
-    "--timeout",
-    "50s",
-  ]);
-  while (waiting.err === "") await Bun.sleep(20);
+  const waiting = startZoon(["shell", "-s", `127.0.0.1:${port}`, "wait", "/zookeeper", "--timeout", "50s"]);
+  await until("the shell to say that it waits", () => waiting.err !== "");
   const late = await startOwnServer({ clientPort: port });
-  const code = await waiting.ended;
+  const { code } = await waiting.ended;
   await late.stop();
   expect(code).toBe(0);
   expect(waiting.err).toContain("Waiting for a server");
@@ -217,12 +194,10 @@ test("wait waits for a server that is not up yet", async () => {
 test("as zkCli.sh, a script with a Latin-1 byte runs and ends", async () => {
   const link = join(directory, "zkCli.sh");
   symlinkSync(zoonBinary, link);
-  const child = Bun.spawn([link, "-server", fixture.server.address], {
-    stdin: Buffer.from("create /latin caf\xe9\n", "latin1"),
-    stdout: "ignore",
-    stderr: "ignore",
+  const child = startProcess([link, "-server", fixture.server.address], {
+    input: Buffer.from("create /latin caf\xe9\n", "latin1"),
   });
-  expect([await child.exited, (await fixture.zk.getData("/latin")).text]).toEqual([0, "caf\ufffd"]);
+  expect([(await child.ended).code, (await fixture.zk.getData("/latin")).text]).toEqual([0, "caf\ufffd"]);
 });
 
 test.each([
@@ -235,7 +210,7 @@ test.each([
   ["status -hzk1", "-s HOST"],
   ["backup save -h zk1 file", "-s zk1"],
 ])("zoon %s ends with 2, and names %s", async (words, advice) => {
-  expect(await runProcess([...zoonCommand, ...words.split(" ")])).toEqual({
+  expect(await runZoon([...words.split(" ")])).toEqual({
     code: 2,
     out: "",
     err: expect.stringContaining(advice),

@@ -1,15 +1,17 @@
 /** The shell's commands for whole subtrees, files and credentials, as single commands of scripts. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import { type RunOptions, runShell, type TestServer, testServer, withoutReport } from "./shell_harness.ts";
+import type { RunOptions } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
+import { runShell, type TestServer, testServer, withoutReport } from "./shell_harness.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
-const directory = mkdtempSync(join(tmpdir(), "zoon-shell-files-"));
+const directory = makeTempDir();
 
 beforeAll(async () => {
   server = await testServer();
@@ -19,7 +21,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-  rmSync(directory, { recursive: true });
 }, 60_000);
 
 const run = (words: readonly string[], options?: RunOptions) =>
@@ -227,7 +228,7 @@ describe("files", () => {
       `echo mine > "$1"; touch ${directory}/started; while [ ! -e ${directory}/go ]; do sleep 0.05; done`,
     );
     const edited = run(["edit", "/text"], { env: { VISUAL: `sh ${script}` } });
-    while (!(await Bun.file(`${directory}/started`).exists())) await Bun.sleep(20);
+    await until("the editor to start", async () => (await Bun.file(`${directory}/started`).exists()));
     await zk.setData("/text", "theirs");
     writeFileSync(join(directory, "go"), "");
     const { err, code } = await edited;

@@ -1,18 +1,11 @@
 /** `zoon shell` as a process, one-shot and with scripts, against a real server. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { spawn } from "node:child_process";
 import { createServer } from "node:net";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import {
-  haveApache,
-  type RunOptions,
-  runProcess,
-  runShell as runAny,
-  shellCommand,
-  type TestServer,
-  testServer,
-} from "./shell_harness.ts";
+import { type RunOptions, runProcess } from "../kit/process.ts";
+import { startZoon } from "../kit/zoon.ts";
+import { haveApache, runShell as runAny, type TestServer, testServer } from "./shell_harness.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
@@ -197,17 +190,14 @@ describe("a script", () => {
 describe("SIGINT", () => {
   test("ends a script and its session at once", async () => {
     const path = `${base}/interrupted`;
-    const child = spawn(shellCommand[0], [...shellCommand.slice(1), "-s", server.address], {
-      stdio: ["pipe", "pipe", "inherit"],
-      env: { ...process.env, ZOON_HISTORY: "" },
+    const child = startZoon(["shell", "-s", server.address], {
+      keepsInputOpen: true,
     });
-    const ended = new Promise<number | null>((done) => child.once("close", (code) => done(code)));
-    const created = new Promise((done) => child.stdout.once("data", done));
-    child.stdin.write(`create -e ${path}\n`);
-    await created;
+    child.child.stdin!.write(`create -e ${path}\n`);
+    await child.printed(path);
     expect(await zk.exists(path)).not.toBeNull();
-    child.kill("SIGINT");
-    expect(await ended).toBe(130);
+    child.signal("SIGINT");
+    expect(await child.ended).toMatchObject({ code: 130 });
     expect(await zk.exists(path)).toBeNull();
   }, 30_000);
 });
@@ -271,7 +261,13 @@ describe("large work", () => {
       for (let leaf = 0; leaf < leaves; leaf++) multi.create(`${big}/d${at}/${name}${leaf}`, null);
       return multi.commit();
     }));
-    const { out, err, code } = await runAny(["-s", server.address, "ls", "-R", big], { readDelayMs: 10 });
+    const child = startZoon(["shell", "-s", server.address, "ls", "-R", big]);
+    const stdout = child.child.stdout!;
+    stdout.on("data", () => {
+      stdout.pause();
+      setTimeout(() => stdout.resume(), 10);
+    });
+    const { out, err, code } = await child.ended;
     expect({ err, code }).toEqual({ err: "", code: 0 });
     expect(out.length).toBeGreaterThan(1_000_000);
     const paths = out.trimEnd().split("\n");
@@ -283,18 +279,10 @@ describe("large work", () => {
   }, 120_000);
 
   test("stops without a message when the reader closes its output", async () => {
-    const child = spawn(shellCommand[0], [...shellCommand.slice(1), "-s", server.address, "ls", "-R", big], {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, ZOON_HISTORY: "" },
-    });
-    const ended = new Promise<number | null>((done) => child.once("close", (code) => done(code)));
-    let err = "";
-    child.stderr.on("data", (chunk) => {
-      err += chunk;
-    });
-    child.stdout.once("data", () => child.stdout.destroy());
-    expect(await ended).toBe(0);
-    expect(err).toBe("");
+    const child = startZoon(["shell", "-s", server.address, "ls", "-R", big]);
+    const stdout = child.child.stdout!;
+    stdout.once("data", () => stdout.destroy());
+    expect(await child.ended).toMatchObject({ code: 0, err: "" });
   }, 60_000);
 });
 

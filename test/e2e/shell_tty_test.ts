@@ -1,13 +1,14 @@
 /** The interactive `zoon shell` on a pseudo-terminal: keys go in, a screen comes out. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import type { Screen } from "./screen.ts";
+import type { Screen } from "../kit/screen.ts";
 import type { RunningServer } from "../kit/server.ts";
-import { shellCommand, startOwnServer } from "./shell_harness.ts";
-import { TerminalRun } from "./terminal.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { zoonBinary } from "../kit/zoon.ts";
+import { startOwnServer } from "./shell_harness.ts";
+import { TerminalRun } from "../kit/terminal.ts";
 
 const columns = 100;
 const tab = "\t";
@@ -18,7 +19,7 @@ const up = "\x1b[A";
 /** A shell on a terminal. */
 class Session extends TerminalRun {
   constructor(args: readonly string[], env: Record<string, string>) {
-    super([...shellCommand, ...args], { columns, env });
+    super([zoonBinary, "shell", ...args], { columns, env });
   }
 
   /** Waits for the prompt with this number, and text typed after it. */
@@ -40,7 +41,7 @@ const sessions: Session[] = [];
 beforeAll(async () => {
   server = await startOwnServer();
   address = server.address;
-  home = mkdtempSync(join(tmpdir(), "zoon-shell-"));
+  home = makeTempDir();
   zk = await connect(address);
   for (const path of ["/app", "/apple", "/app/config", "/app/locks"]) await zk.create(path, null);
 }, 120_000);
@@ -52,7 +53,6 @@ afterEach(async () => {
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-  if (home !== undefined) rmSync(home, { recursive: true });
 }, 60_000);
 
 function open(args: readonly string[] = ["-s", address], env: Record<string, string> = {}): Session {
@@ -150,7 +150,7 @@ describe("the prompt", () => {
 
 test("a malformed connection string ends the shell with exit code 2", async () => {
   const shell = open(["-s", "a:b:c"]);
-  expect(await shell.exited).toBe(2);
+  expect(await shell.ended).toMatchObject({ code: 2 });
   await shell.line(/Cannot use the connection string "a:b:c"/);
 }, 60_000);
 
@@ -213,7 +213,7 @@ describe("keys", () => {
     await shell.line("Created /mine");
     await shell.prompt(1);
     shell.type(ctrlD);
-    expect(await shell.exited).toBe(0);
+    expect(await shell.ended).toMatchObject({ code: 0 });
     expect(await zk.exists("/mine")).toBeNull();
   }, 60_000);
 
@@ -221,7 +221,7 @@ describe("keys", () => {
     const shell = open();
     await shell.prompt(0);
     shell.type("create /fast one\rget /fast\rdelete /fast\rquit\r");
-    expect(await shell.exited).toBe(0);
+    expect(await shell.ended).toMatchObject({ code: 0 });
     expect(shell.screen.lines).toContain("one");
     expect(shell.screen.lines).toContain(`[zk: ${address}(CONNECTED) 1] get /fast`);
     expect(await zk.exists("/fast")).toBeNull();
@@ -272,7 +272,7 @@ describe("history", () => {
     first.type("history\r");
     await first.line("0 - addauth digest ***");
     first.type("quit\r");
-    expect(await first.exited).toBe(0);
+    expect(await first.ended).toMatchObject({ code: 0 });
     const file = join(home, ".zoon_history");
     expect(readFileSync(file, "utf8")).not.toContain("secret");
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -289,7 +289,7 @@ describe("history", () => {
     const shell = open(["-s", address], { HOME: join(home, "other"), ZOON_HISTORY: "" });
     await shell.prompt(0);
     shell.type("ls /\rquit\r");
-    expect(await shell.exited).toBe(0);
+    expect(await shell.ended).toMatchObject({ code: 0 });
     expect(existsSync(join(home, "other", ".zoon_history"))).toBe(false);
   }, 60_000);
 });
@@ -356,7 +356,7 @@ describe("large work", () => {
 
 describe("a server that goes away", () => {
   test("is waited for: the shell says so, reconnects by itself, and continues its session", async () => {
-    const dataDir = mkdtempSync(join(tmpdir(), "zoon-shell-server-"));
+    const dataDir = makeTempDir();
     let own = await startOwnServer({ dataDir });
     const { address: its, port } = own;
     const at = (state: string, number: number) => (screen: Screen) =>
@@ -378,12 +378,11 @@ describe("a server that goes away", () => {
       await shell.line("[/eph]");
     } finally {
       await own.kill();
-      rmSync(dataDir, { recursive: true, force: true });
     }
   }, 120_000);
 
   test("and returns without the session gets a new session, with the same ids", async () => {
-    const dataDirs = [1, 2].map(() => mkdtempSync(join(tmpdir(), "zoon-shell-server-")));
+    const dataDirs = [1, 2].map(() => makeTempDir());
     let own = await startOwnServer({ dataDir: dataDirs[0] });
     const { address: its, port } = own;
     try {
@@ -402,7 +401,6 @@ describe("a server that goes away", () => {
       await shell.line("digest: bob");
     } finally {
       await own.kill();
-      for (const dataDir of dataDirs) rmSync(dataDir, { recursive: true, force: true });
     }
   }, 120_000);
 });

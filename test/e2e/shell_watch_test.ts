@@ -1,11 +1,12 @@
 /** `zoon watch` as a process. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { once } from "node:events";
-import { type AddressInfo, createConnection, createServer } from "node:net";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Perms } from "../../src/protocol/acl.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
-import { RunningProcess, runProcess, type TestServer, testServer, zoonCommand } from "./shell_harness.ts";
+import { type RunningProcess, runProcess, startProcess } from "../kit/process.ts";
+import { startProxy } from "../kit/proxy.ts";
+import { runZoon, zoonBinary } from "../kit/zoon.ts";
+import { type TestServer, testServer } from "./shell_harness.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
@@ -20,7 +21,7 @@ afterAll(async () => {
   await server?.stop();
 }, 60_000);
 
-const words = (...args: string[]) => [...zoonCommand, "watch", "-s", server.address, ...args];
+const words = (...args: string[]) => [zoonBinary, "watch", "-s", server.address, ...args];
 
 /** Changes a znode until the watching process has reported it: only then its watch is known to be set. */
 async function changeUntil(watching: RunningProcess, path: string, text: string): Promise<void> {
@@ -36,42 +37,42 @@ async function changeUntil(watching: RunningProcess, path: string, text: string)
 describe("zoon watch", () => {
   test("prints a line for each event until a signal ends it", async () => {
     await zk.create("/tree", null);
-    const watching = new RunningProcess(words("-r", "/tree"));
+    const watching = startProcess(words("-r", "/tree"));
     await changeUntil(watching, "/tree", "NodeDataChanged /tree\n");
     await zk.create("/tree/two words", null);
     await watching.printed("NodeCreated /tree/two words\n");
     watching.signal("SIGTERM");
-    expect(await watching.ended).toBe(143);
+    expect(await watching.ended).toMatchObject({ code: 143 });
     expect(watching.err).toBe("");
   }, 60_000);
 
   test("--json --once prints one object and ends with 0", async () => {
     await zk.create("/once", null);
-    const watching = new RunningProcess(words("--json", "--once", "/once"));
+    const watching = startProcess(words("--json", "--once", "/once"));
     await changeUntil(watching, "/once", "\n");
-    expect(await watching.ended).toBe(0);
+    expect(await watching.ended).toMatchObject({ code: 0 });
     expect(JSON.parse(watching.out)).toMatchObject({ event: "NodeDataChanged", path: "/once" });
   }, 60_000);
 
   test("gives a command event, path and data, and ends with its exit code", async () => {
     await zk.create("/config", "port=1");
-    const watching = new RunningProcess(
+    const watching = startProcess(
       words("--data", "/config", "--", "sh", "-c", 'echo "$ZOON_EVENT $ZOON_PATH $(cat)"; exit 7'),
     );
     await changeUntil(watching, "/config", "NodeDataChanged /config again\n");
-    expect(await watching.ended).toBe(7);
+    expect(await watching.ended).toMatchObject({ code: 7 });
   }, 60_000);
 
   test("runs a command once more for all changes during a run", async () => {
     await zk.create("/busy", null);
-    const watching = new RunningProcess(
+    const watching = startProcess(
       words("--initial", "--data", "/busy", "--", "sh", "-c", 'echo "run $(cat)"; sleep 0.5'),
     );
     await watching.printed("run \n");
     for (const data of ["1", "2", "3"]) await zk.setData("/busy", data);
     await watching.printed("run 3\n");
     watching.signal("SIGTERM");
-    expect(await watching.ended).toBe(143);
+    expect(await watching.ended).toMatchObject({ code: 143 });
     expect(watching.out).toBe("run \nrun 3\n");
   }, 60_000);
 
@@ -98,31 +99,27 @@ describe("zoon watch", () => {
     const acl = [{ perms: Perms.all, scheme: "ip", id: "192.0.2.1" }];
     // A watch needs the permission to read, so the znode loses that permission during the first run.
     const script = 'echo "run $(cat)"; sleep 2';
-    const watching = new RunningProcess(words("/hidden", "--initial", "--data", "--", "sh", "-c", script));
+    const watching = startProcess(words("/hidden", "--initial", "--data", "--", "sh", "-c", script));
     await watching.printed("run secret\n");
     await zk.setData("/hidden", "new");
     await zk.setAcl("/hidden", acl);
-    expect([await watching.ended, watching.out]).toEqual([1, "run secret\n"]);
+    expect([(await watching.ended).code, watching.out]).toEqual([1, "run secret\n"]);
   }, 60_000);
 
   /** Watches through a proxy that breaks the connection at the first read of data. */
   async function watchAcrossCut(acceptsAgain: boolean, ...args: string[]) {
     let isCut = false;
-    const [host, port] = server.address.split(":");
-    const proxy = createServer((client) => {
-      if (isCut && !acceptsAgain) return void client.destroy();
-      const upstream = createConnection(Number(port), host).on("error", () => client.destroy());
-      upstream.pipe(client).on("error", () => upstream.destroy()).on("data", (request: Buffer) => {
-        if (isCut || request.readInt32BE(8) !== OpCode.getData) return void upstream.write(request);
-        isCut = true;
-        for (const socket of [client, upstream]) socket.destroy();
-      });
-    }).listen(0, "127.0.0.1");
-    await once(proxy, "listening");
-    const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-    const end = await runProcess([...zoonCommand, "watch", "-s", address, ...args, ...showData]);
-    proxy.close();
-    return end;
+    using proxy = await startProxy(server.address, (cut) => {
+      if (isCut && !acceptsAgain) return cut();
+      return {
+        onRequest(frame) {
+          if (isCut || frame.readInt32BE(8) !== OpCode.getData) return;
+          isCut = true;
+          cut();
+        },
+      };
+    });
+    return await runZoon(["watch", "-s", proxy.address, ...args, ...showData]);
   }
 
   test("runs a command only after the reconnect, if the read of its data was cut off", async () => {
@@ -137,10 +134,10 @@ describe("zoon watch", () => {
 
   test("passes signals on to the command and ends after it", async () => {
     const script = 'trap "echo stopping; exit 9" TERM; echo started; while :; do sleep 0.05; done';
-    const watching = new RunningProcess(words("--initial", "/busy", "--", "sh", "-c", script));
+    const watching = startProcess(words("--initial", "/busy", "--", "sh", "-c", script));
     await watching.printed("started\n");
     watching.signal("SIGTERM");
-    expect(await watching.ended).toBe(9);
+    expect(await watching.ended).toMatchObject({ code: 9 });
     expect(watching.out).toBe("started\nstopping\n");
   }, 60_000);
 

@@ -13,15 +13,18 @@ import type { NodeView } from "../../cli/lib/servers/node_view.ts";
 import { isPortFree } from "../../local_ensemble/free_port.ts";
 import { connect } from "../../mod.ts";
 import { startEnsemble } from "../../testing.ts";
-import { freshPath, type Run, runZoon } from "./process.ts";
+import type { RunningProcess } from "../kit/process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
+import { runZoon, startZoon } from "../kit/zoon.ts";
 
 setDefaultTimeout(60_000);
 
 const bun = process.execPath;
-const files = freshPath();
-const ensembleDir = freshPath();
+const files = makeTempPath();
+const ensembleDir = makeTempPath();
 const env: Record<string, string> = { ZOON_ENSEMBLE_DIR: ensembleDir };
-let launcher: Run;
+let launcher: RunningProcess;
 
 /** @returns The file's path. */
 function writeFile(name: string, text: string): string {
@@ -29,9 +32,8 @@ function writeFile(name: string, text: string): string {
   return join(files, name);
 }
 
-async function zoon(...words: string[]) {
-  const run = runZoon(words, { env });
-  return { code: (await run.ended).code, out: run.stdout(), err: run.stderr() };
+function zoon(...words: string[]) {
+  return runZoon(words, { env });
 }
 
 /** @returns The output of a command that must succeed. */
@@ -49,7 +51,7 @@ beforeAll(async () => {
   mkdirSync(files);
   mkdirSync(ensembleDir);
   writeFileSync(join(ensembleDir, ".DS_Store"), "");
-  launcher = runZoon(["ensemble", "--base-port", "0", "--data-dir", ensembleDir, "--json"]);
+  launcher = startZoon(["ensemble", "--base-port", "0", "--data-dir", ensembleDir, "--json"]);
   env.ZOON_SERVER = JSON.parse((await launcher.line(/.*"event":"ready".*/))[0]).connectionString;
 });
 
@@ -92,12 +94,12 @@ test("the processes of a command end when zoon lock is killed", async () => {
   const detached = process.platform === "win32";
   const wrapper = writeFile(
     "wrapper.js",
-    `await Bun.spawn(${JSON.stringify([bun, "-e", worker])}, { detached: ${detached} }).exited;`,
+    `await Bun.spawn(${JSON.stringify([bun, "-e", worker])}, { detached: ${detached} }).ended;`,
   );
-  const lock = runZoon(["lock", "/lock", "--", bun, wrapper], { env });
+  const lock = startZoon(["lock", "/lock", "--", bun, wrapper], { env });
   const [connection]: Socket[] = await once(listener, "connection");
   const closed = new Promise((done) => connection.on("error", () => {}).once("close", done).resume());
-  lock.child.kill("SIGKILL");
+  lock.signal("SIGKILL");
   await closed;
   listener.close();
   expect(connection.destroyed).toBe(true);
@@ -146,13 +148,13 @@ test("no node outlives a killed launcher, not even a paused one", async () => {
   await succeed("ensemble", "pause", "1");
   expect(await countBusy()).toBe(3);
   await launcher.stop("SIGKILL");
-  while (await countBusy() > 0) await Bun.sleep(50);
+  await until("the ports to be free", async () => await countBusy() === 0);
 });
 
 test("a temporary ensemble runs zoon by its name, and passes on the output and the exit code", async () => {
-  const run = runZoon("ensemble 1 -- zoon shell ls /");
-  expect([(await run.ended).code, run.stdout(), run.stderr()]).toEqual([0, "[zookeeper]\n", ""]);
-  expect((await runZoon(["ensemble", "1", "--", bun, "-e", "process.exit(7)"]).ended).code).toBe(7);
+  const run = startZoon("ensemble 1 -- zoon shell ls /");
+  expect([(await run.ended).code, run.out, run.err]).toEqual([0, "[zookeeper]\n", ""]);
+  expect((await runZoon(["ensemble", "1", "--", bun, "-e", "process.exit(7)"])).code).toBe(7);
 });
 
 test("zoon/testing starts servers, pauses one and kills one", async () => {

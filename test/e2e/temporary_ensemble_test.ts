@@ -1,17 +1,16 @@
 /** `zoon ensemble -- COMMAND` and `zoon bench --servers`. */
 import { expect, test } from "bun:test";
-import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import type { Report } from "../../cli/bench/report/report.ts";
 import { connectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
-import { zoonBinary } from "../kit/zoon.ts";
-import { freshPath, runZoon } from "./process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { startZoon, zoonBinary } from "../kit/zoon.ts";
 
 /** Runs zoon in an empty directory, which is its TMPDIR, too. */
 function start(words: string, ...more: string[]) {
-  const cwd = freshPath();
-  mkdirSync(cwd);
-  const run = runZoon([...words.split(" "), ...more], { cwd, env: { TMPDIR: cwd, ZOON: zoonBinary } });
-  return { ...run, files: () => readdirSync(cwd) };
+  const cwd = makeTempDir();
+  const run = startZoon([...words.split(" "), ...more], { cwd, env: { TMPDIR: cwd, ZOON: zoonBinary } });
+  return Object.assign(run, { files: () => readdirSync(cwd) });
 }
 
 const brief = "--warmup 100ms --connections 3 --keys 10 --rate 100 --mix set --json";
@@ -20,7 +19,7 @@ test("the command has the output and the exit code, and can kill the leader from
   const script = 'cd / && "$ZOON" ensemble kill leader && "$ZOON" shell ls / && exit 7';
   const run = start("ensemble -- sh -c", script);
   expect((await run.ended).code).toBe(7);
-  expect(run.stdout()).toMatch(/^node \d is killed\n\[zookeeper\]\n$/);
+  expect(run.out).toMatch(/^node \d is killed\n\[zookeeper\]\n$/);
   expect(run.files()).toEqual([]);
 });
 
@@ -37,8 +36,8 @@ test.each(["SIGINT", "SIGKILL"] as const)("%s leaves no server and no file", asy
 
 test("a server that cannot start has its log shown, and the command does not run", async () => {
   const run = start("ensemble 1 --set dataLogDir=/dev/null/log -- echo ran");
-  expect([(await run.ended).code, run.stdout(), run.files()]).toEqual([125, "", []]);
-  expect(run.stderr()).toMatch(/log 1: .*\/dev\/null/);
+  expect([(await run.ended).code, run.out, run.files()]).toEqual([125, "", []]);
+  expect(run.err).toMatch(/log 1: .*\/dev\/null/);
 });
 
 test.each([
@@ -46,8 +45,8 @@ test.each([
   ["bench --servers 1 --set forceSync=yes,no", "forceSync must be yes or no"],
 ])("a setting that the servers would ignore is refused: %s", async (words, advice) => {
   const run = start(words);
-  expect([(await run.ended).code, run.stdout(), run.files()]).toEqual([2, "", []]);
-  expect(run.stderr()).toContain(advice);
+  expect([(await run.ended).code, run.out, run.files()]).toEqual([2, "", []]);
+  expect(run.err).toContain(advice);
 });
 
 test("a directory that was named stays", async () => {
@@ -58,7 +57,7 @@ test("a directory that was named stays", async () => {
 test("the bench starts servers for each size, with the keys and the disk that were asked for", async () => {
   const run = start(`bench --servers 1,2 --fsync-delay 20ms --set tickTime=700 --duration 400ms ${brief}`);
   await run.ended;
-  const { clusters, results }: Report = JSON.parse(run.stdout());
+  const { clusters, results }: Report = JSON.parse(run.out);
   const ticks = clusters.map(({ servers }) => servers.map(({ configuration }) => configuration?.tickTime));
   expect(ticks).toEqual([["700"], ["700", "700"]]);
   expect(results.map(({ clusterIndex, all }) => [clusterIndex, all.p50Ms! >= 20])).toEqual([[0, true], [
@@ -72,7 +71,7 @@ test("the bench starts servers for each size, with the keys and the disk that we
 test("the bench compares ensembles with and without observers", async () => {
   const run = start(`bench --servers 1 --observers 0,1 --duration 400ms ${brief}`);
   await run.ended;
-  const { clusters, variants }: Report = JSON.parse(run.stdout());
+  const { clusters, variants }: Report = JSON.parse(run.out);
   expect(variants.map(({ name }) => name)).toEqual(["0 observers", "1 observer"]);
   expect(clusters[1].servers.map(({ mode }) => mode)).toEqual(["leader", "observer"]);
 });
@@ -81,7 +80,7 @@ test("each value of --vary gets its servers, and each round its fault", async ()
   const fault = "--fault kill:1@100ms+100ms --goal max<20s --rounds 2 --duration 1s";
   const run = start(`bench --servers 3 --vary tickTime=600,700 ${fault} ${brief}`);
   const { code } = await run.ended;
-  const { clusters, results, variants }: Report = JSON.parse(run.stdout());
+  const { clusters, results, variants }: Report = JSON.parse(run.out);
   expect(clusters.map(({ servers }) => servers[0].configuration?.tickTime)).toEqual(["600", "700"]);
   expect(variants.map(({ name, rounds }) => [name, rounds.length])).toEqual([["tickTime=600", 2], [
     "tickTime=700",
@@ -101,8 +100,8 @@ test.if(existsSync("/dev/shm"))(
       "bench --servers 3 --data-dir /dev/shm --fault kill:leader@500ms --duration 2s --rate 100",
     );
     await run.ended;
-    expect(run.stdout()).toMatch(/^during /m);
-    expect(run.stdout()).toContain("the leader, was killed");
-    expect(run.stdout()).toContain("/dev/shm is in memory");
+    expect(run.out).toMatch(/^during /m);
+    expect(run.out).toContain("the leader, was killed");
+    expect(run.out).toContain("/dev/shm is in memory");
   },
 );

@@ -1,12 +1,13 @@
 /** `zoon/testing`: tests start servers, break them, and leave nothing behind. */
-import { spawn, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { Mutex } from "../../recipes.ts";
 import { startEnsemble } from "../../testing.ts";
+import { runProcessSync, startProcess } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
 
 setDefaultTimeout(60_000);
 
@@ -80,9 +81,9 @@ test("servers that cannot start say why, and a wrong number is refused", async (
 });
 
 test("nothing is left when the test's process is killed, not even a paused server", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-killed-"));
+  const directory = makeTempDir();
   // Not even what was left of an earlier run whose helper process was killed.
-  const leftover = join(directory, `zoon-testing-${spawnSync("true").pid}-abc`);
+  const leftover = join(directory, `zoon-testing-${await findEndedPid()}-abc`);
   mkdirSync(leftover);
   utimesSync(leftover, 0, 0);
   const program = `
@@ -91,21 +92,19 @@ test("nothing is left when the test's process is killed, not even a paused serve
     await servers[0].pause();
     console.log("paused");
     setInterval(() => {}, 1000);`;
-  const child = spawn(process.execPath, ["-e", program], {
-    cwd: root,
-    env: { ...process.env, TMPDIR: directory },
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  await new Promise((done) => child.stdout.once("data", done));
+  const child = startProcess([process.execPath, "-e", program], { cwd: root, env: { TMPDIR: directory } });
+  await child.printed("paused");
   expect(readdirSync(directory).length).toBe(2);
   expect(processes().includes(directory)).toBe(true);
-  child.kill("SIGKILL");
-  while (readdirSync(directory).length > 0 || processes().includes(directory)) await Bun.sleep(20);
-  rmSync(directory, { recursive: true });
+  child.signal("SIGKILL");
+  await until(
+    "the servers and their directories to go",
+    () => readdirSync(directory).length === 0 && !processes().includes(directory),
+  );
 });
 
 test("the servers outlive a test that times out, and end with the test process", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-timeout-"));
+  const directory = makeTempDir();
   const file = join(directory, "slow.test.ts");
   writeFileSync(
     file,
@@ -120,15 +119,27 @@ test("the servers outlive a test that times out, and end with the test process",
       await (await connect(ensemble.connectionString)).close();
     }, 20_000);`,
   );
-  const env = { ...process.env, TMPDIR: directory };
-  const { stderr } = spawnSync(process.execPath, ["test", file], { cwd: directory, env, encoding: "utf8" });
-  expect(stderr).toMatch(/timed out[^]* 1 pass\n 1 fail/);
+  const env = { TMPDIR: directory };
+  const { err } = runProcessSync([process.execPath, "test", file], {
+    cwd: directory,
+    replacesEnv: true,
+    env,
+  });
+  expect(err).toMatch(/timed out[^]* 1 pass\n 1 fail/);
   const hasServers = () => readdirSync(directory).some((name) => name.startsWith("zoon-testing-"));
-  while (hasServers() || processes().includes(directory)) await Bun.sleep(20);
-  rmSync(directory, { recursive: true });
+  await until(
+    "the servers and their directories to go",
+    () => !hasServers() && !processes().includes(directory),
+  );
 });
+
+async function findEndedPid(): Promise<number> {
+  const child = startProcess(["true"]);
+  await child.ended;
+  return child.pid;
+}
 
 /** The command lines of all processes. */
 function processes(): string {
-  return spawnSync("ps", ["-A", "-o", "args"], { encoding: "utf8" }).stdout;
+  return runProcessSync(["ps", "-A", "-o", "args"]).out;
 }

@@ -1,29 +1,30 @@
 /** `zoon top` on a terminal and without one. */
 import { expect, test } from "bun:test";
-import { freshPath, runZoon, startServer } from "./process.ts";
 import { zoonBinary } from "../kit/zoon.ts";
-import { TerminalRun } from "./terminal.ts";
+import { startServer } from "../kit/server.ts";
+import { TerminalRun } from "../kit/terminal.ts";
+import { startZoon } from "../kit/zoon.ts";
 
 test("top shows a live screen of 80 columns until q or Ctrl-C, and one object per interval with --json", async () => {
-  const server = await startServer(freshPath(), ["--four-letter-words", "*"]);
+  const server = await startServer({ cfg: null, flags: ["--four-letter-words", "*"] });
   const address = `127.0.0.1:${server.port}`;
   for (const key of ["q", "\x03"]) {
     const terminal = new TerminalRun([zoonBinary, "top", "-s", address, "-i", "100ms"], { columns: 80 });
     await terminal.line(new RegExp(`${address} +standalone +[0-9]`));
     expect(terminal.screen.lines.every((line) => line.length < 80)).toBe(true);
     terminal.type(key);
-    expect(await terminal.exited).toBe(0);
+    expect(await terminal.ended).toMatchObject({ code: 0 });
     await terminal.end();
   }
 
-  const json = runZoon(["top", "-s", address, "-i", "100ms", "-n", "2", "--json"]);
+  const json = startZoon(["top", "-s", address, "-i", "100ms", "-n", "2", "--json"]);
   expect((await json.ended).code).toBe(0);
-  const loads = json.stdout().trim().split("\n").map((line) => JSON.parse(line));
+  const loads = json.out.trim().split("\n").map((line) => JSON.parse(line));
   expect(loads).toHaveLength(2);
   expect(loads[1].servers[0]).toMatchObject({ server: address, state: "standalone", lagTxns: 0 });
 
   await server.stop();
-  const text = runZoon(["top", "-s", address, "-i", "100ms"]);
+  const text = startZoon(["top", "-s", address, "-i", "100ms"]);
   expect((await text.ended).code).toBe(1);
-  expect(text.stdout()).toContain("unreachable");
+  expect(text.out).toContain("unreachable");
 });

@@ -1,29 +1,30 @@
 /** `zoon upgrade-check` on servers and on files. */
-import { mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
+import { readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../cli/lib/servers/server_evidence.ts";
 import { changesFromApache, planUpgrade } from "../../cli/monitor/upgrade_check/plan.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { startZoon } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
-import { freshPath, runZoon, startServer } from "./process.ts";
 
 async function check(target: string) {
-  const run = runZoon(["upgrade-check", "--json", target]);
+  const run = startZoon(["upgrade-check", "--json", target]);
   const { code } = await run.ended;
-  return { code, plan: JSON.parse(run.stdout()) };
+  return { code, plan: JSON.parse(run.out) };
 }
 
 test("a server of this version needs nothing, and its files load while it runs", async () => {
-  const dataDir = freshPath();
-  const server = await startServer(dataDir, ["--four-letter-words", "*"]);
+  const dataDir = makeTempPath();
+  const server = await startServer({ cfg: null, dataDir, flags: ["--four-letter-words", "*"] });
   const session = await WireSession.open(server);
   await session.create("/a", { data: "x".repeat(1000) });
   await session.close();
   const running = await check(`127.0.0.1:${server.port}`);
   expect(running).toMatchObject({ code: 0, plan: { mayUpgrade: true, order: [] } });
 
-  const conf = freshPath();
-  mkdirSync(conf);
+  const conf = makeTempDir();
   writeFileSync(join(conf, "zoo.cfg"), `dataDir=${dataDir}\nclientPort=2181\n`);
   const files = await check(conf);
   expect(files.code).toBe(0);
@@ -72,8 +73,7 @@ test("Apache's leader comes last, and only while all followers are in step", () 
 });
 
 test("a voter with observerMasterPort is not replaced before its observers", async () => {
-  const conf = freshPath();
-  mkdirSync(conf);
+  const conf = makeTempDir();
   writeFileSync(join(conf, "myid"), "1");
   const members = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888;2181\n`).join("");
   writeFileSync(
@@ -85,14 +85,13 @@ test("a voter with observerMasterPort is not replaced before its observers", asy
 });
 
 test("an unknown key that guards access is an obstacle, and doctor warns of it", async () => {
-  const conf = freshPath();
-  mkdirSync(conf);
+  const conf = makeTempDir();
   const zooCfg = join(conf, "zoo.cfg");
   writeFileSync(zooCfg, `dataDir=${conf}\nclientPort=0\nkerberos.allowedRealms=EXAMPLE.ORG\n`);
   const told = /Security may differ from Apache's.*kerberos.allowedRealms/;
   const { code, plan } = await check(conf);
   expect([code, plan.obstacles[0].seen]).toEqual([1, expect.stringMatching(told)]);
-  const doctor = runZoon(["doctor", "--json", zooCfg]);
+  const doctor = startZoon(["doctor", "--json", zooCfg]);
   await doctor.ended;
-  expect(doctor.stdout()).toMatch(told);
+  expect(doctor.out).toMatch(told);
 });

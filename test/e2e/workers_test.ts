@@ -4,12 +4,14 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { readyPattern, type RunningServer, startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
+import { startZoon } from "../kit/zoon.ts";
 import { createFlags } from "../wire/codes.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
-import { freshPath, readyPattern, type ReadyServer, runZoon, startServer } from "./process.ts";
 
 const processesMax = 64n;
 const ephemeral = { flags: createFlags.ephemeral };
@@ -28,15 +30,19 @@ const isRunning = (pid: number) =>
   existsSync(`/proc/${pid}`) && !/^\d+ \(.*\) Z/.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
 
 /** Starts a server whose workers all have clients. */
-async function startWorkers(count: number, dataDir: string, flags: string[] = []): Promise<ReadyServer> {
-  const server = await startServer(dataDir, ["--workers", String(count), ...words, ...flags]);
+async function startWorkers(count: number, dataDir: string, flags: string[] = []): Promise<RunningServer> {
+  const server = await startServer({
+    cfg: null,
+    dataDir,
+    flags: ["--workers", String(count), ...words, ...flags],
+  });
   await workersServe(server, count - 1);
   return server;
 }
 
 /** @returns How many workers have started to serve since the start. */
-async function workersServe(server: ReadyServer, count: number): Promise<void> {
-  await until(`${count} workers`, () => server.stderr().split("A worker serves").length > count || undefined);
+async function workersServe(server: RunningServer, count: number): Promise<void> {
+  await until(`${count} workers`, () => server.err.split("A worker serves").length > count || undefined);
 }
 
 /** Sessions of each process, by its number. */
@@ -63,12 +69,12 @@ function moved(session: WireSession, lastZxidSeen: bigint): (target: Target) => 
 }
 
 describe.skipIf(process.platform !== "linux")("a server of three processes", () => {
-  let server: ReadyServer;
+  let server: RunningServer;
   beforeAll(async () => {
-    server = await startWorkers(3, freshPath(), ["--tick-time", "1000"]);
+    server = await startWorkers(3, makeTempPath(), ["--tick-time", "1000"]);
   });
   afterAll(async () => {
-    expect(await server?.stop()).toEqual({ code: 0, signal: null });
+    expect(await server?.stop()).toMatchObject({ code: 0 });
   });
 
   test("a worker that is killed under load is started again, its sessions continue in other processes, and no write is lost", async () => {
@@ -85,16 +91,16 @@ describe.skipIf(process.platform !== "linux")("a server of three processes", () 
       }
     });
     await until("some writes", () => acknowledged.length > 300 || undefined);
-    const [pid] = childrenOf(server.child.pid!);
-    const before = server.stderr().split("A worker serves").length;
+    const [pid] = childrenOf(server.pid);
+    const before = server.err.split("A worker serves").length;
     process.kill(pid, "SIGKILL");
     await until(
       "a worker in its place",
-      () => server.stderr().split("A worker serves").length > before || undefined,
+      () => server.err.split("A worker serves").length > before || undefined,
     );
     replaced = true;
     await Promise.all(loads);
-    expect(server.stderr()).toContain("A worker has ended and is started again worker=");
+    expect(server.err).toContain("A worker has ended and is started again worker=");
     for (const [index, session] of sessions.entries()) {
       await session.vanish();
       const again = await moved(session, 0n)(server);
@@ -108,10 +114,10 @@ describe.skipIf(process.platform !== "linux")("a server of three processes", () 
   });
 
   test("a frozen worker is detected and replaced", async () => {
-    const [pid] = childrenOf(server.child.pid!);
+    const [pid] = childrenOf(server.pid);
     process.kill(pid, "SIGSTOP");
     await until("its end", () => isRunning(pid) ? undefined : true);
-    await until("another one", () => childrenOf(server.child.pid!).length === 2 || undefined);
+    await until("another one", () => childrenOf(server.pid).length === 2 || undefined);
     await sessionsOfAll(server, 3).then((sessions) =>
       Promise.all(sessions.map((session) => session.close()))
     );
@@ -120,16 +126,16 @@ describe.skipIf(process.platform !== "linux")("a server of three processes", () 
 
 describe.skipIf(process.platform !== "linux")("a server of two processes", () => {
   test("leaves no process and no socket when it is killed, and starts again on its data and port", async () => {
-    const dataDir = freshPath();
+    const dataDir = makeTempPath();
     // Directory of the private socket between the processes.
     const { TMPDIR } = process.env;
-    const ownTmpdir = process.env.TMPDIR = freshPath();
+    const ownTmpdir = process.env.TMPDIR = makeTempPath();
     mkdirSync(ownTmpdir);
     let server = await startWorkers(2, dataDir);
     const { port } = server;
     expect(readdirSync(ownTmpdir)).toHaveLength(1);
     for (let round = 0; round < 3; round++) {
-      const workers = childrenOf(server.child.pid!);
+      const workers = childrenOf(server.pid);
       const sessions = await sessionsOfAll(server, 2);
       const acknowledged: string[] = [];
       const loads = sessions.map(async (session) => {
@@ -152,9 +158,9 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
         await session.close();
       }
     }
-    const workers = childrenOf(server.child.pid!);
+    const workers = childrenOf(server.pid);
     expect(workers).toHaveLength(1);
-    expect(await server.stop()).toEqual({ code: 0, signal: null });
+    expect(await server.stop()).toMatchObject({ code: 0 });
     for (const pid of workers) expect(isRunning(pid)).toBe(false);
     expect(readdirSync(ownTmpdir)).toEqual([]);
     if (TMPDIR === undefined) delete process.env.TMPDIR;
@@ -162,26 +168,26 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
   });
 
   test("does not share its port with another server", async () => {
-    const server = await startWorkers(2, freshPath());
-    const other = runZoon([
+    const server = await startWorkers(2, makeTempPath());
+    const other = startZoon([
       "server",
       "--client-port",
       String(server.port),
       "--data-dir",
-      freshPath(),
+      makeTempPath(),
       "--workers",
       "2",
     ]);
     expect((await other.ended).code).toBe(1);
-    expect(other.stderr()).toMatch(/cannot listen on 127\.0\.0\.1:\d+: process \d+ .*uses it/);
+    expect(other.err).toMatch(/cannot listen on 127\.0\.0\.1:\d+: process \d+ .*uses it/);
     await server.stop();
   });
 
   test("server-worker cannot be started by hand", async () => {
-    const run = runZoon(["server-worker"]);
+    const run = startZoon(["server-worker"]);
     expect((await run.ended).code).toBe(2);
-    expect(run.stderr()).toContain('is started by "zoon server --workers N" only');
-    expect(readyPattern.test(run.stdout())).toBe(false);
+    expect(run.err).toContain('is started by "zoon server --workers N" only');
+    expect(readyPattern.test(run.out)).toBe(false);
   });
 });
 

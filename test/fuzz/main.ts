@@ -1,11 +1,11 @@
 #!/usr/bin/env bun
 /** Sends bad input to the ports of Zoon servers and checks that they keep working. */
-import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startPrepared } from "../conformance/settings.ts";
 import type { RunningServer } from "../kit/server.ts";
+import { keepTempDir, makeTempDir } from "../kit/temporary.ts";
 import { fuzzClientPort } from "./client_port_fuzz.ts";
 import { electionCases } from "./election_cases.ts";
 import { quorumCases } from "./quorum_cases.ts";
@@ -123,7 +123,7 @@ async function fuzzPeers(): Promise<boolean> {
   if (!existsSync(values.binary)) {
     throw new Error(`There is no executable at ${values.binary}; run "npm run build" first`);
   }
-  const dir = mkdtempSync(join(tmpdir(), "zoon-fuzz-"));
+  const dir = makeTempDir();
   // Copied, so that a build during the run does not change it.
   const copy = join(dir, "zoon");
   copyFileSync(values.binary, copy);
@@ -145,8 +145,10 @@ async function fuzzPeers(): Promise<boolean> {
   }
   report(counts, faults, names.join(","));
   rmSync(copy);
-  if (faults.length > 0 || values.keep) tell(`data and logs are in ${dir}`);
-  else rmSync(dir, { recursive: true });
+  if (faults.length > 0 || values.keep) {
+    keepTempDir(dir);
+    tell(`data and logs are in ${dir}`);
+  }
   return faults.length === 0;
 }
 

@@ -148,7 +148,7 @@ async function waitForApache(
 ): Promise<void> {
   let serves = false;
   await server.until("Apache to serve", async () => {
-    // Apache never answers a word that arrives while it starts, so the next word does not wait for the answer.
+    // Apache never answers a word that arrives while it starts, so the next word does not wait.
     const answered = fourLetterWord(target, "srvr", 2000)
       .then((answer) => serves ||= answer.includes("Mode:"), () => {});
     await Promise.race([answered, Bun.sleep(100)]);

@@ -1,5 +1,6 @@
 /** Runs the compiled executable. */
 import { resolve } from "node:path";
+import { onCleanUp } from "./clean_up.ts";
 import {
   type Finished,
   type RunningProcess,
@@ -20,11 +21,16 @@ type Words = string | readonly string[];
 
 let defaultCwd: string | undefined;
 
+function getDefaultCwd(): string {
+  if (defaultCwd === undefined) onCleanUp(() => defaultCwd = undefined);
+  return defaultCwd ??= makeTempDir();
+}
+
 /** Starts `zoon`, by default in a temporary directory. It keeps no shell history. */
 export function startZoon(words: Words, options: StartOptions = {}): RunningProcess {
   return startProcess([zoonBinary, ...typeof words === "string" ? words.split(" ") : words], {
     ...options,
-    cwd: options.cwd ?? (defaultCwd ??= makeTempDir()),
+    cwd: options.cwd ?? getDefaultCwd(),
     env: { ZOON_HISTORY: "", ...options.env },
   });
 }

@@ -2,9 +2,9 @@
  * Mutants that nobody chose: a condition is negated, or a statement is dropped. Bugs that are picked by hand
  * are those that the author of the tests has thought of, too.
  */
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { runProcessSync } from "../kit/process.ts";
 import type { Mutation } from "./mutation.ts";
 
 const simulator = ["seeds", "all", "operator"];
@@ -125,7 +125,7 @@ function negateCondition(line: string): string | null {
 
 /** @returns Those on lines that differ from the commit, also in files that git does not know yet. */
 export function keepChanged(mutants: readonly Mutant[], root: string, commit: string): Mutant[] {
-  const git = (...args: string[]) => execFileSync("git", args, { cwd: root, encoding: "utf8" });
+  const git = (...args: string[]) => runProcessSync(["git", ...args], { mustSucceed: true, cwd: root }).out;
   const untracked = git("ls-files", "--others", "--exclude-standard").split("\n");
   return [...Map.groupBy(mutants, ({ file }) => file)].flatMap(([file, ofFile]) => {
     if (untracked.includes(file)) return ofFile;

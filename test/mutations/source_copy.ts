@@ -1,8 +1,8 @@
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { root } from "../../packaging/repository.ts";
 import { runCommand } from "../kit/suites.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import type { SeedOptions, SeedReport } from "../simulation/seed_run.ts";
 import { mutated, type Mutation } from "./mutation.ts";
 
@@ -23,7 +23,7 @@ export const seedOptions = new Map<string, SeedOptions>([
 
 /** A copy of the sources, with one mutation at a time. It shares the packages with the original. */
 export class SourceCopy {
-  readonly #directory = mkdtempSync(join(tmpdir(), "zoon-mutations-"));
+  readonly #directory = makeTempDir();
   readonly #seedsMax: number;
   #mutation: Mutation | null = null;
   #original: { readonly path: string; readonly source: string } | null = null;
@@ -35,8 +35,6 @@ export class SourceCopy {
     const left = new Set([".git", ".cache", "dist", "lib", "node_modules"]);
     cpSync(root, this.#directory, { recursive: true, filter: (path) => !left.has(relative(root, path)) });
     symlinkSync(join(root, "node_modules"), join(this.#directory, "node_modules"), "dir");
-    // Also after Ctrl-C.
-    process.once("exit", () => rmSync(this.#directory, { recursive: true, force: true }));
   }
 
   #mutate(mutation: Mutation | null): void {

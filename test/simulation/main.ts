@@ -3,12 +3,12 @@
  * `npm run sim`: whole ensembles in one process, by seed. Ends with `N passed, N failed` and one line of
  * totals.
  */
-import { execFileSync, spawn } from "node:child_process";
 import { closeSync, openSync, writeSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
+import { runProcessSync, startProcess } from "../kit/process.ts";
 import type { ParameterChanges } from "./parameters.ts";
 import { searchedFiles } from "./rest/leftovers.ts";
 import { revealFields } from "./rest/private_fields.ts";
@@ -119,26 +119,22 @@ async function main(): Promise<number> {
 
 /** Runs a part of the seeds in another process. */
 function runShare(share: Share, totals: Totals): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
   const worker = JSON.stringify({ ...share, untilMs: Math.min(share.untilMs, Number.MAX_SAFE_INTEGER) });
-  const child = spawn(process.execPath, [join(root, "test/simulation/main.ts"), "--worker", worker], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
+  const child = startProcess([process.execPath, join(root, "test/simulation/main.ts"), "--worker", worker]);
   let seeds = 0;
-  createInterface({ input: child.stdout }).on("line", (line) => {
+  createInterface({ input: child.child.stdout! }).on("line", (line) => {
     seeds++;
     totals.add(JSON.parse(line) as SeedReport);
   });
-  child.once("close", (code) => {
+  child.child.stderr!.pipe(process.stderr);
+  return child.ended.then(({ code }) => {
     if (code !== 0) {
       totals.crash(
         `a process of seeds ${share.first}, ${share.first + share.step} … ended with ` +
           `code ${code} after ${seeds} of them`,
       );
     }
-    resolve();
   });
-  return promise;
 }
 
 async function runSeeds({ first, step, count, untilMs, options }: Share): Promise<void> {
@@ -225,9 +221,5 @@ ${report.parameters}`);
 }
 
 function gitCommit(): string {
-  try {
-    return execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
-  } catch {
-    return "0000000";
-  }
+  return runProcessSync(["git", "rev-parse", "HEAD"], { cwd: root }).out.trim() || "0000000";
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { makeTempDir } from "../kit/temporary.ts";
 import { allCheckers } from "./checkers/all_checkers.ts";
 import { drawParameters, parametersText } from "./parameters.ts";
 import { SimEnsemble } from "./sim_ensemble.ts";
@@ -104,24 +104,20 @@ describe("npm run sim", () => {
   }, 60_000);
 
   test("writes a trace of one seed, a line of JSON for each event", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-sim-"));
-    try {
-      const file = join(directory, "out.ndjson");
-      const { code } = await runCommand(process.execPath, [
-        join(root, "test/simulation/main.ts"),
-        "--seed",
-        "11",
-        "--trace",
-        file,
-      ]);
-      expect(code).toBe(0);
-      const lines = readFileSync(file, "utf8").trim().split("\n").map((line) => JSON.parse(line));
-      expect(lines.length).toBeGreaterThan(100);
-      for (const line of lines) {
-        expect(Object.keys(line)).toEqual(["tick", "server", "role", "epoch", "zxid", "message"]);
-      }
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
+    const directory = makeTempDir();
+    const file = join(directory, "out.ndjson");
+    const { code } = await runCommand(process.execPath, [
+      join(root, "test/simulation/main.ts"),
+      "--seed",
+      "11",
+      "--trace",
+      file,
+    ]);
+    expect(code).toBe(0);
+    const lines = readFileSync(file, "utf8").trim().split("\n").map((line) => JSON.parse(line));
+    expect(lines.length).toBeGreaterThan(100);
+    for (const line of lines) {
+      expect(Object.keys(line)).toEqual(["tick", "server", "role", "epoch", "zxid", "message"]);
     }
   }, 60_000);
 });

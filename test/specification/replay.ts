@@ -1,8 +1,8 @@
-import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { epochOf } from "../../src/protocol/zxid.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import type { SpecifiedEvent } from "./specified_events.ts";
 
 /** What the replay needs; see tools.ts. */
@@ -43,7 +43,7 @@ export function replay(
   voters: number,
   tools: ReplayTools,
 ): number[] {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-specification-"));
+  const directory = makeTempDir();
   try {
     copyFileSync(join(import.meta.dir, "Replay.tla"), join(directory, "Replay.tla"));
     copyFileSync(join(tools.modules, "FastLeaderElection.tla"), join(directory, "FastLeaderElection.tla"));
@@ -54,19 +54,15 @@ export function replay(
     writeFileSync(join(directory, "Events.tla"), eventsModule(runs));
     writeFileSync(join(directory, "Replay.cfg"), configuration(voters));
     const flags = ["-XX:+UseSerialGC", "-Xmx1g", "-cp", tools.tlc, "tlc2.TLC", "-deadlock", "-workers", "1"];
-    const { status, stdout, stderr } = spawnSync("java", [...flags, "Replay.tla"], {
-      cwd: directory,
-      encoding: "utf8",
-      maxBuffer: 1 << 30,
-    });
+    const { code, out, err } = runProcessSync(["java", ...flags, "Replay.tla"], { cwd: directory });
     const done = runs.map(() => 0);
-    for (const [, run, event] of stdout.matchAll(/<<"DONE", (\d+), (\d+)>>/g)) {
+    for (const [, run, event] of out.matchAll(/<<"DONE", (\d+), (\d+)>>/g)) {
       done[Number(run) - 1] = Math.max(done[Number(run) - 1], Number(event));
     }
 
-    if (status !== 0) {
-      const problem = stdout.slice(stdout.indexOf("Error:")).split("Error: The behavior up to this point")[0];
-      throw new Error(`TLC ended with code ${status}: ${problem}${stderr}`);
+    if (code !== 0) {
+      const problem = out.slice(out.indexOf("Error:")).split("Error: The behavior up to this point")[0];
+      throw new Error(`TLC ended with code ${code}: ${problem}${err}`);
     }
     return done;
   } finally {

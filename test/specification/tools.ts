@@ -6,19 +6,11 @@
  * - The specification from the source release of ZooKeeper on Maven Central.
  */
 import { unzipSync } from "fflate";
-import { spawnSync } from "node:child_process";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { aptInstall, succeeds } from "../interop/apache_install.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 
 /** Environment variables that name local copies, for a machine that cannot fetch them. */
 const jarVariable = "ZOON_TLA2TOOLS";
@@ -74,24 +66,19 @@ function local(variable: string, what: string): string | undefined {
 function fetched(name: string, fetch: (directory: string) => Record<string, Uint8Array>): string {
   const path = join(cache, name);
   if (existsSync(path)) return path;
-  mkdirSync(cache, { recursive: true });
-  const directory = mkdtempSync(join(cache, "part-"));
-  try {
-    for (const [file, bytes] of Object.entries(fetch(directory))) {
-      mkdirSync(join(directory, file, ".."), { recursive: true });
-      writeFileSync(join(directory, file), bytes);
-    }
-    if (!existsSync(path)) renameSync(join(directory, name), path);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
+  const directory = makeTempDir(cache);
+  for (const [file, bytes] of Object.entries(fetch(directory))) {
+    mkdirSync(join(directory, file, ".."), { recursive: true });
+    writeFileSync(join(directory, file), bytes);
   }
+  if (!existsSync(path)) renameSync(join(directory, name), path);
   return path;
 }
 
 function run(command: string, args: string[], variable: string): void {
-  const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: "utf8" });
-  if (status === 0) return;
-  const reason = error?.message ?? `${stdout}${stderr}`.trim();
+  const { code, out, err } = runProcessSync([command, ...args]);
+  if (code === 0) return;
+  const reason = `${out}${err}`.trim();
   throw new Error(`"${command} ${args.join(" ")}" failed. Set ${variable} to use a local copy.\n${reason}`);
 }
 

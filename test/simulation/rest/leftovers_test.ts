@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { makeTempDir } from "../../kit/temporary.ts";
 import { findLeftovers } from "./leftovers.ts";
 import { revealFields } from "./private_fields.ts";
 
@@ -40,19 +40,15 @@ export class Server {
 `;
 
 test("private counters, tables and references of a class that nobody has named are leftovers", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-leftovers-"));
-  try {
-    writeFileSync(join(directory, "made_up_server.ts"), source);
-    revealFields(/made_up_server\.ts$/);
-    const server = new (await import(join(directory, "made_up_server.ts"))).Server();
-    server.queue.add();
-    expect(findLeftovers(server))
-      .toEqual(["Queue.#waiting has 1 entries", "Queue.#bytes is 5", "Queue.#newest holds a Connection"]);
-    server.queue.clear();
-    expect(findLeftovers(server)).toEqual([]);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const directory = makeTempDir();
+  writeFileSync(join(directory, "made_up_server.ts"), source);
+  revealFields(/made_up_server\.ts$/);
+  const server = new (await import(join(directory, "made_up_server.ts"))).Server();
+  server.queue.add();
+  expect(findLeftovers(server))
+    .toEqual(["Queue.#waiting has 1 entries", "Queue.#bytes is 5", "Queue.#newest holds a Connection"]);
+  server.queue.clear();
+  expect(findLeftovers(server)).toEqual([]);
 });
 
 test("a server whose fields cannot be read does not pass", () => {

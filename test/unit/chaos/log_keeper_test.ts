@@ -1,23 +1,15 @@
 import { expect, test } from "bun:test";
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { logName, snapshotName } from "../../../src/storage/file_names.ts";
 import { LogKeeper, type LogPlace } from "../../chaos/log_keeper.ts";
 import { logFile } from "../../kit/log_files.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 /** The data directories of some servers, and what a {@link LogKeeper} makes of them. */
 class Servers implements Disposable {
-  readonly #dir = mkdtempSync(join(tmpdir(), "zoon-log-keeper-"));
+  readonly #dir = makeTempDir();
   readonly #places: LogPlace[];
   readonly keeper: LogKeeper;
 
@@ -61,7 +53,6 @@ class Servers implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    rmSync(this.#dir, { recursive: true });
   }
 
   #logs(server: number): string {

@@ -2,19 +2,19 @@
  * Compares the reading of `java.env` with bash. Each line of `shell_samples.txt` is a file: ⏎ is a line
  * break, and FLAG1 is a security flag. Zoon must read those above the empty line, and refuse those below it.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { configSources } from "../../../cli/lib/server_files/config_sources.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
+import { runProcessSync } from "../../kit/process.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 const [certain, uncertain] = readFileSync(join(import.meta.dir, "shell_samples.txt"), "utf8").trim().split(
   "\n\n",
 )
   .map((part) => part.split("\n"));
-const directory = mkdtempSync(join(tmpdir(), "zoon-env-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = makeTempDir();
 writeFileSync(join(directory, "more.sh"), "JVMFLAGS=-Dzookeeper.acl9=yes");
 const env = { PATH: process.env.PATH, RESCUE: "no", ZOOCFGDIR: directory };
 
@@ -29,7 +29,7 @@ function read(sample: string) {
 /** @returns The settings that Java would get after the sample that was read last. */
 function settingsOfBash(): Record<string, string> {
   const script = '. "$ZOOCFGDIR/java.env" >&2; echo $(printenv JAVA_TOOL_OPTIONS) $SERVER_JVMFLAGS $JVMFLAGS';
-  const flags = Bun.spawnSync(["bash", "-c", script], { env }).stdout.toString();
+  const flags = runProcessSync(["bash", "-c", script], { replacesEnv: true, env }).out;
   return Object.fromEntries(
     Array.from(flags.matchAll(/-D(zookeeper\.\w+)=(\S*)/g), (match) => match.slice(1)),
   );

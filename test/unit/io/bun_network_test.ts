@@ -1,10 +1,10 @@
-import { spawn } from "node:child_process";
 import { connect, type Socket as NodeSocket } from "node:net";
 import { crc32 } from "node:zlib";
 import { describe, expect, test } from "bun:test";
 import { ListenError, type Socket } from "../../../src/base/network.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { SharedCopies } from "../../../src/tree/shared_copies.ts";
+import { startProcess } from "../../kit/process.ts";
 import { dial, networkSuite, patterned, serve, Side } from "./network_suite.ts";
 import { expectFailure, failure } from "../../kit/failure.ts";
 
@@ -183,12 +183,10 @@ describe("BunNetwork's addresses", () => {
 
   test("dialing is given up when nothing answers in time", async () => {
     // A process that never accepts: once its backlog is full, requests to connect are swallowed.
-    const sleeper = spawn(process.execPath, ["-e", sleeperProgram], { stdio: ["ignore", "pipe", "ignore"] });
+    const sleeper = startProcess([process.execPath, "-e", sleeperProgram]);
     const sides: Side[] = [];
     try {
-      const port = await new Promise<number>((resolve) =>
-        sleeper.stdout.on("data", (text) => resolve(Number(text)))
-      );
+      const port = Number(await sleeper.until("its port", () => sleeper.out || undefined));
       const failures: Error[] = [];
       while (failures.length === 0 && sides.length < 5000) {
         const dialed = network.dial("127.0.0.1", port, 200, (socket) => {
@@ -200,7 +198,7 @@ describe("BunNetwork's addresses", () => {
       }
       expect(failures).toEqual([new Error(`Cannot connect to 127.0.0.1:${port}: no answer within 200 ms`)]);
     } finally {
-      sleeper.kill("SIGKILL");
+      sleeper.signal("SIGKILL");
     }
     for (const side of sides) await side.closed();
   });

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   createLogger,
@@ -9,6 +8,7 @@ import {
   LineWriter,
   type LogOptions,
 } from "../../../src/io/log_sink.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 const wallMs = Date.UTC(2026, 10, 21, 1, 26, 19, 123);
 
@@ -193,7 +193,7 @@ describe("LineWriter", () => {
   });
 
   test("writes to a real descriptor", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-log-"));
+    const directory = makeTempDir();
     const path = join(directory, "log");
     const descriptor = openSync(path, "w");
     const lines = new LineWriter(fileWriter(descriptor));
@@ -203,7 +203,6 @@ describe("LineWriter", () => {
     expect(readFileSync(path, "utf8")).toBe(
       Array.from({ length: 1000 }, (_, line) => `line ${line}\n`).join(""),
     );
-    rmSync(directory, { recursive: true });
   });
 });
 

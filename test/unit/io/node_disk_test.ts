@@ -1,26 +1,15 @@
-import { afterAll, describe, expect, spyOn, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import * as fs from "node:fs";
-import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { codeOf, testDisk } from "../../kit/disk_suite.ts";
 import { LogThread, type WriteFailure } from "../../../src/io/log_thread.ts";
-
-const made: string[] = [];
-
-function freshDirectory(): string {
-  const directory = mkdtempSync(`${tmpdir()}/zoon-disk-`);
-  made.push(directory);
-  return directory;
-}
-
-afterAll(() => {
-  for (const directory of made) rmSync(directory, { recursive: true, force: true });
-});
+import { makeTempDir } from "../../kit/temporary.ts";
+import { until } from "../../kit/wait.ts";
 
 testDisk("the machine's disk", () => ({
   disk: nodeDisk,
-  directory: freshDirectory(),
+  directory: makeTempDir(),
   settle: async (done) => {
     while (!done()) await new Promise((resolve) => setImmediate(resolve));
   },
@@ -28,7 +17,7 @@ testDisk("the machine's disk", () => ({
 
 describe("the machine's disk", () => {
   test("a large buffer is written whole, now and later", async () => {
-    const directory = freshDirectory();
+    const directory = makeTempDir();
     const bytes = new Uint8Array(3_000_000).map((_, at) => at * 7);
     const file = nodeDisk.open(`${directory}/a`, "create");
     file.writeAt(bytes, 0);
@@ -44,7 +33,7 @@ describe("the machine's disk", () => {
   });
 
   test("a short write goes on where it ended, also within a chunk", async () => {
-    const path = `${freshDirectory()}/a`;
+    const path = `${makeTempDir()}/a`;
     using file = nodeDisk.open(path, "create");
     const { writev } = fs;
     const writeThreeBytes = (descriptor: number, chunks: Uint8Array[], position: number, done: () => void) =>
@@ -60,7 +49,7 @@ describe("the machine's disk", () => {
   test.skipIf(process.platform !== "linux")(
     "the log's thread writes, goes on after a short write, and tells a failed write from a failed fsync",
     async () => {
-      const preload = `${freshDirectory()}/short_writes.js`;
+      const preload = `${makeTempDir()}/short_writes.js`;
       fs.writeFileSync(
         preload,
         `const fs = process.getBuiltinModule("node:fs"), { writeSync } = fs;
@@ -74,13 +63,16 @@ describe("the machine's disk", () => {
         const descriptor = openSync(path, "w");
         const { promise, resolve } = Promise.withResolvers<WriteFailure>();
         const chunks = [Uint8Array.of(1, 2), Uint8Array.of(3)];
-        while (!thread.writeAndFsync(descriptor, chunks, 1, resolve)) await Bun.sleep(0);
+        await until(
+          "the thread to take the write",
+          () => thread.writeAndFsync(descriptor, chunks, 1, resolve),
+        );
         return await promise.finally(() => {
           thread.onClose(descriptor);
           closeSync(descriptor);
         });
       };
-      const path = `${freshDirectory()}/a`;
+      const path = `${makeTempDir()}/a`;
       expect([await write(path), ...readFileSync(path)]).toEqual([null, 0, 1, 2, 3]);
       expect(await write("/dev/full")).toEqual({ code: "ENOSPC", isWritten: false });
       expect(await write("/dev/null")).toEqual({ code: "EINVAL", isWritten: true });
@@ -90,7 +82,7 @@ describe("the machine's disk", () => {
   test.skipIf(process.platform !== "linux")(
     "a file that is closed during a call is closed after it",
     async () => {
-      const directory = freshDirectory();
+      const directory = makeTempDir();
       const file = nodeDisk.open(`${directory}/a`, "create");
       const isOpen = () =>
         readdirSync("/proc/self/fd").some((fd) => {
@@ -109,7 +101,7 @@ describe("the machine's disk", () => {
   );
 
   test("errors are told by their names, and unknown ones as EIO", () => {
-    const directory = freshDirectory();
+    const directory = makeTempDir();
     expect(codeOf(() => nodeDisk.open(directory, "write"))).toBe("EISDIR");
     expect(codeOf(() => nodeDisk.open(`${directory}/${"n".repeat(300)}`, "create"))).toBe("EIO");
     expect(() => nodeDisk.open(`${directory}/none`, "read")).toThrow(

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
+import { startProcess } from "../../kit/process.ts";
+import { until } from "../../kit/wait.ts";
 
 test("this process is running, and an earlier one with the same id is not", () => {
   const { identity } = processIdentity;
@@ -18,18 +18,17 @@ test("text that names no process counts as not running", () => {
 });
 
 test("another process is recognized by its identity while it runs, and not after it has ended", async () => {
-  const other = spawn(process.execPath, [
+  const other = startProcess([
+    process.execPath,
     "-e",
     `import(${JSON.stringify(import.meta.resolve("../../../src/io/process/process_identity.ts"))})
        .then(({ processIdentity }) => console.log(processIdentity.identity));
      process.stdin.resume();`,
-  ], { stdio: ["pipe", "pipe", "inherit"] });
-  const [said] = await once(other.stdout, "data");
-  const identity = String(said).trim();
+  ], { keepsInputOpen: true });
+  const [identity] = await other.line(/.+/);
   expect(identity.split(" ")[0]).toBe(String(other.pid));
   expect(processIdentity.isRunning(identity)).toBe(true);
-  other.kill("SIGKILL");
-  await once(other, "close");
+  await other.kill();
   expect(processIdentity.isRunning(identity)).toBe(false);
 });
 
@@ -37,21 +36,20 @@ test.skipIf(!existsSync("/proc/self/stat"))(
   "one that has ended does not run, though its parent never asks for it",
   async () => {
     // The child ends once the shell, which would ask how, has become a program that does not.
-    const parent = spawn("sh", ["-c", "sleep 0.2 & echo $!; exec sleep 100"], {
-      stdio: ["pipe", "pipe", "inherit"],
+    const parent = startProcess(["sh", "-c", "sleep 0.2 & echo $!; exec sleep 100"], {
+      keepsInputOpen: true,
     });
     try {
-      const [said] = await once(parent.stdout, "data");
-      const pid = String(said).trim();
+      const [pid] = await parent.line(/.+/);
       const fields = () => {
         const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
         return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
       };
       const identity = `${pid} ${fields()[19]}`;
-      while (fields()[0] !== "Z") await Bun.sleep(1);
+      await until("the child to end", () => fields()[0] === "Z");
       expect(processIdentity.isRunning(identity)).toBe(false);
     } finally {
-      parent.kill("SIGKILL");
+      parent.signal("SIGKILL");
     }
   },
 );

@@ -1,10 +1,9 @@
-import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { openServiceManager } from "../../../src/io/process/service_manager.ts";
+import { startProcess } from "../../kit/process.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 /** Python's standard library has the datagram sockets that Bun lacks; it plays systemd's part. */
 const receiver = `
@@ -21,19 +20,11 @@ const hasPython = process.platform === "linux" && Bun.which("python3") !== null;
 test.skipIf(!hasPython).each(["path", "abstract"])(
   "a service manager at a socket by %s is told",
   async (kind) => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-notify-"));
+    const directory = makeTempDir();
     const path = kind === "path" ? join(directory, "notify") : `@${directory}`;
-    const python = spawn("python3", ["-c", receiver, path], { stdio: ["ignore", "pipe", "inherit"] });
-    try {
-      let output = "";
-      for await (const chunk of python.stdout) {
-        if (output === "") openServiceManager(path, silentLogger)("READY=1", "STATUS=standalone");
-        output += chunk;
-      }
-      expect(output).toBe("bound\nb'READY=1\\nSTATUS=standalone'\n");
-    } finally {
-      python.kill();
-      rmSync(directory, { recursive: true, force: true });
-    }
+    await using python = startProcess(["python3", "-c", receiver, path]);
+    await python.printed("bound\n");
+    openServiceManager(path, silentLogger)("READY=1", "STATUS=standalone");
+    expect((await python.ended).out).toBe("bound\nb'READY=1\\nSTATUS=standalone'\n");
   },
 );

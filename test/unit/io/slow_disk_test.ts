@@ -1,12 +1,10 @@
-import { afterAll, expect, spyOn, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { expect, spyOn, test } from "bun:test";
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { FsyncDelay } from "../../../src/io/slow_disk.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-slow-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = makeTempDir();
 
 test("asynchronous fsyncs are held while the event loop runs, and end when the delay is taken away", async () => {
   const delay = new FsyncDelay();

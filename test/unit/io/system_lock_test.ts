@@ -1,33 +1,30 @@
-import { afterAll, expect, test } from "bun:test";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { expect, test } from "bun:test";
 import { takeSystemLock } from "../../../src/io/system_lock.ts";
 import type { DataLock } from "../../../src/storage/data_lock.ts";
+import { startProcess } from "../../kit/process.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-lock-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = makeTempDir();
 
 /** Starts a process that tries the lock and stays. */
 async function contender() {
   const module = JSON.stringify(import.meta.resolve("../../../src/io/system_lock.ts"));
-  const child = spawn(process.execPath, [
+  const child = startProcess([
+    process.execPath,
     "-e",
     `console.log((await import(${module})).takeSystemLock(${
       JSON.stringify(directory)
     }) !== "taken"); process.stdin.resume();`,
-  ], { stdio: ["pipe", "pipe", "inherit"] });
-  const [said] = await once(child.stdout, "data");
-  return { child, holds: String(said).includes("true") };
+  ], { keepsInputOpen: true });
+  const [said] = await child.line(/.+/);
+  return { child, holds: said.includes("true") };
 }
 
 test("one of several processes gets the lock, and it ends with kill -9", async () => {
   const all = await Promise.all([contender(), contender(), contender()]);
   expect(all.filter(({ holds }) => holds)).toHaveLength(1);
   expect(takeSystemLock(directory)).toBe("taken");
-  await Promise.all(all.map(({ child }) => (child.kill("SIGKILL"), once(child, "close"))));
+  await Promise.all(all.map(({ child }) => child.kill()));
 
   const lock = takeSystemLock(directory) as DataLock;
   // A child does not inherit it.
@@ -35,7 +32,7 @@ test("one of several processes gets the lock, and it ends with kill -9", async (
   expect(holds).toBe(false);
   lock.release();
   const again = takeSystemLock(directory);
-  child.kill("SIGKILL");
+  child.signal("SIGKILL");
   expect(again).toHaveProperty("release");
   (again as DataLock).release();
 });

@@ -1,7 +1,6 @@
 /** Clients that are refused although their certificate is valid: it is revoked, or for another machine. */
-import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CertificateFiles } from "../../../cli/lib/server_files/certificate_files.ts";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
@@ -9,6 +8,8 @@ import type { TlsSettings } from "../../../src/config/tls_config.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
+import { until } from "../../kit/wait.ts";
 
 // Loading the library and making keys takes a while on a busy machine.
 setDefaultTimeout(30_000);
@@ -25,7 +26,7 @@ const storeOf = (name: string) => ({
 });
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "zoon-clients-"));
+  directory = makeTempDir();
   files = await CertificateFiles.open(directory, terms);
   for (const name of ["server", "localhost", "127.0.0.1"]) await files.ensure({ name, hosts: [name] }, terms);
   for (const name of ["ada", "bob", "carl"]) await files.ensure({ name }, terms);
@@ -33,7 +34,6 @@ beforeAll(async () => {
   await files.revoke("bob");
   await Bun.write(pathOf("bob"), bob);
 });
-afterAll(() => rmSync(directory, { recursive: true }));
 
 const configOf = (revokedPath: string | undefined): TlsSettings => ({
   prefix: "ssl.",
@@ -80,7 +80,7 @@ async function connectAll(
   for (name of names) {
     const before = served.length + refused.length;
     const socket = await connectAs(name, listener.port);
-    while (served.length + refused.length === before) await Bun.sleep(5);
+    await until("the connection to be served or refused", () => served.length + refused.length !== before);
     socket.terminate();
   }
   listener.close();
@@ -112,9 +112,9 @@ test("connections end once a newer list revokes their certificates", async () =>
   const sockets = await Promise.all(
     ["ada", "carl", "carl"].map((name) => connectAs(name, listener.port, () => void closed.push(name))),
   );
-  while (served < sockets.length) await Bun.sleep(5);
+  await until("all connections to be served", () => served >= sockets.length);
   await files.revoke("carl");
-  while (closed.length < 2) await Bun.sleep(50);
+  await until("the revoked connections to close", () => closed.length >= 2);
   expect(closed).toEqual(["carl", "carl"]);
   expect(warnings).toEqual([{ connections: 2, certificates: "CN=carl" }]);
   expect(sockets[0].readyState).toBe(1);

@@ -2,8 +2,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { connect as connectTls } from "node:tls";
 import { X509Certificate } from "node:crypto";
-import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LogFields } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -15,6 +14,7 @@ import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { subjectOf } from "../../../src/tls/certificate.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 const storeOf = (name: string) => new URL(`../tls/stores/${name}`, import.meta.url).pathname;
 const pem = (name: string) => readFileSync(storeOf(name), "utf8");
@@ -172,7 +172,7 @@ describe("a port with TLS", () => {
 
 describe("a server's certificate", () => {
   test("is replaced without a restart, and the old one stays if the new file is damaged", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-tls-"));
+    const directory = makeTempDir();
     const path = join(directory, "server.pem");
     cpSync(storeOf("plain.pem"), path);
     const config = configOf({ keyStore: file(path) });
@@ -190,7 +190,6 @@ describe("a server's certificate", () => {
     cpSync(storeOf("client.pem"), path);
     await Bun.sleep(1100);
     expect(identity.options).not.toBe(first);
-    rmSync(directory, { recursive: true });
   });
 
   test("is named in the log 30, 7 and 1 days before it expires", async () => {

@@ -5,8 +5,7 @@
  */
 import { describe, expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import type { TlsSettings } from "../../../src/config/tls_config.ts";
@@ -19,6 +18,7 @@ import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { pemBlocks } from "../../../src/tls/pem.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 
 const pathOf = (name: string) => new URL(`../tls/stores/${name}`, import.meta.url).pathname;
@@ -149,7 +149,7 @@ test("a server that connects must not show a certificate for clients only, whate
 });
 
 test("a damaged trust store is not blamed on the key store", () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-trust-"));
+  const directory = makeTempDir();
   const path = join(directory, "ca.pem");
   writeFileSync(path, textOf("chain_root.pem").replace(/\n.{30}/, `\n${"A".repeat(30)}`));
   const settings = {
@@ -159,7 +159,6 @@ test("a damaged trust store is not blamed on the key store", () => {
   expect(() => new TlsIdentity(settings, silentLogger)).toThrow(
     `${path}: the file of ssl.trustStore.location cannot be used`,
   );
-  rmSync(directory, { recursive: true });
 });
 
 test("a revocation list that TLS cannot use, as the root authority is missing, is named at the start", () => {

@@ -1,17 +1,16 @@
-import { afterAll, describe, expect, test } from "bun:test";
-import { existsSync, mkdtempSync, readFileSync, readlinkSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { describe, expect, test } from "bun:test";
+import { existsSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Socket } from "../../../src/base/network.ts";
 import { dialPrivately, listenPrivately, makePrivateSocket } from "../../../src/io/network/private_socket.ts";
 import { WorkerProcesses } from "../../../src/io/workers/worker_processes.ts";
 import { failure } from "../../kit/failure.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { Side } from "./network_suite.ts";
 
-const scratch = mkdtempSync(join(tmpdir(), "zoon-worker-processes-"));
-afterAll(() => rmSync(scratch, { recursive: true }));
+const scratch = makeTempDir();
 
 const isRunning = (pid: number) => {
   try {
@@ -25,7 +24,7 @@ const isRunning = (pid: number) => {
 describe.skipIf(process.platform === "win32")("WorkerProcesses", () => {
   /** Processes that write down their number and pid, and go when their input ends. */
   function start(count: number) {
-    const file = join(mkdtempSync(join(scratch, "run-")), "pids");
+    const file = join(makeTempDir(scratch), "pids");
     const logger = new RecordedLogger();
     const processes = new WorkerProcesses({
       count,

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { runProcessSync } from "../../kit/process.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 import { keepChanged, keepUnnoticed, mutateLines } from "../../mutations/mechanical.ts";
 import { mutated } from "../../mutations/mutation.ts";
 
@@ -37,23 +37,22 @@ UNNOTICED queue.ts:3 dropped: removed();`;
 });
 
 test("the mutants since a commit are those of changed lines and of new files", () => {
-  const root = mkdtempSync(join(tmpdir(), "zoon-mutants-"));
-  try {
-    const git = (...args: string[]) =>
-      execFileSync("git", ["-c", "user.name=a", "-c", "user.email=a@b", ...args], { cwd: root });
-    writeFileSync(join(root, "queue.ts"), source);
-    git("init", "--quiet");
-    git("add", ".");
-    git("commit", "--quiet", "--no-gpg-sign", "--message", "first");
-    const files = {
-      "queue.ts": source.replace("#size++", "#size += 2").replace("    this.metrics.added.add(1);\n", ""),
-      "new.ts": "function start() {\n  run();\n}\n",
-    };
-    for (const [file, text] of Object.entries(files)) writeFileSync(join(root, file), text);
-    const mutants = Object.entries(files).flatMap(([file, text]) => mutateLines(file, text, []));
-    expect(describe(keepChanged(mutants, root, "HEAD")))
-      .toEqual(["queue.ts:6 dropped: this.#size += 2;", "new.ts:2 dropped: run();"]);
-  } finally {
-    rmSync(root, { recursive: true });
-  }
+  const root = makeTempDir();
+  const git = (...args: string[]) =>
+    runProcessSync(["git", "-c", "user.name=a", "-c", "user.email=a@b", ...args], {
+      mustSucceed: true,
+      cwd: root,
+    });
+  writeFileSync(join(root, "queue.ts"), source);
+  git("init", "--quiet");
+  git("add", ".");
+  git("commit", "--quiet", "--no-gpg-sign", "--message", "first");
+  const files = {
+    "queue.ts": source.replace("#size++", "#size += 2").replace("    this.metrics.added.add(1);\n", ""),
+    "new.ts": "function start() {\n  run();\n}\n",
+  };
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(root, file), text);
+  const mutants = Object.entries(files).flatMap(([file, text]) => mutateLines(file, text, []));
+  expect(describe(keepChanged(mutants, root, "HEAD")))
+    .toEqual(["queue.ts:6 dropped: this.#size += 2;", "new.ts:2 dropped: run();"]);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { freePort } from "../../../local_ensemble/free_port.ts";
+import { startProcess } from "../../kit/process.ts";
 
 async function ports(count: number): Promise<number[]> {
   const found: number[] = [];
@@ -14,10 +15,9 @@ test("processes that run at the same time get different ports", async () => {
     while (ports.length < 150) ports.push(await freePort());
     console.log(JSON.stringify(ports));
     process.stdin.resume();`;
-  const other = Bun.spawn([process.execPath, "-e", program], { stdin: "pipe", stdout: "pipe" });
-  const { value } = await other.stdout.getReader().read();
-  const theirs = JSON.parse(new TextDecoder().decode(value)) as number[];
+  const other = startProcess([process.execPath, "-e", program], { keepsInputOpen: true });
+  const theirs = JSON.parse((await other.line(/.+/))[0]) as number[];
   const ours = await ports(900);
-  other.kill();
+  await other.kill();
   expect(new Set([...theirs, ...ours]).size).toBe(theirs.length + ours.length);
 });

@@ -1,15 +1,14 @@
-import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { beforeEach, describe, expect, test } from "bun:test";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { lastReason } from "../../../cli/ensemble/log_reason.ts";
 import { LocalServer } from "../../../local_ensemble/local_server.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 let home = "";
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), "zoon-log-"));
+  home = makeTempDir();
 });
-afterEach(() => rmSync(home, { recursive: true }));
 
 /** A server that logs this text and ends. */
 function serverOf(text: string): LocalServer {

@@ -7,6 +7,7 @@ import { entryFor, join, record } from "../../kit/log_files.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { environmentWithDisk, stopOn } from "../../kit/server_environment.ts";
 import { viewOf } from "../../kit/status.ts";
+import { until } from "../../kit/wait.ts";
 
 const start = (disk: MemoryDisk) =>
   startServer(load({ cfg: "dataDir=/data" }).config, environmentWithDisk(disk));
@@ -21,7 +22,7 @@ async function beginRestore(prepare: (disk: MemoryDisk) => void = () => {}) {
   disk.settle();
   prepare(disk);
   const outcome = server.admin.restore.restore!(new Blob([backup.slice()]).stream()).catch((error) => error);
-  while (disk.laterCount === 0) await Bun.sleep(0);
+  await until("the first fsync", () => disk.laterCount !== 0);
   return { disk, server, outcome };
 }
 

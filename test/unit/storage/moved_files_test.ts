@@ -1,15 +1,5 @@
-import { afterAll, expect, test } from "bun:test";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { expect, test } from "bun:test";
+import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import {
@@ -19,13 +9,11 @@ import {
   removingOldFile,
 } from "../../../src/storage/recovery/moved_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 const memory = "/dev/shm";
-const scratch = mkdtempSync(join(tmpdir(), "zoon-moved-"));
-const elsewhere = existsSync(memory) ? mkdtempSync(join(memory, "zoon-moved-")) : scratch;
-afterAll(() => {
-  for (const directory of [scratch, elsewhere]) rmSync(directory, { recursive: true, force: true });
-});
+const scratch = makeTempDir();
+const elsewhere = existsSync(memory) ? makeTempDir(memory) : scratch;
 
 test.skipIf(statSync(scratch).dev === statSync(elsewhere).dev)(
   "files move within version-2 if that is on another file system than the data directory",

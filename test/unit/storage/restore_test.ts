@@ -2,9 +2,8 @@
  * Restoring a backup over old data: whichever call is the last before a crash, a server finds the old data or
  * the new.
  */
-import { afterAll, expect, test } from "bun:test";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { expect, test } from "bun:test";
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Disk } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -13,11 +12,11 @@ import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 import { Applier, create, makeTree } from "../../kit/txns.ts";
 import { logFile, writeSnapshotNow } from "../../kit/log_files.ts";
 
-const scratch = mkdtempSync(join(tmpdir(), "zoon-restore-"));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const scratch = makeTempDir();
 
 class Killed extends Error {}
 

@@ -1,6 +1,5 @@
-import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { describe, expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import {
@@ -20,6 +19,7 @@ import {
   type SavedResult,
 } from "../../../../cli/bench/saved_run.ts";
 import { spreadOf } from "../../../../cli/bench/statistics.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 import { run } from "../_run.ts";
 import { load, outcomeOf, plainRunOf } from "./_outcome.ts";
 
@@ -279,8 +279,7 @@ describe("--fail-if-slower 10%", () => {
 });
 
 describe("saved runs", () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-compare-"));
-  afterAll(() => rmSync(directory, { recursive: true }));
+  const directory = makeTempDir();
   const released = join(import.meta.dir, "saved_by_41516712.json");
   const today = plainRunOf(outcomeOf({ gets: 100, sets: 10 })).report;
   let files = 0;

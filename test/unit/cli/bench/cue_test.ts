@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { machineMs } from "../../../../cli/bench/load/cue.ts";
+import { runProcess } from "../../../kit/process.ts";
 
 const file = resolve(import.meta.dir, "../../../../cli/bench/load/cue.ts");
 
@@ -9,8 +10,8 @@ test("processes with different start times agree on times", async () => {
   const script = `import { machineMs } from ${
     JSON.stringify(file)
   }; console.log(machineMs(performance.now()));`;
-  const other = Bun.spawn([process.execPath, "-e", script], { stdout: "pipe" });
-  const between = Number(await new Response(other.stdout).text());
+  const other = await runProcess([process.execPath, "-e", script]);
+  const between = Number(other.out);
   expect(between).toBeGreaterThan(before);
   expect(machineMs(performance.now())).toBeGreaterThan(between);
 });

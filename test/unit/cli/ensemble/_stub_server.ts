@@ -6,6 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createServer } from "node:net";
+import { until } from "../../../kit/wait.ts";
 
 const config = process.argv[3];
 const home = dirname(config);
@@ -20,7 +21,7 @@ if (existsSync(join(home, "fail"))) {
 }
 if (existsSync(join(home, "quit"))) process.exit(3);
 process.on("SIGTERM", async () => {
-  while (existsSync(join(home, "slow"))) await Bun.sleep(5);
+  await until("the file slow to go", () => !existsSync(join(home, "slow")));
   process.exit(0);
 });
 createServer((socket) => {

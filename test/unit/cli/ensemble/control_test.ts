@@ -1,19 +1,15 @@
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { describe, expect, test } from "bun:test";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { askLauncher } from "../../../../cli/lib/servers/control_client.ts";
 import type { ControlReply, ControlRequest } from "../../../../cli/lib/servers/control_protocol.ts";
 import { serveControl } from "../../../../cli/ensemble/control_server.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 import { view } from "./_view.ts";
 import { expectFailure } from "../../../kit/failure.ts";
 
-let scratch = "";
-beforeAll(() => {
-  scratch = mkdtempSync(join(tmpdir(), "zoon-control-"));
-});
-afterAll(() => rmSync(scratch, { recursive: true }));
+const scratch = makeTempDir();
 
 let directories = 0;
 /** In a directory whose path alone is longer than the 107 bytes that a socket's whole path may have. */

@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tlsSettings, usedCertificates } from "../../../../cli/ensemble/ensemble_certificates.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 
 test("the keys of certificates follow an ensemble whose directory was moved, and others stay", () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-ensemble-"));
+  const directory = makeTempDir();
   const config = join(directory, "zoo.cfg");
   expect(usedCertificates(directory, config)).toEqual([]);
   const own = "ssl.crl.location=/etc/revoked.pem\n";
@@ -15,5 +15,4 @@ test("the keys of certificates follow an ensemble whose directory was moved, and
   expect(usedCertificates(directory, config)).toEqual(paths);
   writeFileSync(config, own);
   expect(usedCertificates(directory, config)).toEqual([]);
-  rmSync(directory, { recursive: true });
 });

@@ -1,8 +1,7 @@
 /** The launcher over real processes that only stand in for servers: no elections, all else as it is. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodePaths, readPid, writeEnsemble } from "../../../../cli/lib/servers/ensemble_directory.ts";
 import { Launcher } from "../../../../cli/ensemble/launcher.ts";
@@ -10,6 +9,8 @@ import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
 import type { NodeState } from "../../../../cli/lib/servers/node_view.ts";
 import { freeBasePort, randomBasePorts } from "../../../../cli/ensemble/ports.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
+import { until } from "../../../kit/wait.ts";
 
 const stub = new URL("./_stub_server.ts", import.meta.url).pathname;
 
@@ -17,14 +18,13 @@ let directory = "";
 let ensemble: TestEnsemble;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), "zoon-launcher-"));
+  directory = makeTempDir();
   const basePort = await freeBasePort({ voters: 2, observers: 1 }, randomBasePorts());
   ensemble = new TestEnsemble(planLayout({ voters: 2, observers: 1, basePort: basePort! }));
 });
 afterEach(async () => {
   ensemble.launcher.killAll();
   await ensemble.launcher.stop("end of test");
-  rmSync(directory, { recursive: true });
 });
 
 /** Two voters and an observer; node 2 leads. */
@@ -231,7 +231,7 @@ describe("commands", () => {
       await ensemble.untilReady();
       const pid = readPid(nodePaths(directory, 1).pidFile)!;
       expect(await ensemble.order("pause", "1")).toEqual(["node 1 is paused"]);
-      while (kernelState(pid) !== "T") await Bun.sleep(1);
+      await until("the process to stop", () => kernelState(pid) === "T");
       expect((await ensemble.states())[0]).toBe("paused");
       expect(await ensemble.order("resume", "1")).toEqual(["node 1 is resumed"]);
       expect((await ensemble.states())[0]).toBe("follower");

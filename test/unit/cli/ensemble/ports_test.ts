@@ -1,7 +1,6 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { basePortMax } from "../../../../cli/lib/servers/ensemble_limits.ts";
 import { planLayout } from "../../../../cli/lib/servers/layout.ts";
@@ -13,13 +12,14 @@ import {
   type NodePort,
   randomBasePorts,
 } from "../../../../cli/ensemble/ports.ts";
+import { startProcess } from "../../../kit/process.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 
 const size = { voters: 2, observers: 0 };
-const scratch = mkdtempSync(join(tmpdir(), "zoon-ports-"));
+const scratch = makeTempDir();
 const listeners: Server[] = [];
 afterAll(() => {
   for (const listener of listeners) listener.close();
-  rmSync(scratch, { recursive: true });
 });
 
 /** @param host Default: all addresses. */
@@ -97,18 +97,17 @@ describe("busyPortsText()", () => {
       mkdirSync(join(directory, "2"), { recursive: true });
       writeFileSync(join(directory, "ensemble.json"), "{}");
       // Words are all that tells a process from another; this one has those of a node.
-      const child = Bun.spawn(["/bin/sh", "-c", "echo up; read -r _", "server", `${directory}/2/zoo.cfg`], {
-        stdin: "pipe",
-        stdout: "pipe",
-      });
-      await child.stdout.getReader().read();
+      const child = startProcess(
+        ["/bin/sh", "-c", "echo up; read -r _", "server", `${directory}/2/zoo.cfg`],
+        { keepsInputOpen: true },
+      );
+      await child.printed("up");
       const ownerOf = () => ({ pid: child.pid, name: "zoon" });
       expect(busyPortsText(busy.slice(0, 1), { zoon: "zoon", retry: undefined, ownerOf })).toBe(
         `port 2181 (node 1, clients) is used by process ${child.pid} (zoon), node 2 of the ensemble in ${directory}\n` +
           `Stop that: zoon ensemble down --data-dir ${directory}`,
       );
-      child.kill();
-      await child.exited;
+      await child.stop();
     },
   );
 });

@@ -1,12 +1,9 @@
-import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { describe, expect, test } from "bun:test";
 import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import { checkSettings, settingsOf } from "../../../../cli/ensemble/settings.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-settings-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = makeTempDir();
 const layout = planLayout({ voters: 3, observers: 0, basePort: 2181 });
 
 describe("settingsOf()", () => {

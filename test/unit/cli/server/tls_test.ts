@@ -2,25 +2,19 @@
  * A server with TLS for clients, and the commands that connect to it. The stores are those of
  * `test/unit/tls`.
  */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, connect as connectPlain, createServer } from "node:net";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
+import { runProcess, startProcess } from "../../../kit/process.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 
 const main = new URL("../../../../cli/main.ts", import.meta.url).pathname;
 const store = (name: string) => new URL(`../../tls/stores/${name}`, import.meta.url).pathname;
 const pem = (name: string) => readFileSync(store(name), "utf8");
-let directory = "";
-
-beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), "zoon-tls-"));
-});
-afterAll(() => {
-  rmSync(directory, { recursive: true });
-});
+const directory = makeTempDir();
 
 const stores = `ssl.keyStore.location=${store("keytool.jks")}
 ssl.keyStore.password=changeit
@@ -34,23 +28,14 @@ preAllocSize=64
 async function start(name: string, lines: string, ...words: string[]) {
   const file = join(directory, `${name}.cfg`);
   writeFileSync(file, `dataDir=${join(directory, name)}\n${stores}${lines}`);
-  const child = Bun.spawn([process.execPath, main, "server", file, "--exit-with-parent", ...words], {
-    stdout: "pipe",
-    stderr: "pipe",
-  });
-  const { value } = await child.stdout.getReader().read();
-  const ready = new TextDecoder().decode(value);
-  const stop = async () => {
-    child.kill("SIGTERM");
-    await child.exited;
-    return await child.stderr.text();
-  };
-  return { ready, port: Number(/:(\d+) data/.exec(ready)?.[1]), stop };
+  const child = startProcess([process.execPath, main, "server", file, "--exit-with-parent", ...words]);
+  await child.line(/^ready /);
+  const stop = async () => (await child.stop()).err;
+  return { ready: child.out, port: Number(/:(\d+) data/.exec(child.out)?.[1]), stop };
 }
 
 async function zoon(...words: string[]) {
-  const child = Bun.spawn([process.execPath, main, ...words], { stdout: "pipe", stderr: "pipe" });
-  const [out, err] = await Promise.all([child.stdout.text(), child.stderr.text()]);
+  const { out, err } = await runProcess([process.execPath, main, ...words]);
   return out + err;
 }
 
@@ -78,16 +63,13 @@ describe("a client port with client.portUnification", () => {
       socket.on("error", () => {});
       socket.once("data", (bytes) => {
         if (bytes[0] !== 0x16) return socket.end("Mode: standalone\n");
-        socket.unshift(bytes);
-        const inner = connectPlain((secure.address() as AddressInfo).port, "127.0.0.1");
-        inner.on("error", () => {});
-        socket.pipe(inner).pipe(socket);
+        socket.pause().unshift(bytes);
+        secure.emit("connection", socket);
       });
     });
-    await Promise.all([secure, port].map((each) => once(each.listen(0, "127.0.0.1"), "listening")));
+    await once(port.listen(0, "127.0.0.1"), "listening");
     const at = `127.0.0.1:${(port.address() as AddressInfo).port}`;
     expect(await zoon("shell", ...identity, "-s", at, "ls", "/")).toContain("authProvider.x509=");
-    secure.close();
     port.close();
   }, 60_000);
 });

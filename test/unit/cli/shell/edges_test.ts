@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isWrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
@@ -13,6 +12,7 @@ import {
   dropUnknownFlags,
   fromApacheFlags,
 } from "../../../../cli/shell/shell_options.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 
 describe("checkPath()", () => {
   const sentences: Record<string, string> = {
@@ -58,12 +58,8 @@ describe("checkPath()", () => {
 
 describe("history", () => {
   const withDirectory = (run: (directory: string) => void) => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-history-"));
-    try {
-      run(directory);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    const directory = makeTempDir();
+    run(directory);
   };
 
   test("is kept where the environment says", () => {
@@ -127,7 +123,7 @@ describe("linesOf()", () => {
 
 describe("Output", () => {
   test("keeps the order of results and warnings in one file", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-output-"));
+    const directory = makeTempDir();
     const path = join(directory, "out");
     const [out, err] = [openSync(path, "a"), openSync(path, "a")];
     try {
@@ -140,7 +136,6 @@ describe("Output", () => {
       expect(readFileSync(path, "utf8")).toBe(`one\ntwo\n${"x".repeat(100_000)}\nthree\n`);
     } finally {
       for (const descriptor of [out, err]) closeSync(descriptor);
-      rmSync(directory, { recursive: true });
     }
   });
 

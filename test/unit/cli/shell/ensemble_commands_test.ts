@@ -1,6 +1,5 @@
-import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { describe, expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   BadArgumentsError,
@@ -15,10 +14,10 @@ import {
   type ZooKeeper,
 } from "../../../../mod.ts";
 import { membersOf, reconfigProblem } from "../../../../cli/shell/config_text.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-reconfig-"));
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
+const directory = makeTempDir();
 
 const config =
   "server.1=a:1:2:participant;0.0.0.0:5\nserver.2=b:1:2:participant;0.0.0.0:5\nversion=100000000";

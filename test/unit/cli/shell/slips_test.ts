@@ -1,19 +1,18 @@
 /** What the check of a script says about ordinary slips. */
-import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { describe, expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
 import { Chance } from "../../../kit/chance.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-slips-"));
+const directory = makeTempDir();
 writeFileSync(join(directory, "text"), "no JSON");
-afterAll(() => rmSync(directory, { recursive: true }));
 
 async function findingsOf(script: string, given: Record<string, string> = {}): Promise<string[]> {
   const lines = script.replaceAll("DIR", directory).split("\n");

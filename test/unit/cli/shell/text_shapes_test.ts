@@ -5,6 +5,7 @@ import { javaDate } from "../../../../cli/lib/kit/text/java_date.ts";
 import { statJson, statText } from "../../../../cli/shell/stat_text.ts";
 import { watchJson, watchText } from "../../../../cli/shell/watch_text.ts";
 import { grouped } from "../../../../cli/lib/kit/text/quantities.ts";
+import { runProcessSync } from "../../../kit/process.ts";
 
 const stat = {
   czxid: 2,
@@ -55,8 +56,8 @@ describe("javaDate()", () => {
   function inZone(zone: string, ms: number): string {
     const module = new URL("../../../../cli/lib/kit/text/java_date.ts", import.meta.url).pathname;
     const script = `import { javaDate } from ${JSON.stringify(module)}; console.log(javaDate(${ms}));`;
-    const { stdout } = Bun.spawnSync([process.execPath, "-e", script], { env: { ...process.env, TZ: zone } });
-    return stdout.toString().trim();
+    const { out } = runProcessSync([process.execPath, "-e", script], { env: { TZ: zone } });
+    return out.trim();
   }
 
   test("writes UTC as Java does", () => {

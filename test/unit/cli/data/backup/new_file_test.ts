@@ -1,11 +1,10 @@
 import { expect, spyOn, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NewFile } from "../../../../../cli/data/backup/new_file.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 test("a backup pauses after each 256 KB, so that a server on the same disk gets its turn", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-new-file-"));
+  const directory = makeTempDir();
   const umask = spyOn(process, "umask").mockReturnValue(0);
   const once = spyOn(process, "once").mockReturnValue(process);
   const sleep = spyOn(Bun, "sleep").mockResolvedValue();
@@ -15,6 +14,5 @@ test("a backup pauses after each 256 KB, so that a server on the same disk gets 
     expect([sleep.mock.calls.length, await file.finish()]).toEqual([2, 9 * 64 * 1024]);
   } finally {
     for (const spy of [umask, once, sleep]) spy.mockRestore();
-    rmSync(directory, { recursive: true });
   }
 });

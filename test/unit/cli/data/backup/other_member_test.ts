@@ -1,12 +1,11 @@
-import { afterAll, describe, expect, test } from "bun:test";
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { describe, expect, test } from "bun:test";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { otherMember } from "../../../../../cli/data/backup/other_member.ts";
 import { storageOf } from "../../../../../cli/lib/server_files/server_storage.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-other-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = makeTempDir();
 
 /** Makes the data directory and the zoo.cfg of server 1 of two. */
 function makeMember(dataDir: string, zooCfg: string): void {

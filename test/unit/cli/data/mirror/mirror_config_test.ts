@@ -1,13 +1,12 @@
-import { afterAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { mirrorConfig } from "../../../../../cli/data/mirror/mirror_config.ts";
 import { promoteMirror } from "../../../../../cli/data/mirror/promote.ts";
 import { parseMembershipText } from "../../../../../src/quorum/membership_text.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-mirror-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = makeTempDir();
 
 const told = parseMembershipText("server.1=zk1:2888:3888:participant;0.0.0.0:2181\nversion=100000000");
 

@@ -1,15 +1,14 @@
 /** What `zoon doctor zoo.cfg` finds in the file, its directories and the network. */
-import { chownSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chownSync, mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { checkData } from "../../../../../cli/lib/checks/data_checks.ts";
 import { checkConfig } from "../../../../../cli/lib/checks/file_checks.ts";
 import { checkNetwork } from "../../../../../cli/lib/checks/network_checks.ts";
 import { freePort } from "../../../../../local_ensemble/free_port.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const scratch = mkdtempSync(join(tmpdir(), "zoon-doctor-"));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const scratch = makeTempDir();
 let directories = 0;
 
 /** Examines a zoo.cfg with these lines. `files` are sizes of files in version-2. */

@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readJaasUser } from "../../../../../cli/lib/kit/connect/client_jaas.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 test("the user of zkCli.sh comes from its JVM flags", () => {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-jaas-"));
+  const directory = makeTempDir();
   const file = join(directory, "jaas.conf");
   writeFileSync(
     file,
@@ -20,5 +20,4 @@ test("the user of zkCli.sh comes from its JVM flags", () => {
   const other = `${flag} -Dzookeeper.sasl.clientconfig=Other`;
   expect(readJaasUser(undefined, { JVMFLAGS: other })).toBeUndefined();
   expect(() => readJaasUser(undefined, { CLIENT_JVMFLAGS: other })).toThrow("section Other does not exist");
-  rmSync(directory, { recursive: true });
 });

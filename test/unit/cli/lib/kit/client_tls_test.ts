@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { tlsOptions } from "../../../../../cli/lib/kit/connect/client_tls.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const store = (name: string) => new URL(`../../../tls/stores/${name}`, import.meta.url).pathname;
 
@@ -30,7 +30,7 @@ describe("TLS of commands", () => {
   });
 
   test("comes from the properties file of Apache's shell, however its lines are written", () => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-tls-"));
+    const directory = makeTempDir();
     const file = join(directory, "client.properties");
     const stores = `zookeeper.ssl.trustStore.location ${
       store("trust.jks")
@@ -39,7 +39,6 @@ describe("TLS of commands", () => {
     expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
     writeFileSync(file, stores);
     expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })).toBeUndefined();
-    rmSync(directory, { recursive: true });
   });
 
   test("comes from the flags of zkCli.sh, and from Kafka's file, too", () => {
@@ -50,12 +49,11 @@ describe("TLS of commands", () => {
     expect(() => tlsOptions({ CLIENT_JVMFLAGS: '-Xmx1g "-Dzookeeper.client.secure=yes"' })).toThrow(
       "CLIENT_JVMFLAGS: client.secure=yes must be true or false",
     );
-    const directory = mkdtempSync(join(tmpdir(), "zoon-tls-"));
+    const directory = makeTempDir();
     const file = join(directory, "zookeeper-tls.properties");
     const kafka = stores.map((line) => `zookeeper.ssl.${line.replace("trustStore", "truststore")}\n`);
     writeFileSync(file, `zookeeper.ssl.client.enable=true\n${kafka.join("")}`);
     expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
-    rmSync(directory, { recursive: true });
   });
 
   test("prefers the key store for clients in Apache's settings", () => {
@@ -96,10 +94,9 @@ describe("TLS of commands", () => {
 });
 
 test("a damaged certificate of an authority is named, in plain words", () => {
-  const ca = join(mkdtempSync(join(tmpdir(), "zoon-ca-")), "ca.pem");
+  const ca = join(makeTempDir(), "ca.pem");
   writeFileSync(ca, "-----BEGIN CERTIFICATE-----\nAAAAAAAA\n-----END CERTIFICATE-----\n");
   expect(() => tlsOptions({ ZOON_CA: ca })).toThrow(`cannot read ${ca}: a key or certificate is damaged`);
-  rmSync(dirname(ca), { recursive: true });
 });
 
 test("a variable may hold PEM itself, and no message repeats it", () => {

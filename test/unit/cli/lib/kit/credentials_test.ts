@@ -1,11 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { readCredentials } from "../../../../../cli/lib/kit/connect/credentials.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-credentials-"));
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
+const directory = makeTempDir();
 
 const file = (name: string, text: string | Uint8Array) => {
   const path = join(directory, name);

@@ -1,12 +1,11 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { beforeEach, expect, test } from "bun:test";
+import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { howToStart, ownServerData } from "../../../../../cli/lib/kit/files/own_server_data.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 let directory: string;
-beforeEach(() => directory = mkdtempSync(join(tmpdir(), "zoon-own-data-")));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => directory = makeTempDir());
 
 function writeLog(server: number, writtenS: number): void {
   const data = join(directory, "zoon-ensemble", String(server), "data", "version-2");

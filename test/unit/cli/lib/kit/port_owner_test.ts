@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findPortOwner, portOwnerText } from "../../../../../cli/lib/kit/process/port_owner.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const header =
   "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n";
@@ -12,7 +12,7 @@ const row = (local: string, state: string, inode: number) =>
 
 /** A /proc in which process 77 listens on 2181 over IPv4 and on 2182 over IPv6. */
 function fakeProc(): string {
-  const proc = mkdtempSync(join(tmpdir(), "zoon-proc-"));
+  const proc = makeTempDir();
   mkdirSync(join(proc, "net"));
   writeFileSync(
     join(proc, "net", "tcp"),
@@ -33,7 +33,6 @@ describe("findPortOwner()", () => {
     const proc = fakeProc();
     expect(findPortOwner(2181, proc)).toEqual({ pid: 77, name: "java" });
     expect(findPortOwner(2182, proc)).toEqual({ pid: 77, name: "java" });
-    rmSync(proc, { recursive: true });
   });
 
   test("tells that an outgoing connection has the port", () => {
@@ -43,7 +42,6 @@ describe("findPortOwner()", () => {
     expect(portOwnerText(owner)).toStartWith("an outgoing connection of process 76 (java), ");
     expect(portOwnerText(findPortOwner(2181, proc))).toBe("process 77 (java)");
     expect(portOwnerText(findPortOwner(2183, proc))).toBe("another process");
-    rmSync(proc, { recursive: true });
   });
 
   test("finds nothing for a free port or without /proc", () => {
@@ -51,7 +49,6 @@ describe("findPortOwner()", () => {
     expect(findPortOwner(2183, proc)).toBeUndefined();
     // Without /proc the real system is asked, so this must be a port on which nothing listens.
     expect(findPortOwner(1, join(proc, "none"))).toBeUndefined();
-    rmSync(proc, { recursive: true });
   });
 
   test.if(process.platform === "linux")("finds this very process", async () => {

@@ -1,10 +1,11 @@
 import { expect, test } from "bun:test";
+import { runProcessSync } from "../../../../kit/process.ts";
 
 function runUntilEnd(work: string) {
   const file = import.meta.resolve("../../../../../cli/lib/kit/process/unfinished.ts");
   const program = `import { failIfUnfinished } from ${JSON.stringify(file)}; void failIfUnfinished(${work});`;
-  const { exitCode, stderr } = Bun.spawnSync([process.execPath, "-e", program]);
-  return [exitCode, stderr.toString()];
+  const { code, err } = runProcessSync([process.execPath, "-e", program]);
+  return [code, err];
 }
 
 test("a command that never finishes says so, and does not exit with 0", () => {

@@ -1,13 +1,13 @@
 import "reflect-metadata/lite";
 import { afterEach, beforeEach, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CertificateFiles, checkNames } from "../../../../../cli/lib/server_files/certificate_files.ts";
 import { serverOf } from "../../../../../cli/setup/certificates/run.ts";
 import { passwordVariable } from "../../../../../cli/lib/kit/connect/tls_flags.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 // Loading the library and making keys takes a while on a busy machine.
 setDefaultTimeout(30_000);
@@ -20,11 +20,10 @@ const renewal = { days: 30, renew: true };
 let directory = "";
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "zoon-certificates-"));
+  directory = makeTempDir();
 });
 afterEach(() => {
   delete process.env[passwordVariable];
-  rmSync(directory, { recursive: true });
 });
 
 const certificateIn = (name: string) => new X509Certificate(readFileSync(join(directory, name)));

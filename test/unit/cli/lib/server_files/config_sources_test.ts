@@ -1,12 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { configSources } from "../../../../../cli/lib/server_files/config_sources.ts";
 import { CliError, ExitCode } from "../../../../../cli/lib/kit/errors.ts";
 import { defineServerCommand } from "../../../../../cli/server/command.ts";
 import { configFlags } from "../../../../../cli/lib/server_files/server_flags.ts";
 import { ConfigError, loadServerConfig } from "../../../../../src/config/zoo_cfg.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const defaults = { logLevel: "info", logFormat: "text" } as const;
 
@@ -86,7 +86,7 @@ describe("the flags of zoon server", () => {
 
 describe("the file", () => {
   test("is read from disk; one that is missing or a directory is refused by name", () => {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-cfg-"));
+    const directory = makeTempDir();
     const path = join(directory, "zoo.cfg");
     writeFileSync(path, "dataDir=/data\ntickTime=17\n");
     expect(loadServerConfig(configSources(path, defaults)).config.tickMs).toBe(17);
@@ -100,6 +100,5 @@ describe("the file", () => {
     expect(() => loadServerConfig(configSources(nested, defaults))).toThrow(
       `${nested}: this is a directory: name the file in it, such as zoo.cfg`,
     );
-    rmSync(directory, { recursive: true });
   });
 });

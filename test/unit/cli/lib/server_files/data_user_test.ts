@@ -1,13 +1,12 @@
 /** A server that locks nothing, as Apache's, is found by what it has open, or by its command line. */
-import { afterAll, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { expect, test } from "bun:test";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findDataUser } from "../../../../../cli/lib/server_files/data_user.ts";
 import { storageOf } from "../../../../../cli/lib/server_files/server_storage.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const scratch = realpathSync(mkdtempSync(join(tmpdir(), "zoon-data-user-")));
-afterAll(() => rmSync(scratch, { recursive: true }));
+const scratch = makeTempDir();
 
 const dataDir = join(scratch, "data");
 mkdirSync(join(dataDir, "version-2"), { recursive: true });

@@ -1,11 +1,10 @@
-import { afterAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { hostsOfInstalled } from "../../../../../cli/lib/server_files/installed_server.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-installed-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = makeTempDir();
 
 test.each([
   ["a standalone server", "clientPort=2182", "127.0.0.1:2182"],

@@ -1,15 +1,5 @@
-import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { beforeEach, describe, expect, test } from "bun:test";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   nodePaths,
@@ -20,17 +10,15 @@ import {
   writeEnsemble,
 } from "../../../../../cli/lib/servers/ensemble_directory.ts";
 import { movedLayout, planLayout } from "../../../../../cli/lib/servers/layout.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const two = planLayout({ voters: 2, observers: 0, basePort: 2181 });
 let scratch = "";
 let directory = "";
 
 beforeEach(() => {
-  scratch = mkdtempSync(join(tmpdir(), "zoon-ensemble-"));
+  scratch = makeTempDir();
   directory = join(scratch, "ensemble");
-});
-afterEach(() => {
-  rmSync(scratch, { recursive: true });
 });
 
 const textOf = (path: string) => readFileSync(path, "latin1");

@@ -1,29 +1,26 @@
-import { afterAll, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import {
   chmodSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { planDirectory, writeDirectory } from "../../../../../cli/lib/subtrees/export_directory.ts";
 import { readDirectory } from "../../../../../cli/lib/subtrees/subtree_directory.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const top = mkdtempSync(join(tmpdir(), "zoon-directory-"));
-afterAll(() => rmSync(top, { recursive: true }));
+const top = makeTempDir();
 const { signal } = new AbortController();
 
 /** @returns A path for an export, and a directory beside it with the file `secret`. */
 function makePlaces() {
-  const outside = mkdtempSync(join(top, "case-"));
+  const outside = makeTempDir(top);
   writeFileSync(join(outside, "secret"), "secret");
   return { conf: join(outside, "conf"), outside };
 }

@@ -9,6 +9,7 @@ import {
   type FourLetterWord,
 } from "../../../../../src/admin/four_letter_words.ts";
 import type { SicknessStatus, StatusView } from "../../../../../src/admin/status_view.ts";
+import { runProcess } from "../../../../kit/process.ts";
 import { statusOf } from "../../../../kit/status.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
@@ -16,8 +17,7 @@ const listeners: Server[] = [];
 afterAll(() => listeners.forEach((listener) => listener.close()));
 
 async function zoon(...words: string[]) {
-  const child = Bun.spawn([process.execPath, main, ...words], { stdout: "pipe", stderr: "pipe" });
-  const [out, err, code] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited]);
+  const { out, err, code } = await runProcess([process.execPath, main, ...words]);
   return { text: (out + err).replace(/\s+/g, " "), code };
 }
 

@@ -1,26 +1,19 @@
 /** `zoon status` as a process, against servers that answer as a test says. */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
+import { afterAll, describe, expect, test } from "bun:test";
+import { makeTempDir } from "../../../../kit/temporary.ts";
 import { createServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { runProcess } from "../../../../kit/process.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
-let cwd = "";
+const cwd = makeTempDir();
 const listeners: Server[] = [];
 
-beforeAll(() => {
-  cwd = mkdtempSync(join(tmpdir(), "zoon-status-"));
-});
 afterAll(() => {
   for (const listener of listeners) listener.close();
-  rmSync(cwd, { recursive: true });
 });
 
-async function zoon(...words: string[]) {
-  const child = Bun.spawn([process.execPath, main, ...words], { stdout: "pipe", stderr: "pipe", cwd });
-  const [out, err, exitCode] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited]);
-  return { out, err, exitCode };
+function zoon(...words: string[]) {
+  return runProcess([process.execPath, main, ...words], { cwd });
 }
 
 /** A server with answers to words; others are forbidden. @returns Its address. */
@@ -50,28 +43,28 @@ describe("zoon status", () => {
       mntr: "zk_server_state\tleader\nzk_synced_followers\t1\n",
     });
     const follower = await server({ srvr: srvr("follower"), mntr: "zk_server_state\tfollower\n" });
-    const { out, err, exitCode } = await zoon("status", "-s", `${leader},${follower}`);
+    const { out, err, code } = await zoon("status", "-s", `${leader},${follower}`);
     expect(out).toMatch(new RegExp(`^${leader} +leader +0x100000007 +0/0.5/3 +1 `, "m"));
     expect(out).toMatch(new RegExp(`^${follower} +follower `, "m"));
     expect(out).toEndWith(`\n${leader} leads, with 1 follower in step.\n`);
     expect(out).not.toContain("\x1b");
     expect(err).toBe("");
-    expect(exitCode).toBe(0);
+    expect(code).toBe(0);
   });
 
   test("exits 1 when none leads, and says of each server why", async () => {
     const looking = await server({ srvr: "This ZooKeeper instance is not currently serving requests\n" });
     const mute = await server({});
-    const { out, exitCode } = await zoon("status", "-s", `${looking},${mute},127.0.0.1:1`);
+    const { out, code } = await zoon("status", "-s", `${looking},${mute},127.0.0.1:1`);
     expect(out).toContain(`${looking}: runs, but serves no clients`);
     expect(out).toContain(`${mute}: runs, but may not tell: add srvr`);
     expect(out).toContain("127.0.0.1:1: connection refused");
-    expect(exitCode).toBe(1);
+    expect(code).toBe(1);
   });
 
   test("prints one JSON object without values that a server does not report", async () => {
     const alone = await server({ srvr: srvr("standalone") });
-    const { out, exitCode } = await zoon("status", "--json", "-s", `${alone},127.0.0.1:1`);
+    const { out, code } = await zoon("status", "--json", "-s", `${alone},127.0.0.1:1`);
     expect(JSON.parse(out)).toEqual({
       leader: alone,
       servers: [
@@ -95,14 +88,14 @@ describe("zoon status", () => {
         },
       ],
     });
-    expect(exitCode).toBe(0);
+    expect(code).toBe(0);
   });
 
   test("refuses an invalid connection string or flag with exit code 2", async () => {
     const bad = await zoon("status", "-s", "a:b:c");
     expect(bad.err).toContain('"a:b:c" is ambiguous');
-    expect(bad.exitCode).toBe(2);
-    expect((await zoon("status", "--timeout", "soon")).exitCode).toBe(2);
+    expect(bad.code).toBe(2);
+    expect((await zoon("status", "--timeout", "soon")).code).toBe(2);
     expect((await zoon("status", "--jsn")).err).toContain("(Did you mean --json?)");
   });
 });

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "bun:test";
 import { loadCommands } from "../../../../../cli/command_table.ts";
@@ -7,19 +6,18 @@ import { buildProgram } from "../../../../../cli/lib/kit/program.ts";
 import { readBashLine } from "../../../../../cli/setup/completion/bash_line.ts";
 import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
 import { expectInShell } from "../../../../../cli/shell/command.ts";
+import { runProcessSync } from "../../../../kit/process.ts";
+import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
-const zoon = (...words: string[]) => {
-  const { stdout, exitCode } = Bun.spawnSync([process.execPath, main, ...words], { stderr: "inherit" });
-  return { out: stdout.toString(), exitCode };
-};
+const zoon = (...words: string[]) => runProcessSync([process.execPath, main, ...words]);
 
 describe("zoon completion", () => {
   test("prints a script that calls zoon complete, for each shell", () => {
     for (const shell of ["bash", "zsh", "fish"]) {
-      const { out, exitCode } = zoon("completion", shell);
+      const { out, code } = zoon("completion", shell);
       expect(out).toContain(" complete --");
-      expect(exitCode).toBe(0);
+      expect(code).toBe(0);
     }
   });
 
@@ -27,22 +25,25 @@ describe("zoon completion", () => {
     const script = `zoon() { "$BUN" "$MAIN" "$@"; }; eval "$(zoon completion bash)"
       for COMP_LINE in "zoon ens" "zoon server --log-format " "zoon server --log-level=d"; do
         COMP_POINT=\${#COMP_LINE}; _zoon_complete; echo "\${COMPREPLY[*]}"; done`;
-    const { stdout, stderr } = Bun.spawnSync(["bash", "--norc", "-c", script], {
-      env: { ...process.env, BUN: process.execPath, MAIN: main },
+    const { out, err } = runProcessSync(["bash", "--norc", "-c", script], {
+      env: { BUN: process.execPath, MAIN: main },
     });
-    expect(`${stdout}${stderr}`).toBe("ensemble\ntext json\ndebug\n");
+    expect(`${out}${err}`).toBe("ensemble\ntext json\ndebug\n");
   }, 30_000);
 
   test.skipIf(Bun.which("bash") === null)("calls the program that was typed, also below ~", () => {
-    const home = mkdtempSync(join(tmpdir(), "zoon home-"));
+    const home = makeTempDir(makeTempPath("with a space"));
     writeFileSync(join(home, "zoon"), '#!/bin/sh\nexec "$BUN" "$MAIN" "$@"\n', { mode: 0o755 });
     const script = `eval "$(./zoon completion bash)"
       for typed in ./zoon '~/zoon'; do
         COMP_LINE="$typed ens"; COMP_POINT=\${#COMP_LINE}; _zoon_complete "$typed"; echo "\${COMPREPLY[*]}"; done`;
     const env = { PATH: "/usr/bin:/bin", HOME: home, BUN: process.execPath, MAIN: main };
-    const { stdout, stderr } = Bun.spawnSync(["bash", "--norc", "-c", script], { cwd: home, env });
-    rmSync(home, { recursive: true });
-    expect(`${stdout}${stderr}`).toBe("ensemble\nensemble\n");
+    const { out, err } = runProcessSync(["bash", "--norc", "-c", script], {
+      cwd: home,
+      replacesEnv: true,
+      env,
+    });
+    expect(`${out}${err}`).toBe("ensemble\nensemble\n");
   }, 30_000);
 
   test("completes commands, flags and their values", () => {

@@ -1,5 +1,7 @@
 /** Runs a program on a pseudo-terminal: keys go in, a screen comes out. */
+import { onCleanUp } from "./clean_up.ts";
 import { Screen } from "./screen.ts";
+import { within } from "./wait.ts";
 
 /** A program on a terminal. */
 export class TerminalRun {
@@ -30,6 +32,7 @@ export class TerminalRun {
       cwd,
       env: { ...process.env, TERM: "xterm", ...env },
     });
+    onCleanUp(() => this.#process.kill("SIGKILL"));
   }
 
   type(keys: string): void {
@@ -48,11 +51,7 @@ export class TerminalRun {
       if (condition(this.screen)) changed.resolve();
     };
     this.#onChange();
-    const timer = setTimeout(
-      () => changed.reject(new Error(`no ${what}; the screen:\n${this.screen.lines.join("\n")}`)),
-      45_000,
-    );
-    await changed.promise.finally(() => clearTimeout(timer));
+    await within(() => `${what}. The screen:\n${this.screen.lines.join("\n")}`, changed.promise);
   }
 
   /** Waits for a line. */
@@ -64,8 +63,8 @@ export class TerminalRun {
     );
   }
 
-  get exited(): Promise<number> {
-    return this.#process.exited;
+  get ended(): Promise<{ code: number }> {
+    return this.#process.exited.then((code) => ({ code }));
   }
 
   async end(): Promise<void> {
