@@ -2,7 +2,8 @@
  * Basis of every conformance test: the server under test, its flavour, and a subtree and sessions that are
  * removed at the end of the test.
  *
- * The server comes from the environment, which test/conformance/main.ts sets. Nothing here imports src/.
+ * The server comes from the environment, which test/conformance/main.ts sets. If it names none, this module
+ * starts Zoon. Nothing here imports src/.
  */
 import { test } from "bun:test";
 import { askFlavor, flavors } from "../interop/target.ts";
@@ -13,22 +14,20 @@ import { type Target, WireConnection } from "../wire/connection.ts";
 import type { ConnectFields } from "../wire/frames.ts";
 import { type ConnectAnswer, type MultiEntry, readConnectAnswer } from "../wire/reader.ts";
 import { type Reply, WireSession } from "../wire/session.ts";
-import { environment, superCredentials } from "./settings.ts";
+import { environment, startPrepared, superCredentials } from "./settings.ts";
 
-const address = process.env[environment.server];
-if (address === undefined) {
-  throw new Error(`No server to judge: run "npm run test:conformance", which sets ${environment.server}`);
-}
+const namedAddress = process.env[environment.server];
+const address = namedAddress ?? (await startPrepared("zoon")).address;
 const colon = address.lastIndexOf(":");
 
 /** The server under test. */
 export const target: Target = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
 
 /** True if it has the settings of the suite. Else tests of features that are off are skipped. */
-export const prepared: boolean = process.env[environment.prepared] === "1";
+export const prepared: boolean = namedAddress === undefined || process.env[environment.prepared] === "1";
 
 /** True if tests may start servers. */
-const canLaunch: boolean = process.env[environment.launch] === "1";
+const canLaunch: boolean = namedAddress === undefined || process.env[environment.launch] === "1";
 
 /** The process under test of a server with `--workers`. Processes assign session ids in turn, at most 64. */
 const judgedProcess = process.env[environment.process];

@@ -1,13 +1,12 @@
 #!/usr/bin/env bun
 /** Runs the conformance suite against a running server, Apache's, or the compiled Zoon. */
-import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { startProcess } from "../kit/process.ts";
 import type { Flavor, RunningServer } from "../kit/server.ts";
 import { until } from "../kit/wait.ts";
-import { zoonBinary } from "../kit/zoon.ts";
 import { environment, startPrepared } from "./settings.ts";
+import { buildHere } from "../../packaging/executable/build.ts";
 import { flavors } from "../interop/target.ts";
 
 const help = `Usage: npm run test:conformance -- [--server HOST:PORT | --apache 3.8|3.9|3.10] [-t PATTERN]
@@ -65,11 +64,7 @@ if (values.server !== undefined) {
   if (values.prepared) env[environment.prepared] = "1";
 } else {
   const flavor = (wanted ?? "zoon") as Flavor;
-  if (flavor === "zoon" && !existsSync(zoonBinary)) {
-    refuse(
-      `There is no ${zoonBinary}: run "npm run build" first, or name a server with --server or --apache`,
-    );
-  }
+  if (flavor === "zoon") buildHere();
   try {
     const flags = values.workers === undefined ? [] : ["--workers", values.workers];
     server = await startPrepared(flavor, { flags });
@@ -99,7 +94,7 @@ const files = values.workers === undefined
   ? [suite]
   : workerTests.map((name) => join(suite, `${name}_test.ts`));
 const args = ["test", ...files, ...(values.pattern ? ["-t", values.pattern] : [])];
-const child = startProcess([process.execPath, ...args], { output: "inherit", cwd: root, env: { ...env } });
+const child = startProcess([process.execPath, ...args], { output: "inherit", cwd: root, env });
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => child.signal(signal));
 const { code } = await child.ended;
 if (server !== undefined) {

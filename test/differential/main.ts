@@ -3,6 +3,7 @@
  * Sends one seeded random stream of requests to two ZooKeeper servers and compares every answer and event.
  */
 import { parseArgs } from "node:util";
+import { buildHere } from "../../packaging/executable/build.ts";
 import { startPrepared } from "../conformance/settings.ts";
 import type { Flavor, RunningServer } from "../kit/server.ts";
 import { compare, describe, type Side } from "./compare.ts";
@@ -53,6 +54,7 @@ const started: RunningServer[] = [];
 
 async function sideOf(spec: string): Promise<Side> {
   if (flavors.includes(spec as Flavor)) {
+    if (spec === "zoon") buildHere();
     const server = await startPrepared(spec as Flavor, { cfg: spec === "zoon" ? calm : {} }, calm);
     started.push(server);
     return server;

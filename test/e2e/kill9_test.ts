@@ -3,8 +3,11 @@
  * directory.
  */
 import { expect, test } from "bun:test";
+import { readdirSync } from "node:fs";
+import { systemFile } from "../../src/io/process/system_file.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { type ConnectFields } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
@@ -94,6 +97,26 @@ async function readAll(session: WireSession, paths: string[]): Promise<Map<strin
   return found;
 }
 
+/** The log's thread starts after a number of batches, and then sleeps and wakes once for each batch. */
+async function writeUntilLogThreadWorks(server: RunningServer): Promise<void> {
+  const tasks = `/proc/${server.pid}/task`;
+  const countSleeps = () => {
+    for (const task of readdirSync(tasks)) {
+      const found = /^Name:\tWorker$[^]*^voluntary_ctxt_switches:\t(\d+)/m
+        .exec(systemFile(`${tasks}/${task}/status`));
+      if (found !== null) return Number(found[1]);
+    }
+    return NaN;
+  };
+  const session = await WireSession.open(server, { timeoutMs: 60_000 });
+  await until("the log's thread to take the writes", async () => {
+    const before = countSleeps();
+    for (let batch = 0; batch < 50; batch++) expect((await session.setData("/load", "")).name).toBe("OK");
+    return countSleeps() - before >= 50;
+  });
+  await session.close();
+}
+
 function sequenceOf(path: string): number {
   return Number(path.slice(-10));
 }
@@ -109,16 +132,16 @@ test(
     let total = 0;
 
     // With a small snapCount logs roll and snapshots are taken meanwhile.
-    let server = await startServer({
-      cfg: null,
-      dataDir,
-      flags: ["--snap-count", "2000", "--log-level", "warn"],
-    });
+    const start = () =>
+      startServer({ cfg: null, dataDir, flags: ["--snap-count", "2000", "--log-level", "warn"] });
+    let server = await start();
     const prepare = await WireSession.open(server);
     expect((await prepare.create("/load")).name).toBe("OK");
     await prepare.close();
 
     for (let round = 0; round < rounds; round++) {
+      // A new server writes its log in the runtime's pool. Only Linux has the thread.
+      if (round % 2 === 1 && process.platform === "linux") await writeUntilLogThreadWorks(server);
       let acknowledged = 0;
       const enough = Promise.withResolvers<void>();
       const writing = Array.from({ length: writers }, (_, i) =>
@@ -131,11 +154,7 @@ test(
       expect(acknowledged).toBeGreaterThanOrEqual(acknowledgedPerRound);
       total += acknowledged;
 
-      server = await startServer({
-        cfg: null,
-        dataDir,
-        flags: ["--snap-count", "2000", "--log-level", "warn"],
-      });
+      server = await start();
       const reader = await WireSession.open(server, { timeoutMs: 60_000 });
       for (const one of promised) {
         for (const [path, data] of one.created) {

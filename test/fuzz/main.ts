@@ -1,6 +1,6 @@
 #!/usr/bin/env bun
 /** Sends bad input to the ports of Zoon servers and checks that they keep working. */
-import { copyFileSync, existsSync, rmSync } from "node:fs";
+import { copyFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startPrepared } from "../conformance/settings.ts";
@@ -10,7 +10,7 @@ import { fuzzClientPort } from "./client_port_fuzz.ts";
 import { electionCases } from "./election_cases.ts";
 import { quorumCases } from "./quorum_cases.ts";
 import { fuzzPeerPorts } from "./quorum_port_fuzz.ts";
-import { binary } from "../../packaging/executable/build.ts";
+import { binary, buildHere } from "../../packaging/executable/build.ts";
 
 const help = `Usage: npm run test:fuzz -- [--port PORTS] [--seed N] [--seconds S] [--server HOST:PORT]
 
@@ -120,9 +120,7 @@ async function fuzzClients(): Promise<boolean> {
 /** @returns True if all checks passed. */
 async function fuzzPeers(): Promise<boolean> {
   const names = ports.filter((port) => port !== "client");
-  if (!existsSync(values.binary)) {
-    throw new Error(`There is no executable at ${values.binary}; run "npm run build" first`);
-  }
+  if (values.binary === binary) buildHere();
   const dir = makeTempDir();
   // Copied, so that a build during the run does not change it.
   const copy = join(dir, "zoon");
