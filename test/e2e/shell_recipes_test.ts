@@ -423,8 +423,10 @@ test("Tab offers the paths of znodes, and nothing without a server", async () =>
   const complete = async (servers: string) =>
     (await runZoon(["complete", "--", "shell", "-s", servers, "get", "/tab/o"])).out;
   // Tab does not wait for a slow machine.
-  let offered;
-  do offered = await complete(server.address); while (offered === ":4\n");
+  const offered = await until("completions", async () => {
+    const text = await complete(server.address);
+    return text !== ":4\n" && text;
+  });
   expect(offered).toBe("/tab/one\t\n/tab/one/below\t\n:4\n");
   expect(await complete(`127.0.0.1:${await freePort()}`)).toBe(":4\n");
 }, 60_000);

@@ -316,7 +316,7 @@ describe("wait", () => {
     await using other = await connect(second.address);
     for (let count = 0; count < 10; count++) await other.create("/n", null, { sequential: true });
     await other.create("/later");
-    expect([(await plain.ended).code, await member.ended]).toEqual([0, 3]);
+    expect([(await plain.ended).code, (await member.ended).code]).toEqual([0, 3]);
     expect(member.err).toContain("has lost its ephemeral znodes, such as /me");
     await other.close();
     await second.stop();

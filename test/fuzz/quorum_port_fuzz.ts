@@ -183,7 +183,7 @@ class PeerFuzz {
     const untilMs = performance.now() + seconds * stage.share * 1_000;
     const isDue = () => !this.#isOver && performance.now() < untilMs;
     tell(`stage: ${stage.name}`);
-    const chores = [this.#watch(isDue)];
+    const chores = [this.#watch(untilMs)];
     for (let worker = 0; worker < workers; worker++) {
       chores.push(this.#runCases(index, worker, stage, isDue));
     }
@@ -240,8 +240,8 @@ class PeerFuzz {
   }
 
   /** Records the leader and the memory of all servers. */
-  async #watch(isDue: () => boolean): Promise<void> {
-    while (isDue()) {
+  async #watch(untilMs: number): Promise<void> {
+    while (!this.#isOver && performance.now() < untilMs) {
       await this.#look();
       for (const [id, figures] of this.outcome.rssMb) figures[1] = Math.max(figures[1], this.#rss(id));
       await Bun.sleep(500);

@@ -14,10 +14,10 @@ export async function until<T>(
 ): Promise<T> {
   let isOver = false;
   const poll = async () => {
-    while (!isOver) {
+    for (let pauseMs = 0; !isOver; pauseMs = Math.min(2 * pauseMs + 1, 20)) {
       const found = await look();
       if (found !== undefined && found !== false) return found;
-      await Bun.sleep(20);
+      await Bun.sleep(pauseMs);
     }
   };
   try {

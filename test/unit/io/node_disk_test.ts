@@ -11,7 +11,7 @@ testDisk("the machine's disk", () => ({
   disk: nodeDisk,
   directory: makeTempDir(),
   settle: async (done) => {
-    while (!done()) await new Promise((resolve) => setImmediate(resolve));
+    await until("the disk", done);
   },
 }));
 
