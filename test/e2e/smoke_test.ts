@@ -94,7 +94,7 @@ test("the processes of a command end when zoon lock is killed", async () => {
   const detached = process.platform === "win32";
   const wrapper = writeFile(
     "wrapper.js",
-    `await Bun.spawn(${JSON.stringify([bun, "-e", worker])}, { detached: ${detached} }).ended;`,
+    `await Bun.spawn(${JSON.stringify([bun, "-e", worker])}, { detached: ${detached} }).exited;`,
   );
   const lock = startZoon(["lock", "/lock", "--", bun, wrapper], { env });
   const [connection]: Socket[] = await once(listener, "connection");
