@@ -43,6 +43,7 @@ test.each(["node", "bun", "deno run -A"])("the client finds the servers on %s", 
   writeFileSync(
     join(directory, "program.mjs"),
     `import "./setup.mjs";
+import { connect } from "./zoon.mjs";
 const zk = await connect("dns-srv://_zk._tcp/zookeeper");
 console.log((await zk.getChildren("/")).children.includes("quota"));
 await zk.close();
