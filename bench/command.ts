@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { binary } from "../packaging/executable/build.ts";
 import { bin, root } from "../packaging/repository.ts";
-import { runCommand } from "../test/kit/suites.ts";
+import { runProcess } from "../test/kit/process.ts";
 import { withSection } from "../test/kit/doc_section.ts";
 import { readmeFile, readmeWithHeadline } from "./headline.ts";
 import { Rig, type RigOptions } from "./rig.ts";
@@ -62,7 +62,7 @@ export async function runBench(
       const [page, ...part] = key.split("#");
       const file = join(root, "docs", page);
       writeFileSync(file, withSection(readFileSync(file, "utf8"), [name, ...part].join(" "), text));
-      await runCommand(bin("deno"), ["fmt", "--quiet", file]);
+      await runProcess([bin("deno"), "fmt", "--quiet", file], { cwd: root, output: "inherit" });
       if (page === "performance.md") writeFileSync(readmeFile, readmeWithHeadline());
     }
     process.exit(0);

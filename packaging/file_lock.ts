@@ -7,22 +7,23 @@ import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
- * Blocks the thread until it has the lock.
+ * Takes a lock, which lasts until the result is disposed of.
  *
  * @param file It is created if it is missing, and stays.
- * @throws {Error} If another process holds the lock for longer than `timeoutMs`.
+ * @param waitMs How long the thread blocks while another has the lock.
+ * @returns Undefined if the other still has it then.
  */
-export function takeLock(file: string, timeoutMs: number): Disposable {
+export function tryLock(file: string, waitMs: number): Disposable | undefined {
   mkdirSync(dirname(file), { recursive: true });
   const database = new Database(file);
   try {
-    database.run(`PRAGMA busy_timeout = ${timeoutMs}`);
+    database.run(`PRAGMA busy_timeout = ${waitMs}`);
     database.run("PRAGMA journal_mode = OFF");
     database.run("BEGIN IMMEDIATE");
     return database;
   } catch (error) {
     database.close();
-    if (!(error instanceof SQLiteError) || error.code !== "SQLITE_BUSY") throw error;
-    throw new Error(`Another process has held the lock ${file} for ${timeoutMs / 1000} s`);
+    if (error instanceof SQLiteError && error.code === "SQLITE_BUSY") return undefined;
+    throw error;
   }
 }

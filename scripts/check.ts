@@ -1,50 +1,50 @@
 #!/usr/bin/env bun
 /** Every check that reads the sources without running them: format, lint, types, import layers, mutations. */
-import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { entryPoints } from "./layers.ts";
-import { bin, root, tsc } from "../packaging/repository.ts";
-import { commandSuite, runSuites, type Suite } from "../test/kit/suites.ts";
+import { bin, tsc } from "../packaging/repository.ts";
+import { makeScriptSuite, runSuites, type Suite } from "../test/kit/suites.ts";
 
-/** The cache is not set in tsconfig.json, because other projects extend that file and would share it. */
-function listCompilerArgs(project: string, cache: string): string[] {
-  return [tsc, "--project", project, "--incremental", "--tsBuildInfoFile", `.cache/${cache}.tsbuildinfo`];
-}
-
-export function checks(): Suite[] {
+export function listChecks(): Suite[] {
   return [
-    commandSuite("format", bin("deno"), ["fmt", "--check"]),
-    commandSuite("lint", process.execPath, ["scripts/lint.ts"]),
-    commandSuite("types", process.execPath, listCompilerArgs(".", "types")),
+    { name: "format", command: [bin("deno"), "fmt", "--check"] },
+    makeScriptSuite("lint", "scripts/lint.ts"),
+    makeTypeCheck("types", "."),
     // The console's page runs in a browser.
-    commandSuite("types of the page", process.execPath, listCompilerArgs("web", "web")),
+    makeTypeCheck("web", "web"),
     // A put-back bug that no longer fits the sources would silently prove nothing.
-    commandSuite("mutations", process.execPath, ["test/mutations/main.ts", "--check"]),
-    commandSuite("layers", process.execPath, [join(root, "scripts", "layers.ts")]),
+    makeScriptSuite("mutations", "test/mutations/main.ts --check"),
+    makeScriptSuite("layers", "scripts/layers.ts"),
     // The client must load in Deno, too, which is stricter about type imports.
-    commandSuite("types in Deno", bin("deno"), [
-      "check",
-      "--quiet",
-      ...entryPoints,
-      "scripts/lint_plugin.ts",
-    ]),
+    { name: "deno", command: [bin("deno"), "check", "--quiet", ...entryPoints, "scripts/lint_plugin.ts"] },
   ];
 }
 
-if (import.meta.main) {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: { help: { type: "boolean", short: "h", default: false } },
-  });
-  if (values.help) {
-    console.log(`Usage: npm run check [-- NAME…]
+/** The cache is not set in tsconfig.json, because other projects extend that file and would share it. */
+function makeTypeCheck(name: string, project: string): Suite {
+  const cache = ["--incremental", "--tsBuildInfoFile", `.cache/${name}.tsbuildinfo`];
+  return { name, command: [process.execPath, tsc, "--project", project, ...cache] };
+}
 
-Checks format (deno fmt), lint (deno lint), types (tsc, deno check) and import layers (scripts/layers.ts),
-and that the bugs of test/mutations/main.ts still fit the sources.
-"npm run fmt" repairs the format.`);
-    process.exit(0);
+const help = `Usage: npm run check [-- NAME…]
+
+  format      deno fmt. "npm run fmt" repairs the format
+  lint        deno lint, on the files that have changed since they passed
+  types       tsc
+  web         tsc, for the console's page
+  mutations   the bugs of test/mutations/ still fit the sources
+  layers      imports follow the rules of scripts/layers.ts
+  deno        the package's types in Deno
+
+Without a name it runs all of them.`;
+
+if (import.meta.main) {
+  const names = process.argv.slice(2);
+  const checks = listChecks();
+  if (!names.every((name) => checks.some((check) => check.name === name))) {
+    const isAsked = names.includes("--help") || names.includes("-h");
+    (isAsked ? console.log : console.error)(help);
+    process.exit(isAsked ? 0 : 2);
   }
-  process.exit(
-    await runSuites(checks().filter(({ name }) => positionals.length === 0 || positionals.includes(name))),
-  );
+  const chosen = checks.filter(({ name }) => names.length === 0 || names.includes(name));
+  process.exit(await runSuites([chosen]));
 }

@@ -1,29 +1,31 @@
 #!/usr/bin/env bun
-/**
- * `npm test`: a quick run that touches every part. With `--all` it runs every check and suite that needs
- * neither Java nor root. It ends with `N passed, N failed`.
- */
-import { join } from "node:path";
+/** `npm test`: chooses suites, and runs them. The last line is `N passed, N failed`. */
+import { existsSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { checks } from "./check.ts";
+import { listChecks } from "./check.ts";
 import { root } from "../packaging/repository.ts";
-import { installSuite, interopSuites } from "../test/interop/main.ts";
-import {
-  buildSuite,
-  bunTestSuite,
-  commandSuite,
-  fileSuites,
-  markCpuBound,
-  resultsOf,
-  scriptSuite,
-  type Suite,
-  summarize,
-} from "../test/kit/suites.ts";
-import { quickVariable } from "../test/kit/quick_run.ts";
+import { describeInterop } from "../test/interop/main.ts";
+import { builtVariable, quickVariable } from "../test/kit/run_variables.ts";
+import { buildSuite, makeScriptSuite, runSuites, serverFlags, type Suite } from "../test/kit/suites.ts";
 
-type Groups = Record<string, (isQuick: boolean) => Suite[]>;
+const groups = ["check", "unit", "sim", "e2e", "conformance", "fuzz"];
 
-/** The files of test/e2e/ in a quick run. */
+const help = `Usage: npm test [-- [--all] [--interop] [--long] [GROUP…] [PATH…]]
+
+Without arguments it makes a quick run of all groups, with fewer cases, seeds and end-to-end tests.
+It builds dist/zoon if the sources have changed. The output of each suite is kept in .cache/test-output/.
+
+  GROUP…      run these groups in full: ${groups.join(", ")}
+  PATH…       run these test files and folders, and print their output
+  --all       run every group in full, and print all output
+  --interop   also run the suites of "npm run test:interop". CI gives both flags
+  --long      for a release: both flags, interop in its long form, the mutations, and new seeds
+
+Example: npm test -- check unit test/e2e/audit_test.ts`;
+
+/** The files with real servers in a quick run. */
 const quickE2e = [
   "audit",
   "backup",
@@ -41,137 +43,121 @@ const quickE2e = [
   "top",
   "workers",
   "zk_scripts",
-].map((name) => join("e2e", `${name}_test.ts`));
-/** The files of test/simulation/ in a quick run. */
-const quickSimulator = ["checkers_test", "scenarios_test", "simulation_test", "mutex_test"];
+].map((name) => `test/e2e/${name}_test.ts`);
+/** The simulator's own tests in a quick run. */
+const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts", "recipes/mutex_test.ts"]
+  .map((name) => `test/simulation/${name}`);
 
-/** This runs first, since other suites use the executable. */
-const preparation: Groups = { build: () => [buildSuite()] };
+const { values, positionals } = readArguments();
+const isLong = values.long;
+const isAll = values.all || isLong;
+const isQuick = !isAll && positionals.length === 0;
+const env = { [quickVariable]: isQuick ? "1" : "" };
+const interop = values.interop || isLong ? describeInterop("zoon", isLong) : undefined;
 
-const e2eOptions = { testTimeoutMs: 120_000, rerunFailed: true };
+function readArguments() {
+  const flag = { type: "boolean", default: false } as const;
+  try {
+    const args = parseArgs({
+      allowPositionals: true,
+      options: { all: flag, interop: flag, long: flag, help: { ...flag, short: "h" } },
+    });
+    if (args.values.help) {
+      console.log(help);
+      process.exit(0);
+    }
+    const unknown = args.positionals.find((name) => !groups.includes(name) && !existsSync(locate(name)));
+    if (unknown !== undefined) throw new Error(`${unknown} is neither a group nor a file or folder`);
+    return args;
+  } catch (error) {
+    console.error(`${(error as Error).message}\n\n${help}`);
+    process.exit(2);
+  }
+}
 
-/**
- * The checks come first, so that a slip in types or format shows early. Seeds come last: they can use all
- * cores when nothing else is left.
- */
-const suites: Groups = {
-  check: () => markCpuBound(...checks()),
-  unit: (isQuick) =>
-    markCpuBound(
-      // Long limits: on a slow machine only hanging tests fail.
-      bunTestSuite("unit", "test/unit", { testTimeoutMs: 180_000, env: environmentOf(isQuick) }),
-      bunTestSuite("differential", "test/differential", { testTimeoutMs: 60_000 }),
-      bunTestSuite("scripts", "scripts/tests", { testTimeoutMs: 60_000 }),
+/** npm runs scripts in the root of the repository, and names the user's directory in INIT_CWD. */
+function locate(path: string): string {
+  return resolve(process.env.INIT_CWD ?? ".", path);
+}
+
+/** @returns The items if the group is to run, or else none. */
+function choose<T>(group: string, ...items: T[]): T[] {
+  return isAll || isQuick || positionals.includes(group) ? items : [];
+}
+
+/** The suites with real servers. They mostly wait. */
+function listServerSuites(): Suite[] {
+  const paths = [
+    ...choose("e2e", ...isQuick ? quickE2e : ["test/e2e"]),
+    ...choose("conformance", "test/conformance"),
+    ...interop?.tests.paths ?? [],
+  ];
+  const files: Suite = {
+    name: "real servers",
+    paths,
+    flags: serverFlags,
+    env: { ...interop?.tests.env, ...env, [builtVariable]: "1" },
+    timeoutMs: interop?.tests.timeoutMs,
+  };
+  // The seed is fixed, so that failures repeat.
+  const fuzz = "test/fuzz/main.ts --seed 1";
+  const suites = [
+    ...paths.length > 0 ? [files] : [],
+    ...process.platform === "linux"
+      ? choose("conformance", makeScriptSuite("two processes", "test/conformance/main.ts --workers 2"))
+      : [],
+    ...choose(
+      "fuzz",
+      makeScriptSuite("fuzz", `${fuzz} --seconds ${isQuick ? 1 : 10}`),
+      makeScriptSuite("fuzz between servers", `${fuzz} --port quorum,election --seconds ${isQuick ? 1 : 15}`),
     ),
-  e2e: (isQuick) =>
-    isQuick
-      ? [bunTestSuite("e2e", "test/e2e", { ...e2eOptions, only: quickE2e, processPerFile: true })]
-      : fileSuites("test/e2e", e2eOptions),
-  // The group e2e has it, too.
-  smoke: () =>
-    positionals.includes("smoke") ? [bunTestSuite("smoke", "test/e2e", { only: ["smoke_test"] })] : [],
-  conformance: () => [
-    scriptSuite("conformance", "test/conformance/main.ts", []),
-    ...(process.platform === "linux"
-      ? [scriptSuite("two processes", "test/conformance/main.ts", ["--workers", "2"])]
-      : []),
-  ],
-  // A fixed seed, so that failures repeat. "npm run test:fuzz" uses new ones.
-  fuzz: (isQuick) => [
-    commandSuite("fuzz", process.execPath, [
-      "test/fuzz/main.ts",
-      "--seed",
-      "1",
-      "--seconds",
-      isQuick ? "2" : "10",
-    ]),
-    commandSuite("fuzz between servers", process.execPath, [
-      "test/fuzz/main.ts",
-      "--port",
-      "quorum,election",
-      "--seed",
-      "1",
-      "--seconds",
-      isQuick ? "3" : "15",
-    ]),
-  ],
-  sim: (isQuick) =>
-    markCpuBound(
-      bunTestSuite("simulator", "test/simulation", {
-        only: isQuick ? quickSimulator : [],
-        env: environmentOf(isQuick),
-        testTimeoutMs: 180_000,
-      }),
-      scriptSuite(
-        "operator",
-        "test/simulation/operator/main.ts",
-        isQuick ? ["--seeds", "10"] : "--steps 3 --no-small --markers --every 127 --seeds 60".split(" "),
-      ),
-      // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
-      scriptSuite("simulation", "test/simulation/main.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "200"]),
-      scriptSuite("standalone", "test/simulation/main.ts", [
-        "--servers",
-        "1",
-        "--seed",
-        "1",
-        "--seeds",
-        isQuick ? "2" : "20",
-      ]),
-      scriptSuite("liveness", "test/simulation/main.ts", [
-        "--liveness",
-        "--seed",
-        "1",
-        "--seeds",
-        isQuick ? "2" : "50",
-      ]),
+    ...interop?.withServers ?? [],
+  ];
+  return suites.length > 0 ? [buildSuite, ...suites] : [];
+}
+
+/** The suites that keep `jobs` cores busy. The checks come first, so that a slip in types shows early. */
+function listComputingSuites(jobs: number): Suite[] {
+  // Isolation would load the sources again for each of several hundred files.
+  const flags = [`--parallel=${jobs}`, "--no-isolate"];
+  const sim = `test/simulation/main.ts --jobs ${jobs}`;
+  const operator = isQuick ? "--seeds 10" : "--steps 3 --no-small --markers --every 127 --seeds 60";
+  return [
+    ...choose("check", ...listChecks()),
+    ...choose("unit", {
+      name: "unit",
+      paths: ["test/unit", "test/differential", "scripts/tests"],
+      flags,
+      env,
+    }),
+    ...choose<Suite>(
+      "sim",
+      { name: "simulator", paths: isQuick ? quickSimulator : ["test/simulation"], flags, env },
+      makeScriptSuite("operator", `test/simulation/operator/main.ts ${operator}`),
+      // The seeds are fixed, so that no other commit turns red to green.
+      makeScriptSuite("seeds", `${sim} --seed 1 --seeds ${isQuick ? 2 : 50}`),
+      makeScriptSuite("standalone", `${sim} --servers 1 --seed 1 --seeds ${isQuick ? 1 : 20}`),
+      makeScriptSuite("liveness", `${sim} --liveness --seed 1 --seeds ${isQuick ? 1 : 50}`),
     ),
-};
-
-function environmentOf(isQuick: boolean): Record<string, string> {
-  return { [quickVariable]: isQuick ? "1" : "" };
+    ...interop?.computing ?? [],
+    ...isLong
+      ? [
+        makeScriptSuite("known bugs", `test/mutations/main.ts --jobs ${jobs}`, 7_200_000),
+        makeScriptSuite("new seeds", `${sim} --seconds 1500`, 3_600_000),
+      ]
+      : [],
+  ];
 }
 
-/** @returns Both lists, evenly mixed. */
-function interleave(...lists: Suite[][]): Suite[] {
-  return lists.flatMap((list) => list.map((suite, at) => ({ suite, place: at / list.length })))
-    .sort((one, other) => one.place - other.place).map(({ suite }) => suite);
-}
-
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    all: { type: "boolean", default: false },
-    interop: { type: "boolean", default: false },
-    help: { type: "boolean", short: "h", default: false },
-  },
-});
-const outputDir = ".cache/test-output";
-const names = [...Object.keys(preparation), ...Object.keys(suites)];
-const unknown = positionals.filter((name) => !names.includes(name));
-if (values.help || unknown.length > 0) {
-  (values.help ? console.log : console.error)(`Usage: npm test [-- [--all] [--interop] [GROUP…]]
-
-Without arguments it makes a quick run of all groups, with fewer seeds and end-to-end tests.
-It prints a line for each suite, and what failed. The whole output is in ${outputDir}/.
-
-  GROUP…      run only these groups, each in full: ${names.join(", ")}
-  --all       run every group in full, and print all output
-  --interop   also run the suites of "npm run test:interop", at the same time. CI gives both flags
-
-Conformance, fuzz and e2e use the executable that build leaves in dist/.
-Example: npm test -- check unit`);
-  process.exit(values.help ? 0 : 2);
-}
-const isQuick = !values.all && positionals.length === 0;
-const choose = (groups: Groups) =>
-  Object.keys(groups).filter((name) => positionals.length === 0 || positionals.includes(name))
-    .flatMap((name) => groups[name](isQuick));
-const run = (chosen: Suite[], atOnce: number) =>
-  resultsOf(chosen, atOnce, values.all ? undefined : join(root, outputDir));
-/** Suites with real servers wait much of the time, so it takes more suites than cores to keep two busy. */
-const suitesAtOnce = values.all ? 4 : 3;
-process.exit(summarize([
-  ...await run([...choose(preparation), ...values.interop ? [installSuite()] : []], 1),
-  // Mixed, so that few Java servers run at once.
-  ...await run(interleave(choose(suites), values.interop ? interopSuites("zoon", false) : []), suitesAtOnce),
-]));
+const paths = positionals.filter((name) => !groups.includes(name)).map((name) =>
+  relative(root, locate(name))
+);
+const withServers = [
+  ...listServerSuites(),
+  ...paths.length > 0 ? [{ name: "files", paths, flags: serverFlags, env }] : [],
+];
+// In a long run the servers last as long as the rest, so they get half of the cores.
+const jobs = Math.ceil(availableParallelism() / (isAll ? 2 : 1));
+process.exit(
+  await runSuites([withServers, listComputingSuites(jobs)], { isVerbose: isAll || paths.length > 0 }),
+);

@@ -22,7 +22,7 @@ import { parseArgs } from "node:util";
 import manifest from "../../package.json";
 import { npmCommand } from "../../src/io/bun_runtime.ts";
 import { isMachO, isSignatureValid, signMachO } from "./sign_macho.ts";
-import { takeLock } from "../file_lock.ts";
+import { tryLock } from "../file_lock.ts";
 import { root } from "../repository.ts";
 
 /** A platform that the program can be compiled for. */
@@ -83,7 +83,8 @@ const sources = [
  * @throws {Error} With the compiler's message.
  */
 export function buildHere(onBuild?: () => void): void {
-  using _lock = takeLock(join(dist, ".build.lock"), 600_000);
+  using lock = tryLock(join(dist, ".build.lock"), 600_000);
+  if (lock === undefined) throw new Error(`Another process has been building ${binary} for ten minutes`);
   const stampFile = join(dist, ".build.stamp");
   const hash = hashSources();
   // The time tells if something else has replaced the executable.

@@ -7,6 +7,7 @@ import { readyPattern } from "../kit/server.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { startZoon } from "../kit/zoon.ts";
 import manifest from "../../package.json";
+import { reserve, takeLock } from "../kit/reserve.ts";
 
 /** Listens on a port of 127.0.0.1; 0 is any. @returns undefined if it is in use. */
 function listen(port: number): Promise<Server | undefined> {
@@ -17,11 +18,20 @@ function listen(port: number): Promise<Server | undefined> {
   });
 }
 
-const defaultPort = await listen(2181);
-defaultPort?.close();
+/** @returns False if a program other than a test listens on it. */
+async function isDefaultPortFree(): Promise<boolean> {
+  using _lock = await takeLock("port 2181");
+  const server = await listen(2181);
+  server?.close();
+  return server !== undefined;
+}
+
+const hasDefaultPort = await isDefaultPortFree();
 
 describe("zoon server", () => {
-  test.skipIf(defaultPort === undefined)(
+  reserve("port 2181");
+
+  test.skipIf(!hasDefaultPort)(
     "without any configuration serves on 127.0.0.1:2181 and keeps its data in ./zoon-data",
     async () => {
       const cwd = makeTempDir();

@@ -14,6 +14,9 @@ import { runProcessSync } from "../kit/process.ts";
 import { readyPattern } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { startZoon, zoonBinary } from "../kit/zoon.ts";
+import { reserve } from "../kit/reserve.ts";
+
+reserve("port 2181");
 
 test("wrong variables leave no files, so that corrected ones have an effect", () => {
   const root = makeTempPath();

@@ -12,6 +12,9 @@ import { startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon, startZoon } from "../kit/zoon.ts";
+import { reserve } from "../kit/reserve.ts";
+
+reserve("port 2181");
 
 async function doctor(...words: string[]) {
   const run = startZoon(["doctor", "--json", ...words]);

@@ -134,6 +134,9 @@ test("zoon/testing runs servers from node:test, and the test's process ends by i
 import { test } from "node:test";
 import { connect } from "zoon";
 import { startEnsemble } from "zoon/testing";
+import { reserve } from "../kit/reserve.ts";
+
+reserve("lib/");
 test("a znode outlives its server", async () => {
   const ensemble = await startEnsemble({ servers: 3 });
   const zk = await connect(ensemble.connectionString);

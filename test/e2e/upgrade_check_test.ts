@@ -8,6 +8,9 @@ import { startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { startZoon } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
+import { reserve } from "../kit/reserve.ts";
+
+reserve("port 2181");
 
 async function check(target: string) {
   const run = startZoon(["upgrade-check", "--json", target]);

@@ -14,6 +14,9 @@ import { freePort } from "../../local_ensemble/free_port.ts";
 import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
+import { reserve } from "../kit/reserve.ts";
+
+reserve("port 2181");
 
 const directory = makeTempDir();
 const environment: NodeJS.ProcessEnv = { ...process.env, ZOO_LOG_DIR: join(directory, "logs") };

@@ -3,24 +3,20 @@
  * `npm run test:interop`: tests with other clients, and with data directories that move between Zoon and
  * Apache.
  */
-import { existsSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { builtVariable } from "../kit/run_variables.ts";
 import type { Flavor } from "../kit/server.ts";
-import { apacheVersions, ensureApache } from "./apache_install.ts";
-import { ensureCShell, ensureCurator, ensureJavac, ensureKazoo } from "./client_programs.ts";
-import { longVariable } from "./long.ts";
-import { flavors, targetVariable } from "./target.ts";
-import { binary } from "../../packaging/executable/build.ts";
 import {
   buildSuite,
-  commandSuite,
-  fileSuites,
-  markCpuBound,
-  resultsOf,
-  scriptSuite,
+  makeScriptSuite,
+  runSuites,
+  serverFlags,
   type Suite,
-  summarize,
+  type TestSuite,
 } from "../kit/suites.ts";
+import { longVariable } from "./long.ts";
+import { flavors, targetVariable } from "./target.ts";
 
 const help = `Usage: npm run test:interop [-- [--target FLAVOR] [--long] [WORD…]]
 
@@ -40,35 +36,44 @@ Example: npm run test:interop -- --target apache-3.10 kazoo`;
 
 /** Most repeat the suites for Apache 3.10. Each run still mixes Zoon with 3.8 and 3.9 in some suites. */
 const longOnly = [
-  "interop mixed ensemble 38",
-  "interop mixed ensemble 39",
-  "interop reconfig 38",
-  "interop reconfig 39",
-  "interop java client 39",
-  "interop mixed chaos",
-];
+  "java_client_39",
+  "mixed_chaos",
+  "mixed_ensemble_38",
+  "mixed_ensemble_39",
+  "reconfig_38",
+  "reconfig_39",
+].map((name) => `test/interop/${name}_test.ts`);
 
-/** @param words If there are any, only suites whose name contains one of them. */
-export function interopSuites(target: Flavor, isLong: boolean, words: readonly string[] = []): Suite[] {
-  const suites = fileSuites("test/interop", {
-    rerunFailed: true,
-    testTimeoutMs: isLong ? 1_200_000 : 180_000,
-    timeoutMs: isLong ? 3_600_000 : undefined,
-    env: { [targetVariable]: target, [longVariable]: isLong ? "1" : "" },
-  });
-  if (target === "zoon") {
-    // Fixed seeds, so that failures repeat. "npm run test:differential" uses new ones.
-    const differential = ["test/differential/main.ts", "--seed", "1", "--requests", "20000"];
-    const specification = ["--seed", "1", "--seeds", "20"];
-    suites.push(
-      commandSuite("interop differential", process.execPath, differential),
-      ...markCpuBound(scriptSuite("interop specification", "test/specification/main.ts", specification)),
-    );
-  }
-  if (words.length === 0) return suites.filter(({ name }) => isLong || !longOnly.includes(name));
-  // A word can also be part of the file's name.
-  const parts = words.map((word) => word.replace(/^(\.\/)?test\//, "").replaceAll(/[_/]/g, " "));
-  return suites.filter(({ name }) => parts.some((part) => `${name} test.ts`.includes(part)));
+export interface Interop {
+  readonly tests: TestSuite;
+  /** Programs with real servers. */
+  readonly withServers: Suite[];
+  /** Programs that keep a core busy. */
+  readonly computing: Suite[];
+}
+
+/** @param words If there are any, only the files and programs whose name contains one of them. */
+export function describeInterop(target: Flavor, isLong: boolean, words: readonly string[] = []): Interop {
+  const isChosen = (name: string) =>
+    words.length === 0
+      ? isLong || !longOnly.includes(name)
+      : words.some((word) => name.includes(word.replace(/^\.\//, "").replaceAll(" ", "_")));
+  const choose = (suite: Suite) => target === "zoon" && isChosen(suite.name) ? [suite] : [];
+  const files = readdirSync(import.meta.dir).filter((name) => name.endsWith("_test.ts"));
+  return {
+    tests: {
+      name: "interop",
+      paths: files.map((name) => `test/interop/${name}`).filter(isChosen),
+      flags: serverFlags,
+      env: { [targetVariable]: target, [longVariable]: isLong ? "1" : "", [builtVariable]: "1" },
+      timeoutMs: isLong ? 3_600_000 : undefined,
+    },
+    // The seeds are fixed, so that failures repeat.
+    withServers: choose(
+      makeScriptSuite("differential", "test/differential/main.ts --seed 1 --requests 20000"),
+    ),
+    computing: choose(makeScriptSuite("specification", "test/specification/main.ts --seed 1 --seeds 20")),
+  };
 }
 
 async function main(): Promise<number> {
@@ -85,44 +90,18 @@ async function main(): Promise<number> {
     (values.help ? console.log : console.error)(help);
     return values.help ? 0 : 2;
   }
-  const suites = interopSuites(values.target as Flavor, values.long, positionals);
-  if (suites.length === 0) {
+  const { tests, withServers, computing } = describeInterop(
+    values.target as Flavor,
+    values.long,
+    positionals,
+  );
+  if (tests.paths.length > 0) withServers.unshift(tests);
+  if (withServers.length + computing.length === 0) {
     console.error(`No test file in test/interop is named ${positionals.join(" or ")}`);
     return 2;
   }
-  const needsBuild = values.target === "zoon" && !(values["no-build"] && existsSync(binary));
-  const preparation = [installSuite(), ...needsBuild ? [buildSuite()] : []];
-  // Servers and clients mostly wait for each other, so three suites take little longer than one.
-  return summarize([...await resultsOf(preparation), ...await resultsOf(suites, 3)]);
-}
-
-/** Each requirement is a test: a missing one fails with its name. */
-export function installSuite(): Suite {
-  type Need = [name: string, ensure: () => void];
-  const needs: Need[] = [
-    ["Java compiler", ensureJavac],
-    ...apacheVersions.map((each): Need => [`Apache ZooKeeper ${each}`, () => ensureApache(each)]),
-    ["Curator", ensureCurator],
-    ["C client", ensureCShell],
-    ["kazoo", ensureKazoo],
-  ];
-  return {
-    name: "install",
-    run() {
-      const tally = { passed: 0, failed: 0, skipped: 0 };
-      for (const [name, ensure] of needs) {
-        try {
-          ensure();
-          tally.passed++;
-          console.log(`${name} is installed`);
-        } catch (error) {
-          tally.failed++;
-          console.error(`${name} is not available: ${error instanceof Error ? error.message : error}`);
-        }
-      }
-      return Promise.resolve(tally);
-    },
-  };
+  if (!values["no-build"]) withServers.unshift(buildSuite);
+  return await runSuites([withServers, computing], { isVerbose: true });
 }
 
 if (import.meta.main) process.exit(await main());

@@ -3,7 +3,6 @@
  * implementation. Long form only.
  */
 import type { Flavor } from "../kit/server.ts";
-import { failuresIn } from "../kit/suites.ts";
 import { afterEach, expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { environment, suiteCfg, suiteJvmProps } from "../conformance/settings.ts";
@@ -76,7 +75,10 @@ for (const { judged, leader } of pairs) {
     await startLedByLast(ensemble);
     const member = ensemble.member(1);
     const output = await runProgram(
-      { command: process.execPath, args: ["test", resolve(import.meta.dir, "../conformance")] },
+      {
+        command: process.execPath,
+        args: ["test", "--only-failures", resolve(import.meta.dir, "../conformance")],
+      },
       ["-t", `^(?!.*(${leftOut(leader).join("|")}))`],
       {
         limitMs: 900_000,
@@ -88,7 +90,7 @@ for (const { judged, leader } of pairs) {
         },
       },
     );
-    if (output.code !== 0) console.error(failuresIn(output.stderr), await ensemble.describe());
+    if (output.code !== 0) console.error(output.stderr, await ensemble.describe());
     expect(output.code).toBe(0);
   });
 }

@@ -56,6 +56,9 @@ test("recipes work in a sandbox, which has no Symbol.dispose on Node 20", () => 
 import { connect } from "zoon";
 import { Mutex } from "zoon/recipes";
 import { startEnsemble } from "zoon/testing";
+import { reserve } from "../kit/reserve.ts";
+
+reserve("lib/");
 test("a lock is taken and released", { timeout: 60_000 }, async () => {
   const ensemble = await startEnsemble({ servers: 1 });
   try {

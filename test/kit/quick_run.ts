@@ -1,5 +1,4 @@
-/** Environment variable that `npm test` sets to "1", unless it runs with `--all` or with groups. */
-export const quickVariable = "ZOON_TEST_QUICK";
+import { quickVariable } from "./run_variables.ts";
 
-/** True in the quick run. The tests that take longest then try fewer seeds and crash points. */
+/** True in a bare `npm test` or `bun test`. Slow tests then try fewer cases, or are left to CI. */
 export const isQuickRun: boolean = process.env[quickVariable] === "1";

@@ -1,7 +1,9 @@
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { createInterface } from "node:readline";
 import { root } from "../../packaging/repository.ts";
-import { runCommand } from "../kit/suites.ts";
+import { startProcess } from "../kit/process.ts";
+import { builtVariable } from "../kit/run_variables.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import type { SeedOptions, SeedReport } from "../simulation/seed_run.ts";
 import { mutated, type Mutation } from "./mutation.ts";
@@ -35,6 +37,8 @@ export class SourceCopy {
     const left = new Set([".git", ".cache", "dist", "lib", "node_modules"]);
     cpSync(root, this.#directory, { recursive: true, filter: (path) => !left.has(relative(root, path)) });
     symlinkSync(join(root, "node_modules"), join(this.#directory, "node_modules"), "dir");
+    // Tests have process groups of their own, which Ctrl-C does not reach. The clean-up kills them.
+    for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
   }
 
   #mutate(mutation: Mutation | null): void {
@@ -96,19 +100,26 @@ export class SourceCopy {
     timeoutMs: number,
     findFailure: (line: string) => string | null,
   ): Promise<string | null> {
-    const found = new AbortController();
-    let unfinishedLine = "";
-    const print = (text: string) => {
-      const lines = (unfinishedLine + text).split("\n");
-      unfinishedLine = lines.pop()!;
-      const failure = lines.map(findFailure).find((each) => each !== null);
-      if (failure !== undefined) found.abort(failure.split("\n")[0].slice(0, 160));
-    };
-    const { signal } = found;
-    const options = { cwd: this.#directory, timeoutMs, signal, print };
-    const { code, timedOut } = await runCommand(process.execPath, args, options);
-    if (signal.aborted) return signal.reason;
-    if (timedOut) return `it did not end within ${Math.round(timeoutMs / 1000)} s`;
-    return code === 0 ? null : `it ended with code ${code}`;
+    const startMs = performance.now();
+    const run = startProcess([process.execPath, ...args], {
+      cwd: this.#directory,
+      env: { NO_COLOR: "1", [builtVariable]: "1" },
+      ownGroup: true,
+      timeoutMs,
+    });
+    let failure: string | undefined;
+    for (const input of [run.child.stdout!, run.child.stderr!]) {
+      createInterface({ input }).on("line", (line) => {
+        failure ??= findFailure(line)?.split("\n")[0].slice(0, 160);
+        if (failure !== undefined) run.signal("SIGKILL");
+      });
+    }
+    // A server that was left behind would keep the pipes open.
+    run.child.once("exit", () => run.signal("SIGKILL"));
+    const { code } = await run.ended;
+    if (failure !== undefined || code === 0) return failure ?? null;
+    return performance.now() - startMs < timeoutMs
+      ? `it ended with code ${code}`
+      : `it did not end within ${Math.round(timeoutMs / 1000)} s`;
   }
 }

@@ -7,7 +7,7 @@ import { drawParameters, parametersText } from "./parameters.ts";
 import { SimEnsemble } from "./sim_ensemble.ts";
 import { simulate } from "./simulation.ts";
 import { root } from "../../packaging/repository.ts";
-import { runCommand } from "../kit/suites.ts";
+import { runProcess } from "../kit/process.ts";
 
 /** Quick to run: few clients, little time. */
 const short = { chaosMs: 2000, clients: 2, thinkMs: 60 };
@@ -86,15 +86,15 @@ describe("a violation", () => {
 
 describe("npm run sim", () => {
   test("fails with property, seed, commit and the command that replays it, if a checker fails", async () => {
-    let output = "";
-    const { code } = await runCommand(process.execPath, [
+    const { code, out: output } = await runProcess([
+      process.execPath,
       join(root, "test/simulation/main.ts"),
       "--seed",
       "5",
       "--seeds",
       "1",
       "--always-fail",
-    ], { print: (text) => output += text });
+    ]);
     expect(code).toBe(1);
     expect(output).toMatch(
       /^FAIL AlwaysFails: this checker always fails\n {2}seed 5 {3}commit [0-9a-f]{7} {3}tick \d+$/m,
@@ -106,7 +106,8 @@ describe("npm run sim", () => {
   test("writes a trace of one seed, a line of JSON for each event", async () => {
     const directory = makeTempDir();
     const file = join(directory, "out.ndjson");
-    const { code } = await runCommand(process.execPath, [
+    const { code } = await runProcess([
+      process.execPath,
       join(root, "test/simulation/main.ts"),
       "--seed",
       "11",

@@ -1,21 +1,20 @@
 /** Recipes under faults, and naive ones that the checkers must find. */
 import { expect, test } from "bun:test";
-import { runCommand } from "../../kit/suites.ts";
+import { runProcess } from "../../kit/process.ts";
 import { naivePlays } from "./naive.ts";
 import { plays } from "./plays.ts";
 
 async function run(name: string, seeds: number, seed = 1): Promise<string> {
-  let output = "";
-  await runCommand(process.execPath, [
+  const { out, err } = await runProcess([
+    process.execPath,
     `${import.meta.dir}/run_seeds.ts`,
     name,
     ...["--seed", String(seed), "--seeds", String(seeds)],
   ], {
     // The last tier of the JIT costs a short run more than it saves.
     env: { BUN_JSC_useFTLJIT: "0" },
-    print: (text) => output += text,
   });
-  return output;
+  return out + err;
 }
 
 for (const name of Object.keys(plays)) {
