@@ -1,4 +1,6 @@
 import { connect } from "node:net";
+import { describeEachAddress, isRefused, isReset } from "../../../../src/client/dial_problem.ts";
+import { makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isTooShort } from "../text/timeouts.ts";
 
 export const nothingListensThere = "nothing listens there";
@@ -9,17 +11,18 @@ export async function connectionProblem(
   port: number,
   timeoutMs: number,
 ): Promise<string | undefined> {
-  const socket = connect({ host, port, timeout: timeoutMs });
+  const socket = connect({ ...makeDialOptions(host, port), timeout: timeoutMs });
   return await new Promise<string | undefined>((resolve) => {
     socket.once("connect", () => resolve(undefined));
     socket.once("timeout", () => {
       const cause = isTooShort(timeoutMs) ? "" : ", as behind a firewall";
       resolve(`no answer within ${explainTimeout(timeoutMs)}${cause}`);
     });
-    socket.once("error", ({ code }: NodeJS.ErrnoException) => {
+    socket.once("error", (error) => {
       // The server accepted the connection and closed it at once, as a follower does at its quorum port.
-      if (code === "ECONNRESET") return resolve(undefined);
-      resolve(code === "ECONNREFUSED" ? nothingListensThere : code ?? "it failed");
+      if (isReset(error)) return resolve(undefined);
+      if (isRefused(error)) return resolve(nothingListensThere);
+      resolve(describeEachAddress(error, ({ code }: NodeJS.ErrnoException) => code ?? "it failed"));
     });
   }).finally(() => socket.destroy());
 }

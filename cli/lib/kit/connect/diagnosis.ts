@@ -4,6 +4,7 @@ import {
   parseConnectionString,
   type ServerAddress,
 } from "../../../../src/client/connection_string.ts";
+import { makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { CliError } from "../errors.ts";
 import { clientTls } from "./client_tls.ts";
 import { askWord, type WordAnswer } from "./four_letter_word.ts";
@@ -105,8 +106,7 @@ function speaksTls({ host, port }: ServerAddress): Promise<boolean> {
   return new Promise((done) => {
     // Only the handshake counts. Nothing is sent.
     const socket = process.getBuiltinModule("node:tls").connect({
-      host,
-      port,
+      ...makeDialOptions(host, port),
       rejectUnauthorized: false,
       timeout: askTimeoutMs,
     });

@@ -1,8 +1,8 @@
 /** Sends four-letter words to servers, Apache's and ours. */
 import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
-import { dialProblem, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
-import { connectSecurely } from "../../../../src/io/network/node_network.ts";
+import { dialProblem, isRefused, isReset, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
+import { connectSecurely, makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isTooShort } from "../text/timeouts.ts";
 import { clientTls } from "./client_tls.ts";
 
@@ -56,7 +56,9 @@ export function askWord(
       connected = true;
       socket.write(word);
     };
-    const socket = tls === null ? connect({ host, port }, ask) : connectSecurely(host, port, tls, ask);
+    const socket = tls === null
+      ? connect(makeDialOptions(host, port), ask)
+      : connectSecurely(host, port, tls, ask);
     const settle = (answer: WordAnswer) => {
       clearTimeout(timer);
       socket.destroy();
@@ -72,15 +74,12 @@ export function askWord(
       else chunks.push(chunk);
     });
     socket.on("error", (error: NodeJS.ErrnoException) => {
-      const code = error.code ?? "";
       settle({
         kind: "problem",
-        problem: connected && tls !== null && code === "ECONNRESET"
-          ? dropsAfterHandshake
-          : dialProblem(error),
-        nothingListens: code === "ECONNREFUSED" || code === "ENOTFOUND",
+        problem: connected && tls !== null && isReset(error) ? dropsAfterHandshake : dialProblem(error),
+        nothingListens: isRefused(error) || error.code === "ENOTFOUND",
         isTlsRefusal: isTlsRefusal(error),
-        isDropped: code === "ECONNRESET",
+        isDropped: isReset(error),
       });
     });
     socket.on("close", () => settle({ kind: "text", text: Buffer.concat(chunks).toString("utf8") }));
