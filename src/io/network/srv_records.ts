@@ -42,8 +42,8 @@ type Answer = readonly ServerAddress[] | string;
 
 class SrvLookup {
   readonly #settings: ResolverSettings;
-  /** Those of the system, unless the program has chosen others. */
-  readonly #nameServers = dns.getServers();
+  /** Those of the system, unless the program has chosen others. Deno lists each twice. */
+  readonly #nameServers = [...new Set(dns.getServers())];
   /** Name servers that let a query time out. They are asked last. */
   readonly #silent = new Set<string>();
   /** Each of these ends one query that is in flight. */
