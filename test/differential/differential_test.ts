@@ -7,6 +7,7 @@ import { knownDifferences, profileOf } from "./known.ts";
 import type { Seen } from "./player.ts";
 import { Random } from "./random.ts";
 import { slotCount, slotRoot, type Window } from "./steps.ts";
+import { slowTest } from "../kit/quick_run.ts";
 
 const profile = profileOf(["apache-3.9", "zoon"]);
 
@@ -30,7 +31,7 @@ const window: Window = {
 };
 
 group("differential runs", () => {
-  test("the same seed makes the same run, another seed another one", () => {
+  slowTest("the same seed makes the same run, another seed another one", () => {
     expect(textOf(windowsOf(5, 300))).toBe(textOf(windowsOf(5, 300)));
     expect(textOf(windowsOf(5, 300))).not.toBe(textOf(windowsOf(6, 300)));
   });
@@ -44,7 +45,7 @@ group("differential runs", () => {
     );
   });
 
-  test("a run holds every kind of window and every request type of clients", () => {
+  slowTest("a run holds every kind of window and every request type of clients", () => {
     const windows = windowsOf(9, 3_000);
     expect(new Set(windows.map((one) => one.kind)).size).toBe(7);
     const types = new Set(windows.flatMap((one) => "steps" in one ? one.steps.map((step) => step.type) : []));
@@ -62,7 +63,7 @@ group("differential runs", () => {
     }
   });
 
-  test("concurrent sessions keep strictly below their own roots", () => {
+  slowTest("concurrent sessions keep strictly below their own roots", () => {
     const steps = windowsOf(3, 2_000).flatMap((one) => one.kind === "concurrent" ? one.steps : []);
     expect(steps.length).toBeGreaterThan(1_000);
     for (const step of steps) {
@@ -76,7 +77,7 @@ group("differential runs", () => {
     }
   });
 
-  test("nothing is generated that an old release does not support", () => {
+  slowTest("nothing is generated that an old release does not support", () => {
     const generator = new Generator(4, profileOf(["apache-3.8", "zoon"]));
     const steps = Array.from({ length: 2_000 }, () => generator.next()).flatMap((one) =>
       "steps" in one ? one.steps : []

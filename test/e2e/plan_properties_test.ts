@@ -14,8 +14,12 @@ import { Chance } from "../kit/chance.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { shellOn } from "../unit/cli/shell/shell_on.ts";
 import { type TestServer, testServer } from "./shell_harness.ts";
+import { countCases } from "../kit/quick_run.ts";
 
-const seeds = Array.from({ length: Number(process.env.ZOON_PLAN_SEEDS ?? 120) }, (_, seed) => seed);
+const seeds = Array.from(
+  { length: Number(process.env.ZOON_PLAN_SEEDS ?? countCases(120)) },
+  (_, seed) => seed,
+);
 const directory = makeTempDir();
 let server: TestServer;
 let zk: ZooKeeper;

@@ -1,4 +1,13 @@
+/** Keeps a bare `npm test` or `bun test` quick. CI, and a test file that is run by its name, try everything. */
+import { test } from "bun:test";
 import { quickVariable } from "./run_variables.ts";
 
-/** True in a bare `npm test` or `bun test`. Slow tests then try fewer cases, or are left to CI. */
 export const isQuickRun: boolean = process.env[quickVariable] === "1";
+
+/** @returns How many random cases a test tries: a tenth of them in the quick run. */
+export function countCases(all: number): number {
+  return isQuickRun ? Math.ceil(all / 10) : all;
+}
+
+/** Declares a test that the quick run skips. It is for those that take over 0.3 s of CPU time. */
+export const slowTest: typeof test = test.skipIf(isQuickRun);

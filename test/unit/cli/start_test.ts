@@ -1,6 +1,7 @@
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { loadCommands } from "../../../cli/command_table.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const root = join(import.meta.dir, "../../..");
 
@@ -25,7 +26,7 @@ const namesOf = async (first?: string) => {
   return [...Object.values(groups).flat(), ...hidden].map((command) => command.name());
 };
 
-test("a start loads only the command that it runs; help and completion load all", async () => {
+slowTest("a start loads only the command that it runs; help and completion load all", async () => {
   const all = await namesOf("--help");
   expect(all).toContain("lock");
   for (const name of all) expect(await namesOf(name)).toEqual(name === "complete" ? all : [name]);

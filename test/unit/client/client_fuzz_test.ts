@@ -1,9 +1,10 @@
 /** Servers that answer nonsense: every call settles, nothing is thrown elsewhere, and the client goes on. */
-import { expect, test } from "bun:test";
+import { expect } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { connectFake } from "./session.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const calls: ((client: Client) => Promise<unknown>)[] = [
   (client) => client.create("/a", "x"),
@@ -24,7 +25,7 @@ const calls: ((client: Client) => Promise<unknown>)[] = [
 
 const runs = 300;
 
-test.each([1, 2, 3])("random input of seed %d causes no uncaught error", async (seed) => {
+slowTest.each([1, 2, 3])("random input of seed %d causes no uncaught error", async (seed) => {
   const random = seededRandom(seed);
   let session = await connectFake();
   let settled = 0;

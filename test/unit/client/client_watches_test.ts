@@ -8,6 +8,7 @@ import { EventType } from "../../../src/protocol/watch_event.ts";
 import { failure } from "../../kit/failure.ts";
 import { dataBody, notificationFrame, replyFrame, writeStat } from "../../kit/scripted_servers.ts";
 import { connectFake, type FakeSession, reconnect } from "./session.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** A listener that writes down what it hears. */
 function recorder(): { events: WatchEvent[]; listen: WatchListener; types: () => string[] } {
@@ -336,7 +337,7 @@ test("a stream throws when the session expires and ends when the client is close
   expect((await other.return()).done).toBe(true);
 });
 
-test("a stream that nobody reads ends with an error after what it could hold", async () => {
+slowTest("a stream that nobody reads ends with an error after what it could hold", async () => {
   const session = await connectFake();
   const { world, connection } = session;
   const stream = await openStream(session);

@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type KnownKey, knownKeys } from "../../../src/config/keys.ts";
 import { load } from "../../kit/load_config.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const root = new URL("../../../", import.meta.url).pathname;
 
@@ -71,7 +72,7 @@ describe("a key that works", () => {
   }
 });
 
-test("every field of the configuration is read by the server", () => {
+slowTest("every field of the configuration is read by the server", () => {
   const cfg = `${base}${members}admin.enableServer=true\njava.security.auth.login.config=krb\n`;
   const { config } = load({ cfg, serverId: 1, files: { krb } });
   const { storage, groupCommit, limits, auth, tree, http, ensemble } = config;

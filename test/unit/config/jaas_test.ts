@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { LineError } from "../../../src/base/text.ts";
 import { parseJaas } from "../../../src/config/jaas.ts";
 import { seededRandom } from "../../../src/base/random.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 test("sections, modules and options are read as Java reads them", () => {
   const config = parseJaas(`/* users
@@ -68,7 +69,7 @@ test("nonsense neither hangs nor throws anything but a LineError", () => {
     "\0",
     "7",
   ];
-  for (let round = 0; round < 20_000; round++) {
+  for (let round = 0; round < countCases(20_000); round++) {
     let text = "";
     for (let piece = random.uint32() % 24; piece > 0; piece--) {
       text += pieces[random.uint32() % pieces.length];

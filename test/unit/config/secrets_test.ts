@@ -6,6 +6,7 @@ import { expect, setDefaultTimeout, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { load, type LoadInput } from "../../kit/load_config.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 // Suggestions for misspelt keys take a while on a busy machine.
 setDefaultTimeout(30_000);
@@ -59,7 +60,7 @@ test("damaged files", () => {
     return text.slice(0, at) + (cut > 0 ? "" : signs[randomBelow(random, signs.length)]) +
       text.slice(at + cut);
   };
-  for (let round = 0; round < 300; round++) {
+  for (let round = 0; round < countCases(300); round++) {
     const files = { "/jaas.conf": round % 2 === 0 ? damaged(jaas) : jaas };
     const said = saidOf({ cfg: round % 2 === 0 ? cfg : damaged(cfg), files, serverId: 1 });
     expect(parts.filter((part) => said.includes(part))).toEqual([]);

@@ -9,6 +9,7 @@ import { configSources } from "../../../cli/lib/server_files/config_sources.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { runProcessSync } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const [certain, uncertain] = readFileSync(join(import.meta.dir, "shell_samples.txt"), "utf8").trim().split(
   "\n\n",
@@ -43,7 +44,7 @@ test.each(uncertain)("is refused with file and line: %s", (sample) => {
   expect(read(sample).problems[0]?.where).toBe(join(directory, "java.env:1"));
 });
 
-test("two samples in one file give the flags that bash gives, or a refusal", () => {
+slowTest("two samples in one file give the flags that bash gives, or a refusal", () => {
   const all = [...certain, ...uncertain];
   const pairs = all.flatMap((first) => all.map((second) => `${first}\n${second}`));
   for (const sample of pairs.filter((_, at) => at % 23 === 0)) {

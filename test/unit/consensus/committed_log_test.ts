@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { CommittedLog } from "../../../src/consensus/committed_log.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 const bytesOf = (zxid: Zxid, length: number) => new Uint8Array(length).fill(zxid % 251);
 
@@ -89,7 +90,7 @@ describe("the committed txns in memory", () => {
   });
 
   test("are the same as in a plain array, after any sequence of calls", () => {
-    for (let seed = 1; seed <= 30; seed++) {
+    for (let seed = 1; seed <= countCases(30); seed++) {
       const random = seededRandom(seed);
       const countMax = 1 + randomBelow(random, 2000);
       const bytesMax = 1 + randomBelow(random, 200_000);

@@ -4,6 +4,7 @@ import { untrustedZxid } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { ElectionWorld, type Weather } from "../../kit/election_world.ts";
 import type { Disk } from "../../kit/histories.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 setDefaultTimeout(60_000);
 
@@ -37,7 +38,7 @@ function damagedVoters(random: Random): Map<ServerId, Disk> {
 
 test("servers that lost their data never help to elect one that lacks a committed txn, and find the whole one", () => {
   let decisions = 0;
-  for (let seed = 1; seed <= 100; seed++) {
+  for (let seed = 1; seed <= countCases(100); seed++) {
     const random = seededRandom(seed);
     const voters = damagedVoters(random);
     const world = new ElectionWorld(random, voters, [], {
@@ -92,7 +93,7 @@ test("txns that a damaged server alone can have had do not keep the others from 
 });
 
 test("new servers elect a leader within a few message delays once all are there, and not before", () => {
-  for (let seed = 1; seed <= 50; seed++) {
+  for (let seed = 1; seed <= countCases(50); seed++) {
     const random = seededRandom(seed);
     const isNew: Disk = {
       zxid: 0,

@@ -5,6 +5,7 @@ import type { Vote } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { ElectionWorld, mayLead, ranking, type Weather } from "../../kit/election_world.ts";
 import type { Disk } from "../../kit/histories.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 setDefaultTimeout(60_000);
 
@@ -23,7 +24,7 @@ function someVoters(random: Random): Map<ServerId, Disk> {
 
 /** Runs one seed after the other; a failure names the seed. */
 function eachSeed(count: number, run: (random: Random) => void): void {
-  for (let seed = 1; seed <= count; seed++) {
+  for (let seed = 1; seed <= countCases(count); seed++) {
     try {
       run(seededRandom(seed));
     } catch (error) {

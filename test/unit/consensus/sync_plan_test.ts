@@ -7,6 +7,7 @@ import { CommittedLog } from "../../../src/consensus/committed_log.ts";
 import { type HistoryReader, planSync, type SyncState } from "../../../src/consensus/sync_plan.ts";
 import { option, packetsIn, plain, show, showPacket, txn, zxid, zxids } from "../../kit/zab.ts";
 import { runScript } from "./script.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** A log on disk. */
 class History implements HistoryReader {
@@ -113,7 +114,7 @@ test("a leader synchronizes learners as sync_plan.txt says", () => {
   expect(failures).toEqual([]);
 });
 
-test("a learner that lacks more than fits into one DIFF gets a snapshot", () => {
+slowTest("a learner that lacks more than fits into one DIFF gets a snapshot", () => {
   const entry = new Uint8Array(1024 * 1024);
   const plan = (count: number) => {
     const committedLog = new CommittedLog(500, 1e9);

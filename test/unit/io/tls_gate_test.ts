@@ -15,6 +15,7 @@ import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { subjectOf } from "../../../src/tls/certificate.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const storeOf = (name: string) => new URL(`../tls/stores/${name}`, import.meta.url).pathname;
 const pem = (name: string) => readFileSync(storeOf(name), "utf8");
@@ -127,7 +128,7 @@ describe("a port with TLS", () => {
     expect(both.served).toEqual([undefined, "CN=cli,O=Zoon"]);
   });
 
-  test("keeps megabytes for a client that reads late", async () => {
+  slowTest("keeps megabytes for a client that reads late", async () => {
     const { port } = await serveEcho(configOf());
     const sent = Buffer.alloc(24_000_000, "0123456789a");
     const socket = connectTls({ host: "127.0.0.1", port, ca: pem("ca.pem"), ...client });

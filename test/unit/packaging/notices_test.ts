@@ -1,7 +1,8 @@
-import { expect, test } from "bun:test";
+import { expect } from "bun:test";
 import { noticesText } from "../../../packaging/notices.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
-test("each part under MIT or BSD has a copyright line and the text of its licence", async () => {
+slowTest("each part under MIT or BSD has a copyright line and the text of its licence", async () => {
   const sections = (await noticesText()).split(/^={80}\n/m).filter((text) =>
     /^.*\(.*\b(?:MIT|BSD)\b/.test(text)
   );

@@ -5,6 +5,7 @@ import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { createBody, multiBody, pathAndVersion, PipelineBench, setDataBody } from "./pipeline_bench.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 test("the end of a session needs no pending znode for its ephemerals or their parents", () => {
   const bench = new PipelineBench({ entryBytesMax: 500 });
@@ -19,7 +20,7 @@ test("the end of a session needs no pending znode for its ephemerals or their pa
   expect([bench.tree.ephemerals.count, bench.tree.digestMismatches]).toEqual([0, 0]);
 });
 
-test("requests get the same results whether the ends of sessions are pending or applied", () => {
+slowTest("requests get the same results whether the ends of sessions are pending or applied", () => {
   const random = seededRandom(1);
   const pick = <T>(...choices: T[]) => choices[random.uint32() % choices.length];
   const path = () => pick("/a", "/b") + pick("", "/x", "/y", "/x/1", "/x/2");

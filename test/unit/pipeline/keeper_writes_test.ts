@@ -22,6 +22,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./pipeline_bench.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 type Body = (body: JuteWriter) => void;
 type Part = [code: number, write: Body];
@@ -273,7 +274,7 @@ test("the txns have only types that ZooKeeper knows, and change what plain reque
       : known.has(body.type);
     expect(isKnown && (isPart || body.type !== OpCode.check), `txn type ${body.type}`).toBe(true);
   };
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= countCases(30); seed++) {
     const random = seededRandom(seed);
     const bench = new PipelineBench();
     const plain = new PipelineBench();

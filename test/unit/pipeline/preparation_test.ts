@@ -17,6 +17,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./pipeline_bench.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 const emptyBody = () => {};
 
@@ -184,7 +185,7 @@ describe("pending changes", () => {
   });
 
   test("each txn's digest is the tree's after it is applied, whatever else is pending", () => {
-    for (let seed = 1; seed <= 30; seed++) {
+    for (let seed = 1; seed <= countCases(30); seed++) {
       const bench = new PipelineBench();
       // Everything is applied at once there: what is pending must make no difference.
       const prompt = new PipelineBench();

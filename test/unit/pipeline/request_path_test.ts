@@ -4,6 +4,7 @@ import { JuteError, JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { RequestPath } from "../../../src/pipeline/request_path.ts";
 import { parentPath, pathProblem, sequenceSuffix } from "../../../src/protocol/path.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 const utf8 = new TextEncoder();
 
@@ -30,7 +31,7 @@ describe("RequestPath", () => {
   test("accepts the same paths as pathProblem(), and finds their parent", () => {
     const random = seededRandom(7);
     const pieces = ["/", "/", "/", "a", "bc", ".", "..", "\0", "\x1f", "~", "\x7f", "é", "€", "\ud83d\ude00"];
-    for (let round = 0; round < 20_000; round++) {
+    for (let round = 0; round < countCases(20_000); round++) {
       let text = randomBelow(random, 4) > 0 ? "/" : "";
       for (let left = randomBelow(random, 6); left > 0; left--) {
         text += pieces[randomBelow(random, pieces.length)];

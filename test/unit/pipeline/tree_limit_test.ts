@@ -16,6 +16,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./pipeline_bench.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const treeBytesMax = 1_000_000;
 const { ok, systemError } = ErrorCode;
@@ -141,7 +142,7 @@ describe("in a full tree", () => {
     expect(bench.tree.digestMismatches).toBe(0);
   });
 
-  test.each(
+  slowTest.each(
     [
       ["Solr's queue item", OpCode.create, sized("/full/qn-", 300, CreateFlag.persistentSequential)],
       ["Kafka's controller epoch", OpCode.setData, setDataBody("/full", "10")],

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { CommittedLog, type LoggedEntry } from "../../../src/consensus/committed_log.ts";
 import { TxnCopies } from "../../../src/pipeline/txn_copies.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** Copies 3,000 txns, and checks each one as long as it is needed. @returns The number of buffers. */
 function copyAll(sizes: readonly number[], unappliedMax: number, keptMax: number): number {
@@ -24,7 +25,7 @@ function copyAll(sizes: readonly number[], unappliedMax: number, keptMax: number
   return buffers.size;
 }
 
-test.each([[0, 0], [40, 0], [0, 40], [7, 9], [200, 200]])(
+slowTest.each([[0, 0], [40, 0], [0, 40], [7, 9], [200, 200]])(
   "with %d txns that are not applied and %d that are kept, none of them changes",
   (unappliedMax, keptMax) => {
     expect(copyAll([9000, 100, 60_000, 131_072, 1, 200_000, 7000], unappliedMax, keptMax)).toBeGreaterThan(1);

@@ -24,6 +24,7 @@ import {
   writePacketWithIds,
 } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const hex = (text: string) => Uint8Array.from(Buffer.from(text.replaceAll(/\s/g, ""), "hex"));
 
@@ -158,7 +159,7 @@ describe("packets", () => {
     }
   });
 
-  test("of megabytes come out whole, and the ones behind them", () => {
+  slowTest("of megabytes come out whole, and the ones behind them", () => {
     const random = seededRandom(7);
     const large = Uint8Array.from({ length: 1_500_000 }, () => randomBelow(random, 256));
     const bytes = written((out) => {
@@ -248,7 +249,7 @@ describe("malformed packets", () => {
     expect(linesOf(hex("00000003 0000000000000000 001ffffe"))).toEqual([]);
   });
 
-  test("that are too large are refused before they are complete", () => {
+  slowTest("that are too large are refused before they are complete", () => {
     const head = "00000003 0000000000000000 ffffffff";
     const field = (bytes: number) => written((out) => out.buffer(new Uint8Array(bytes)));
     const withIds = (...fields: number[]) =>

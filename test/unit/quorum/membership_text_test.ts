@@ -3,6 +3,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { type Membership, membershipText, quorumOf, votersOf } from "../../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { randomMembership } from "./_memberships.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 /** @returns What the refusal says. */
 function refusalOf(text: string): string {
@@ -128,7 +129,7 @@ describe("parseMembershipText()", () => {
       "\u0000",
     ];
     let taken = 0;
-    for (let round = 0; round < 3000; round++) {
+    for (let round = 0; round < countCases(3000); round++) {
       let text = membershipText(randomMembership(random));
       for (let edit = randomBelow(random, 4); edit > 0; edit--) {
         const at = randomBelow(random, text.length + 1);

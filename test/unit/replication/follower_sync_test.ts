@@ -8,6 +8,7 @@ import { recoverFrom } from "../../kit/log_files.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
 import { show, txn, zxid, zxids } from "../../kit/zab.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const original = emptyDisk();
 for (const txns of ["1.1-1.2", "1.3-1.4", "1.5-1.6"]) {
@@ -122,7 +123,7 @@ test.each<[string, Event[]]>([
   expect(() => events.forEach((event) => event(follower))).toThrow("broken rule");
 });
 
-test("the tree has only what the disk has, whichever call of a TRUNC fails", () => {
+slowTest("the tree has only what the disk has, whichever call of a TRUNC fails", () => {
   const ends = new Set<string>();
   for (let good = 0, hasFailed = true; hasFailed; good++) {
     const follower = new Follower();

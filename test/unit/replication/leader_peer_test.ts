@@ -22,6 +22,7 @@ import { packetsIn, showPacket, zxid } from "../../kit/zab.ts";
 import { MemorySocket } from "../../kit/memory_network.ts";
 import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/peer_group.ts";
 import type { Raw } from "../../kit/world.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 async function ensemble(cfg: readonly string[] = []) {
   const group = new PeerGroup(cfg);
@@ -143,22 +144,25 @@ describe("a leader and a follower", () => {
     }
   });
 
-  test("accept writes that both can read, and only what Apache's server reads while one is among them", async () => {
-    const { group, leader, follower } = await ensemble(["jute.maxbuffer=8388608"]);
-    const large = new Uint8Array(3_000_000);
-    leader.write("/a", large);
-    await group.settle();
-    expect(follower.has("/a")).toBe(true);
-    const apache = await new RawLearner(group).connect();
-    await apache.join(3);
-    expect(() => leader.write("/b", large)).toThrow("more than 2097150 bytes");
-    leader.write("/b", new Uint8Array(2_000_000));
-    await group.settle();
-    expect(follower.has("/b")).toBe(true);
-    apache.close();
-    await group.settle();
-    leader.write("/c", large);
-  });
+  slowTest(
+    "accept writes that both can read, and only what Apache's server reads while one is among them",
+    async () => {
+      const { group, leader, follower } = await ensemble(["jute.maxbuffer=8388608"]);
+      const large = new Uint8Array(3_000_000);
+      leader.write("/a", large);
+      await group.settle();
+      expect(follower.has("/a")).toBe(true);
+      const apache = await new RawLearner(group).connect();
+      await apache.join(3);
+      expect(() => leader.write("/b", large)).toThrow("more than 2097150 bytes");
+      leader.write("/b", new Uint8Array(2_000_000));
+      await group.settle();
+      expect(follower.has("/b")).toBe(true);
+      apache.close();
+      await group.settle();
+      leader.write("/c", large);
+    },
+  );
 
   test("stay connected by PINGs alone, until one of them is silent", async () => {
     const { group, leader, follower } = await ensemble();
@@ -608,7 +612,7 @@ describe("learners that send more requests than can be committed", () => {
     expect([leader.role!.outstandingCount, socket.paused]).toEqual([20, false]);
   });
 
-  test("to look up sessions are limited in the same way if they are not in the membership", async () => {
+  slowTest("to look up sessions are limited in the same way if they are not in the membership", async () => {
     const { group, learner, socket, hold, release } = await withLearner(99);
     hold();
     for (let chunk = 0; chunk < 20; chunk++) {
@@ -624,7 +628,7 @@ describe("learners that send more requests than can be committed", () => {
     expect(learner.packets().filter(({ type }) => type === PacketType.revalidate).length).toBe(20_000);
   });
 
-  test("to look up sessions are disconnected at the limit, members too", async () => {
+  slowTest("to look up sessions are disconnected at the limit, members too", async () => {
     const { leader, follower, learner, hold } = await withLearner(3);
     hold();
     const chunk = (out: JuteWriter) => {

@@ -13,6 +13,7 @@ import { load } from "../../kit/load_config.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
 import { create, entryOf } from "../../kit/txns.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const zooCfg = "/conf/zoo.cfg";
 const lines = (ids: readonly number[], role = "participant") =>
@@ -317,7 +318,7 @@ describe("what the next start knows", () => {
     expect(versions(keeperOn(disk))).toEqual([v2, v2]);
   });
 
-  test("is the state before or after, whichever call is the last before a crash", () => {
+  slowTest("is the state before or after, whichever call is the last before a crash", () => {
     /** What happens, and the versions that may be known when the machine stops meanwhile. */
     const changes: readonly [(keeper: MembershipKeeper) => void, readonly string[]][] = [
       [(keeper) => keeper.propose(membership(v3, [1, 4])), [`${v1},${v2}`, `${v1},${v3}`]],

@@ -6,10 +6,10 @@ import { expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { emptyDisk } from "../../kit/databases.ts";
 import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
-import { isQuickRun } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 /** `SYNC_SEEDS=10000` runs more of them, `SYNC_SEED=7` begins with another one. */
-const seeds = Number(process.env.SYNC_SEEDS ?? (isQuickRun ? 10 : 40));
+const seeds = Number(process.env.SYNC_SEEDS ?? countCases(40));
 const firstSeed = Number(process.env.SYNC_SEED ?? 1);
 const leaderships = 10;
 /** The leader remembers few txns and writes snapshots often, so that all ways of synchronizing occur. */

@@ -17,6 +17,7 @@ import {
   setDataBody,
 } from "../../kit/request_bodies.ts";
 import { leaderBench, LearnerBench } from "../../kit/learner_bench.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 type Request = [code: number, write: (body: JuteWriter) => void];
 
@@ -55,7 +56,7 @@ function outcomeOf(client: BenchClient, code: number): unknown {
 
 describe("a write of Keeper at a follower of an older leader", () => {
   test("does the same as at a leader that knows it, and the leader gets only requests of ZooKeeper", () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= countCases(20); seed++) {
       const random = seededRandom(seed);
       const old = new OldLeaderBench();
       const known = leaderBench();

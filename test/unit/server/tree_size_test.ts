@@ -4,6 +4,7 @@ import { TreeSize } from "../../../src/server/tree_size.ts";
 import { stepZnodes } from "../../../src/tree/subtree_search.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
 import { Applier, create, makeTree, remove } from "../../kit/txns.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** /small has most znodes, and /apps/leak most bytes. */
 function treeOf(smallCount: number): Applier {
@@ -19,7 +20,7 @@ function treeOf(smallCount: number): Applier {
   return applier;
 }
 
-test("near the limit, one warning names the largest subtree, which is searched in steps", () => {
+slowTest("near the limit, one warning names the largest subtree, which is searched in steps", () => {
   const applier = treeOf(stepZnodes + 100);
   const log = new RecordedLogger();
   const size = new TreeSize(applier.tree, applier.tree.bytes / 0.81, log);

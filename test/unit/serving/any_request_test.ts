@@ -4,8 +4,9 @@ import { brokenBody, fuzzRoot, requestTypes, soundBody } from "../../fuzz/client
 import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
 import { opcode } from "../../wire/codes.ts";
 import { requestFrame } from "../../wire/frames.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
-const seeds = 40;
+const seeds = countCases(40);
 const requestsEach = 150;
 
 test(

@@ -13,6 +13,7 @@ import { noZnode } from "../../../src/tree/znode_store.ts";
 import { FakeSocket } from "../../kit/fake_link.ts";
 import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
 import { frame } from "../../kit/frame.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const connectAnswer = (payload: Uint8Array) => decodeConnectResponse(new JuteReader(payload));
 
@@ -293,7 +294,7 @@ describe("limits", () => {
     expect(client.take().length).toBe(limits.connectionRequestsPendingMax);
   });
 
-  test("requests that a paused client had sent are logged when it continues, without new input", () => {
+  slowTest("requests that a paused client had sent are logged when it continues, without new input", () => {
     const bench = new HubBench();
     const client = bench.session();
     const frames: number[] = [];

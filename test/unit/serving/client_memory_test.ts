@@ -7,6 +7,7 @@ import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { frame } from "../../kit/frame.ts";
 import { BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
 import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** @returns The error of a read that sets a watch. */
 function watch(server: SmallServer, client: BenchClient, path: string): number {
@@ -125,7 +126,7 @@ describe("while replies fill their memory", () => {
   });
 });
 
-test("reads behind a write are taken up to the client's part of the memory for replies", () => {
+slowTest("reads behind a write are taken up to the client's part of the memory for replies", () => {
   const server = new SmallServer();
   const [client] = times(100, () => server.session());
   const { memory, flow } = server.hub;
@@ -179,7 +180,7 @@ test("replies that were admitted may drain when the tree takes its memory back",
   expect(holders.concat(flooded).filter(({ destroyed }) => destroyed)).toEqual([flooded]);
 });
 
-test("800 writes of 40 kB that arrive together all fit", () => {
+slowTest("800 writes of 40 kB that arrive together all fit", () => {
   const server = new SmallServer();
   const clients = times(800, () => server.session());
   for (const client of clients) client.request(1, OpCode.setData, setBody("/large", 40_000));
@@ -239,7 +240,7 @@ describe("large requests", () => {
     return clients;
   }
 
-  test("arrive in turns, and all are answered", () => {
+  slowTest("arrive in turns, and all are answered", () => {
     const server = new SmallServer();
     const { memory } = server.hub;
     let left = beginWrites(server, 200);
@@ -329,28 +330,31 @@ describe("at the limit of watches", () => {
     expect([idle.destroyed, server.watches.watchCount]).toEqual([false, length + 1]);
   });
 
-  test("a client sets all its watches again; one whose watches do not fit is closed without a reply", () => {
-    const server = new SmallServer();
-    const first = server.session();
-    const paths = leakWatches(server, first);
-    first.end();
-    const restore = () => {
-      const client = server.session();
-      for (let at = 0; at < paths.length && !client.destroyed; at += 40) {
-        client.take();
-        client.request(Xid.setWatches, OpCode.setWatches, (body) => {
-          body.longNumber(0);
-          for (const list of [[], paths.slice(at, at + 40), []]) {
-            body.vector(list, (to, path) => to.string(path));
-          }
-        });
-        server.settle();
-      }
-      return [client.destroyed, xidsOf(client), server.watches.watchCount];
-    };
-    expect(restore()).toEqual([false, [Xid.setWatches], paths.length]);
-    expect(restore()).toEqual([true, [], paths.length]);
-  });
+  slowTest(
+    "a client sets all its watches again; one whose watches do not fit is closed without a reply",
+    () => {
+      const server = new SmallServer();
+      const first = server.session();
+      const paths = leakWatches(server, first);
+      first.end();
+      const restore = () => {
+        const client = server.session();
+        for (let at = 0; at < paths.length && !client.destroyed; at += 40) {
+          client.take();
+          client.request(Xid.setWatches, OpCode.setWatches, (body) => {
+            body.longNumber(0);
+            for (const list of [[], paths.slice(at, at + 40), []]) {
+              body.vector(list, (to, path) => to.string(path));
+            }
+          });
+          server.settle();
+        }
+        return [client.destroyed, xidsOf(client), server.watches.watchCount];
+      };
+      expect(restore()).toEqual([false, [Xid.setWatches], paths.length]);
+      expect(restore()).toEqual([true, [], paths.length]);
+    },
+  );
 });
 
 describe("a full server", () => {

@@ -5,6 +5,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { statBytes } from "../../../src/protocol/stat.ts";
 import { type BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
 import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** The pooled buffer for 100 kB. */
 const copyBytes = 128 * 1024;
@@ -38,7 +39,7 @@ describe.each([["data", OpCode.getData], ["children", OpCode.getChildren], [
 ]])(
   "a herd that reads %s",
   (_what, code) => {
-    test("holds one copy, until the last reply is sent or its client is disconnected", () => {
+    slowTest("holds one copy, until the last reply is sent or its client is disconnected", () => {
       const server = new SmallServer();
       addChildren(server);
       const { sharedData, sharedLists } = server.tree.store;
@@ -52,19 +53,22 @@ describe.each([["data", OpCode.getData], ["children", OpCode.getChildren], [
       expect([server.hub.memory.replies, server.hub.memory.kernel]).toEqual([0, 0]);
     });
 
-    test("takes turns once it fills the kernel's memory, and other large reads do not wait for it", () => {
-      const server = new SmallServer();
-      const other = addChildren(server);
-      const herd = times(250, () => server.holding(code, "/large"));
-      const waiting = herd.filter((client) => server.reasonOf(client) === "kernelMemory");
-      expect(waiting.length).toBeWithin(15, 30);
-      const [used, max] = server.hub.memory.replyLevel;
-      expect(used).toBeGreaterThanOrEqual(max);
-      other.take();
-      other.request(2, code === OpCode.getData ? OpCode.getChildren : OpCode.getData, readBody("/large"));
-      server.drain(herd[0]);
-      expect([other, waiting[0], waiting.at(-1)!].map(xidsOf)).toEqual([[2], [1], []]);
-    });
+    slowTest(
+      "takes turns once it fills the kernel's memory, and other large reads do not wait for it",
+      () => {
+        const server = new SmallServer();
+        const other = addChildren(server);
+        const herd = times(250, () => server.holding(code, "/large"));
+        const waiting = herd.filter((client) => server.reasonOf(client) === "kernelMemory");
+        expect(waiting.length).toBeWithin(15, 30);
+        const [used, max] = server.hub.memory.replyLevel;
+        expect(used).toBeGreaterThanOrEqual(max);
+        other.take();
+        other.request(2, code === OpCode.getData ? OpCode.getChildren : OpCode.getData, readBody("/large"));
+        server.drain(herd[0]);
+        expect([other, waiting[0], waiting.at(-1)!].map(xidsOf)).toEqual([[2], [1], []]);
+      },
+    );
   },
 );
 
@@ -131,7 +135,7 @@ test("a multiRead shares its parts, and is refused if they exceed the largest re
   expect(server.hub.memory.replies).toBe(0);
 });
 
-test("reads behind writes share a znode that grew after they were taken", () => {
+slowTest("reads behind writes share a znode that grew after they were taken", () => {
   const server = new SmallServer();
   const [writer, ...clients] = times(101, () => server.session());
   writer.request(1, OpCode.create, createBody("/grows"));

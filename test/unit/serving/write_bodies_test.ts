@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { type ClientRequest, ownSync } from "../../../src/serving/client_request.ts";
 import { WriteBodies } from "../../../src/serving/write_bodies.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 function keep(bodies: WriteBodies, bytes: number, fill: number): ClientRequest {
   const request = ownSync();
@@ -9,7 +10,7 @@ function keep(bodies: WriteBodies, bytes: number, fill: number): ClientRequest {
   return request;
 }
 
-test("a body stays as it is until its write is answered, in whatever order that happens", () => {
+slowTest("a body stays as it is until its write is answered, in whatever order that happens", () => {
   const bodies = new WriteBodies();
   const pending: [ClientRequest, Uint8Array][] = [];
   for (let count = 0; count < 2000; count++) {

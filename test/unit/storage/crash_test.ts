@@ -4,7 +4,7 @@
  *
  * A failure names its seed.
  */
-import { expect, test } from "bun:test";
+import { expect } from "bun:test";
 import type { DiskError } from "../../../src/base/disk.ts";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { packerFor } from "../../../src/io/packers.ts";
@@ -28,6 +28,7 @@ import { makeTree, ownerRules, pick } from "../../kit/txns.ts";
 import { entryOf } from "../pipeline/pipeline_bench.ts";
 import { dirs, openLog, recoverFrom, rollPolicy, writeSnapshotNow } from "../../kit/log_files.ts";
 import { DiskQueue, runNow } from "../../../src/storage/disk_work.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** More of them by `CRASH_SEEDS=1000`. */
 const seeds = Array.from({ length: Number(process.env.CRASH_SEEDS ?? 12) }, (_, index) => index + 1);
@@ -325,7 +326,7 @@ function live(seed: number, loss: CrashLoss): void {
 }
 
 for (const loss of ["order", "sectors"] as const) {
-  test(
+  slowTest(
     `after crashes that lose ${
       loss === "order" ? "the last writes" : "any sectors"
     } the tree is the one its txns make`,

@@ -43,7 +43,7 @@ import {
 } from "../../kit/databases.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 import { writingWhole } from "../../../src/storage/small_files.ts";
-import { isQuickRun } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** A snapshot file of a tree with these txns. */
 function putSnapshot(disk: MemoryDisk, zxids: readonly Zxid[]): void {
@@ -383,7 +383,7 @@ describe("truncating the log (TRUNC)", () => {
     expect([stateOf(tree), recovered(disk)]).toEqual([states[5], states[5]]);
   });
 
-  test("leaves a valid state in between, whichever disk call is the last before a crash", () => {
+  slowTest("leaves a valid state in between, whichever disk call is the last before a crash", () => {
     for (const keep of [2, 4, 8]) {
       crashAtEachCall(
         usedDisk,
@@ -497,7 +497,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     expect(recovered(disk)).toBe(statesOf([...sent, ...later, ...zxids(["3.5"])]).at(-1)!);
   });
 
-  test(
+  slowTest(
     "with txns that follow the tree leaves the old state or the new, whichever disk call is the last",
     () => {
       // The leader's snapshot is newer than the old data, or older.
@@ -514,7 +514,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     180_000,
   );
 
-  test("writes the tree afterwards if the disk cannot keep up with it", () => {
+  slowTest("writes the tree afterwards if the disk cannot keep up with it", () => {
     const { disk, open: { database, tree } } = ownDisk(2)();
     disk.defers = "all";
     database.beginReceiving();
@@ -595,11 +595,9 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     expect(disk.list("/data").sort()).toEqual(["version-2", `${movedDirectory}`, `${movedDirectory}-2`]);
   });
 
-  const leadersToCrashWith = isQuickRun ? [leaders[2]] : leaders;
-
-  test("happens whole or not at all, whichever disk call is the last before a crash", () => {
+  slowTest("happens whole or not at all, whichever disk call is the last before a crash", () => {
     for (const snapshotAt of [2, 7]) {
-      for (const txns of leadersToCrashWith) {
+      for (const txns of leaders) {
         const newState = statesOf(txns).at(-1)!;
         const newest = txns.at(-1)!;
         // What is behind the leader's newest txn may go first: the leader would have it if it was committed.
@@ -648,9 +646,9 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     }
   });
 
-  test("is complete, or the marker remains, whichever disk call is the last before a crash", () => {
+  slowTest("is complete, or the marker remains, whichever disk call is the last before a crash", () => {
     for (const damage of damages) {
-      for (const txns of leadersToCrashWith) {
+      for (const txns of leaders) {
         const newState = statesOf(txns).at(-1)!;
         crashAtEachCall(damagedDisk(damage), (open) => replace(open, txns), (disk, isDone) => {
           const { database, tree } = openDatabase(disk);
@@ -786,7 +784,7 @@ describe("the log on disk, for a learner", () => {
     expect(read(open, "1.4")).toHaveLength(6);
   });
 
-  test("is not used if a snapshot is shorter, or by configuration", () => {
+  slowTest("is not used if a snapshot is shorter, or by configuration", () => {
     const disk = emptyDisk();
     const large = openDatabase(disk);
     logTxns(large, zxids(["1.1-1.3000"]));

@@ -8,6 +8,7 @@ import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { DynamicConfig } from "../../../src/storage/dynamic_config.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const zooCfg = "/etc/zk/zoo.cfg";
 const servers = "server.1=a:2888:3888;2181\nserver.2=b:2888:3888;2181\nserver.3=c:2888:3888;2181\n";
@@ -194,7 +195,7 @@ describe("when the disk fails or the machine stops", () => {
     }
   }
 
-  test("a server begins with the old membership, or the new one, and forgets neither once told", () => {
+  slowTest("a server begins with the old membership, or the new one, and forgets neither once told", () => {
     atEveryCall((disk, told) => {
       const { membership, lastSeen } = begin(disk);
       const at = `${membership.version.toString(16)} ${lastSeen?.version.toString(16)}`;
@@ -211,7 +212,7 @@ describe("when the disk fails or the machine stops", () => {
     });
   });
 
-  test("the change can be made again", () => {
+  slowTest("the change can be made again", () => {
     atEveryCall((disk) => {
       const files = new DynamicConfig(zooCfg, 1);
       runNow(disk, files.proposing(second));

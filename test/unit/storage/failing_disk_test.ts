@@ -21,6 +21,7 @@ import {
   writeSnapshotNow,
 } from "../../kit/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** A server's storage in small: it logs, applies what is durable, takes snapshots, purges. */
 class Storage {
@@ -105,43 +106,46 @@ describe("whichever disk call fails, once or from then on,", () => {
   );
 
   for (const { fsyncEnd, code, isLasting } of cases) {
-    test(`no acknowledged txn is lost (${code} ${isLasting ? "from then on" : "once"}, fsyncs end ${fsyncEnd})`, () => {
-      for (let failing = 0;; failing++) {
-        const disk = newDisk();
-        let reached = false;
-        const from = disk.calls;
-        disk.fault = ({ index }) => {
-          const fails = isLasting ? index >= from + failing : index === from + failing;
-          reached ||= fails;
-          return fails ? code : null;
-        };
-        let acknowledged = 0;
-        let appended = 0;
-        try {
-          const storage = new Storage(disk, fsyncEnd);
-          for (let round = 0; round < 8; round++) {
-            storage.write(1 + round % 3, 40 * round);
-            appended = Math.max(appended, storage.lastAppended);
-            if (round === 3) storage.snapshot();
-            disk.settle();
-            storage.catchUp();
-            acknowledged = storage.effects.durable;
-            if (storage.effects.fatal !== null) break;
-            if (round === 5) storage.roll();
+    slowTest(
+      `no acknowledged txn is lost (${code} ${isLasting ? "from then on" : "once"}, fsyncs end ${fsyncEnd})`,
+      () => {
+        for (let failing = 0;; failing++) {
+          const disk = newDisk();
+          let reached = false;
+          const from = disk.calls;
+          disk.fault = ({ index }) => {
+            const fails = isLasting ? index >= from + failing : index === from + failing;
+            reached ||= fails;
+            return fails ? code : null;
+          };
+          let acknowledged = 0;
+          let appended = 0;
+          try {
+            const storage = new Storage(disk, fsyncEnd);
+            for (let round = 0; round < 8; round++) {
+              storage.write(1 + round % 3, 40 * round);
+              appended = Math.max(appended, storage.lastAppended);
+              if (round === 3) storage.snapshot();
+              disk.settle();
+              storage.catchUp();
+              acknowledged = storage.effects.durable;
+              if (storage.effects.fatal !== null) break;
+              if (round === 5) storage.roll();
+            }
+            if (storage.effects.fatal === null) runNow(disk, purging(dirs, { keep: 3, nowMs: 0 }));
+          } catch (error) {
+            expect(error).toMatchObject({ name: "DiskError", code });
           }
-          if (storage.effects.fatal === null) runNow(disk, purging(dirs, { keep: 3, nowMs: 0 }));
-        } catch (error) {
-          expect(error).toMatchObject({ name: "DiskError", code });
+          disk.fault = null;
+          disk.crash(seededRandom(failing), failing % 2 === 0 ? "order" : "sectors");
+          expectAll(disk, acknowledged, appended);
+          if (!reached) {
+            expect(acknowledged).toBe(15);
+            return;
+          }
         }
-        disk.fault = null;
-        disk.crash(seededRandom(failing), failing % 2 === 0 ? "order" : "sectors");
-        expectAll(disk, acknowledged, appended);
-        if (!reached) {
-          expect(acknowledged).toBe(15);
-          return;
-        }
-      }
-    });
+      },
+    );
   }
 });
 

@@ -22,6 +22,7 @@ import {
   RecordedEffects,
   rollPolicy,
 } from "../../kit/log_files.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 function setUp(): { disk: MemoryDisk; effects: RecordedEffects } {
   const disk = new MemoryDisk();
@@ -564,7 +565,7 @@ test("an entry is copied when it is appended", () => {
   expect(readZxids(disk)).toEqual([1]);
 });
 
-test("entries stay whole wherever a chunk of the buffer ends in them", () => {
+slowTest("entries stay whole wherever a chunk of the buffer ends in them", () => {
   const overhead = logFile([1]).length - 16 - 5;
   for (let gap = -30; gap < overhead + 30; gap++) {
     const { disk, effects } = setUp();

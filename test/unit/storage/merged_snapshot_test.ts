@@ -15,6 +15,7 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { dirs, join, record, recoverFrom } from "../../kit/log_files.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { create, dump, entryOf, makeTree, setData } from "../../kit/txns.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 /** A server's disk: a snapshot that was written while its tree changed, and the log behind it. */
 class Server {
@@ -63,7 +64,7 @@ class Server {
 const secret = [{ perms: 31, scheme: "digest", id: "me:secret" }];
 
 test("a merged snapshot is the tree that a server recovers, for random txns", () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= countCases(60); seed++) {
     const random = seededRandom(seed);
     const server = new Server();
     const pick = (count: number) => randomBelow(random, count);

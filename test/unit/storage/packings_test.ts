@@ -11,6 +11,7 @@ import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { gunzip } from "../../../src/storage/snapshots/gunzip.ts";
 import { unsnappy } from "../../../src/storage/snapshots/unsnappy.ts";
 import { join } from "../../kit/log_files.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** Hands out at most `pieceBytes` at a time. */
 function sourceOf(bytes: Uint8Array, pieceBytes = Infinity): ByteSource {
@@ -57,7 +58,7 @@ const unzip = (packed: Uint8Array, pieceBytes?: number, windowBytes?: number) =>
 const unsnap = (packed: Uint8Array, pieceBytes?: number) => readAll(unsnapped(sourceOf(packed, pieceBytes)));
 
 describe("a gzip stream", () => {
-  test("of every level and strategy is unpacked", () => {
+  slowTest("of every level and strategy is unpacked", () => {
     const bytes = someBytes(200_000);
     for (const level of [0, 1, 6, 9] as const) {
       for (const strategy of [0, 1, 2, 3, 4] as const) {
@@ -66,7 +67,7 @@ describe("a gzip stream", () => {
     }
   });
 
-  test("of several members, empty ones among them, is one stream", () => {
+  slowTest("of several members, empty ones among them, is one stream", () => {
     const bytes = someBytes(100_000);
     const packed = join(
       gzipSync(new Uint8Array(0)),
@@ -81,13 +82,13 @@ describe("a gzip stream", () => {
     }
   });
 
-  test("may come in pieces that end anywhere", () => {
+  slowTest("may come in pieces that end anywhere", () => {
     const bytes = someBytes(3000);
     const packed = join(gzipSync(bytes.subarray(0, 1500)), gzipSync(bytes.subarray(1500)));
     for (let pieceBytes = 1; pieceBytes < 60; pieceBytes++) expect(unzip(packed, pieceBytes)).toEqual(bytes);
   });
 
-  test("that is cut short ends early or is refused, and never hands out anything else", () => {
+  slowTest("that is cut short ends early or is refused, and never hands out anything else", () => {
     const bytes = someBytes(2000);
     const packed = join(gzipSync(bytes.subarray(0, 900)), gzipSync(bytes.subarray(900)));
     for (let length = 0; length < packed.length; length++) {
@@ -103,7 +104,7 @@ describe("a gzip stream", () => {
     }
   });
 
-  test("that is damaged ends or is refused, whatever byte it is", () => {
+  slowTest("that is damaged ends or is refused, whatever byte it is", () => {
     const packed = gzipSync(someBytes(3000));
     for (let at = 0; at < packed.length; at++) {
       const damaged = new Uint8Array(packed);
@@ -179,7 +180,7 @@ describe("a snappy stream", () => {
     }
   });
 
-  test("that is damaged or cut short ends or is refused, whatever byte it is", () => {
+  slowTest("that is damaged or cut short ends or is refused, whatever byte it is", () => {
     const packed = blocks(compress(someBytes(1500)), compress(someBytes(700)));
     for (let at = 0; at < packed.length; at++) {
       const damaged = packed.slice();

@@ -27,6 +27,7 @@ import {
   recoverFrom,
   writeSnapshotNow,
 } from "../../kit/log_files.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
@@ -122,7 +123,7 @@ describe("recovery", () => {
     expect(tree.digest).toBe(sound.tree.digest);
   });
 
-  test("loads the whole entries of every prefix of the last log", () => {
+  slowTest("loads the whole entries of every prefix of the last log", () => {
     const whole = logFile(range(3, 6));
     const ends = range(3, 6).map((zxid) => logFile(range(3, zxid)).length);
     for (let length = 16; length <= whole.length; length++) {

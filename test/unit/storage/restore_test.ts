@@ -15,6 +15,7 @@ import { decide, findOldData, replaceData } from "../../../src/storage/recovery/
 import { makeTempDir } from "../../kit/temporary.ts";
 import { Applier, create, makeTree } from "../../kit/txns.ts";
 import { logFile, writeSnapshotNow } from "../../kit/log_files.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const scratch = makeTempDir();
 
@@ -84,7 +85,7 @@ function stateOf(dirs: DataDirs): "old" | "new" {
   return has("/restored") ? "new" : "old";
 }
 
-test("a crash leaves the old data or the new, and a second try succeeds", () => {
+slowTest("a crash leaves the old data or the new, and a second try succeeds", () => {
   oldServer("template");
   const states: string[] = [];
   for (let last = 0; states.at(-1) !== "done"; last++) {

@@ -10,6 +10,7 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryFor, join, record, RecordedLogger } from "../../kit/log_files.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
 import { environmentWithDisk, stopOn, workUntil } from "../../kit/server_environment.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 function start(
   disk: MemoryDisk,
@@ -99,29 +100,32 @@ describe("a server that starts", () => {
     expect(disk.list("/other")).toEqual(["version-2"]);
   });
 
-  test("removes no old file in the first hour by default, and says which ones will go and how to keep them", async () => {
-    const disk = await usedDisk(9);
-    const snapshot = disk.bytesOf("/data/version-2/snapshot.0");
-    for (const name of ["snapshot.3", "snapshot.5", "snapshot.7"]) {
-      disk.put(`/data/version-2/${name}`, snapshot);
-    }
-    const clock = new ManualClock();
-    const logger = new RecordedLogger();
-    const server = await start(disk, [], "10 a", { logger, clock });
-    expect(logger.lines).toEqual([expect.stringContaining("To keep them set autopurge.purgeInterval=0")]);
-    const runTo = (ms: number) => {
-      while (clock.fireNext(ms));
-    };
-    const startMs = clock.nowMs;
-    runTo(startMs + 3_590_000);
-    expect(namesIn(disk)).toContain("snapshot.0");
-    runTo(startMs + 3_610_000);
-    expect(namesIn(disk)).toEqual(["log.1", "snapshot.3", "snapshot.5", "snapshot.7"]);
-    expect(logger.infos.at(-1)).toBe("Old snapshots and txn logs removed");
-    await stopOn(disk, server);
-  });
+  slowTest(
+    "removes no old file in the first hour by default, and says which ones will go and how to keep them",
+    async () => {
+      const disk = await usedDisk(9);
+      const snapshot = disk.bytesOf("/data/version-2/snapshot.0");
+      for (const name of ["snapshot.3", "snapshot.5", "snapshot.7"]) {
+        disk.put(`/data/version-2/${name}`, snapshot);
+      }
+      const clock = new ManualClock();
+      const logger = new RecordedLogger();
+      const server = await start(disk, [], "10 a", { logger, clock });
+      expect(logger.lines).toEqual([expect.stringContaining("To keep them set autopurge.purgeInterval=0")]);
+      const runTo = (ms: number) => {
+        while (clock.fireNext(ms));
+      };
+      const startMs = clock.nowMs;
+      runTo(startMs + 3_590_000);
+      expect(namesIn(disk)).toContain("snapshot.0");
+      runTo(startMs + 3_610_000);
+      expect(namesIn(disk)).toEqual(["log.1", "snapshot.3", "snapshot.5", "snapshot.7"]);
+      expect(logger.infos.at(-1)).toBe("Old snapshots and txn logs removed");
+      await stopOn(disk, server);
+    },
+  );
 
-  test("removes old files in the background, also while it writes a snapshot", async () => {
+  slowTest("removes old files in the background, also while it writes a snapshot", async () => {
     const disk = await usedDisk(300);
     const snapshot = disk.bytesOf("/data/version-2/snapshot.0");
     for (let zxid = 1; zxid < 253; zxid++) {

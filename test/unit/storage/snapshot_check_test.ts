@@ -9,6 +9,7 @@ import { SnapshotInput } from "../../../src/storage/snapshots/snapshot_input.ts"
 import { loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/txns.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const fixture = (version: string) =>
   new Uint8Array(readFileSync(join(import.meta.dir, "../tree/fixtures", `apache_${version}_snapshot.bin`)));
@@ -52,7 +53,7 @@ test("a file that is cut short is no snapshot, except between its last parts", (
   expect(whole).toEqual([54, 21]);
 });
 
-test("a changed byte is noticed", () => {
+slowTest("a changed byte is noticed", () => {
   const bytes = fixture("3_9_5");
   // Versions and ids in the header count in the checksum, too.
   for (let at = 0; at < bytes.length; at += 3) {

@@ -19,6 +19,7 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dump, makeTree } from "../../kit/txns.ts";
 import { dirs, entryFor, join, namesIn, writeSnapshotNow } from "../../kit/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
@@ -101,7 +102,7 @@ describe("a snapshot of a new database", () => {
 
 describe("a snapshot", () => {
   for (const compression of ["none", "gz", "snappy"] as const) {
-    test(`packed with ${compression} gives its tree back`, () => {
+    slowTest(`packed with ${compression} gives its tree back`, () => {
       const disk = newDisk();
       const tree = treeOf(700, 700);
       const zxid = writeSnapshotNow(options(disk, tree, compression));
@@ -114,7 +115,7 @@ describe("a snapshot", () => {
       expect(runNow(disk, lookingWhole({ name, path: `${dirs.snapshots}/${name}`, zxid }))).toBe(true);
     });
 
-    test(`packed with ${compression} and damaged in any byte is refused or gives the same tree`, () => {
+    slowTest(`packed with ${compression} and damaged in any byte is refused or gives the same tree`, () => {
       const disk = newDisk();
       const tree = treeOf(3);
       writeSnapshotNow(options(disk, tree, compression));
@@ -143,7 +144,7 @@ describe("a snapshot", () => {
     expect(dump(load(disk, snapshotName(zxid), zxid))).toBe(dump(treeOf(3)));
   });
 
-  test("cut short anywhere is refused, but where an older ZooKeeper's would end", () => {
+  slowTest("cut short anywhere is refused, but where an older ZooKeeper's would end", () => {
     const tree = treeOf(3);
     const bytes = bytesOf(tree);
     const whole = [bytes.length, bytes.length - 21, bytes.length - 21 - 33];
@@ -226,7 +227,7 @@ describe("a snapshot", () => {
   });
 });
 
-test.each<Compression>(["none", "gz", "snappy"])(
+slowTest.each<Compression>(["none", "gz", "snappy"])(
   "a znode larger than a client may send is read (%s), as one written under a higher jute.maxbuffer",
   (compression) => {
     const tree = makeTree();
@@ -248,7 +249,7 @@ describe("writing while the tree changes", () => {
     return { writer, ends };
   }
 
-  test("takes a piece at a time, and the txns since bring the loaded tree up to date", () => {
+  slowTest("takes a piece at a time, and the txns since bring the loaded tree up to date", () => {
     const disk = newDisk();
     const tree = treeOf(900, 5000);
     const ends: (DiskError | null)[] = [];
@@ -274,7 +275,7 @@ describe("writing while the tree changes", () => {
     expect(loaded.digestMismatches).toBe(0);
   });
 
-  test("fsyncs several times, so that the txn log never waits for a large backlog", () => {
+  slowTest("fsyncs several times, so that the txn log never waits for a large backlog", () => {
     const disk = newDisk();
     const operations: string[] = [];
     const { writer } = begin(disk, treeOf(400, 60_000));

@@ -6,6 +6,7 @@ import { isSubject } from "../../../src/base/subject.ts";
 import { subjectOf } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
 import { pemBlocks } from "../../../src/tls/pem.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 const derOf = (name: string) =>
   pemBlocks(readFileSync(new URL(`stores/${name}`, import.meta.url), "utf8")).at(-1)!.der;
@@ -31,7 +32,7 @@ describe("the subject of a certificate", () => {
     for (const name of ["server.pem", "odd_names.pem"]) {
       const whole = derOf(name);
       // The names are in the first part, so most changes go there.
-      for (let round = 0; round < 2_000; round++) {
+      for (let round = 0; round < countCases(2_000); round++) {
         const der = whole.slice();
         for (let changes = randomBelow(random, 4); changes >= 0; changes--) {
           der[randomBelow(random, Math.min(der.length, 400))] = randomBelow(random, 256);

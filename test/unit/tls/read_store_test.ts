@@ -11,6 +11,7 @@ import { readStore } from "../../../src/tls/read_store.ts";
 import { type StoreCrypto, StoreError } from "../../../src/tls/store.ts";
 import { tlsErrorText } from "../../../src/tls/library_error.ts";
 import { toPem } from "../../../src/tls/pem.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 const bytesOf = (name: string) => new Uint8Array(readFileSync(new URL(`stores/${name}`, import.meta.url)));
 const read = (name: string, password = "changeit") => readStore(bytesOf(name), password, storeCrypto);
@@ -86,7 +87,7 @@ describe("a store that cannot be read", () => {
     };
     for (const name of ["keytool.jks", "trust.jks", "trust.p12", "openssl.p12", "plain.pem"]) {
       const whole = bytesOf(name);
-      for (let round = 0; round < 1000; round++) {
+      for (let round = 0; round < countCases(1000); round++) {
         const file = whole.slice(0, round % 4 === 0 ? randomBelow(random, whole.length) : whole.length);
         for (let changes = randomBelow(random, 4); changes > 0 && file.length > 0; changes--) {
           file[randomBelow(random, file.length)] = randomBelow(random, 256);

@@ -10,6 +10,7 @@ import { decodeStat, statPersistedBytes } from "../../../src/protocol/stat.ts";
 import { znodeBytes } from "../../../src/tree/tree_bytes.ts";
 import { noZnode, type ZnodeRef, ZnodeStore } from "../../../src/tree/znode_store.ts";
 import { ownerRules, pick, utf8 } from "../../kit/txns.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 const makeStore = (seed = 1) => new ZnodeStore({ ownerRules, random: seededRandom(seed) });
 
@@ -218,7 +219,7 @@ const pattern = Uint8Array.from({ length: 1_200_000 }, (_, index) => index * 7);
 const smallLengths = [0, 1, 5, 13, 60, 100, 101, 150, 300];
 const anyLengths = [...smallLengths, 999, 4000, 4100, 9000, 70_000, 1_100_000];
 
-test.each([1, 2, 3])(
+slowTest.each([1, 2, 3])(
   "after random changes the store has what a map has, and is empty in the end (seed %d)",
   (seed) => {
     const pair = new Pair(seed);
@@ -313,7 +314,7 @@ describe("memory", () => {
     expect(makeStore().totalBytes).toBeLessThan(32 * 1024);
   });
 
-  test("many empty znodes take about what they count", () => {
+  slowTest("many empty znodes take about what they count", () => {
     const store = makeStore();
     const count = 100_000;
     for (let index = 0; index < count; index++) put(store, `/${index}`);
@@ -334,7 +335,7 @@ describe("memory", () => {
     }
   });
 
-  test("8000 znodes are all found while the table grows under them, and while it shrinks", () => {
+  slowTest("8000 znodes are all found while the table grows under them, and while it shrinks", () => {
     const store = makeStore();
     const count = 8000;
     put(store, "/bench");

@@ -1,7 +1,8 @@
 import { expect, spyOn, test } from "bun:test";
 import { PathMap } from "../../../src/watch/path_map.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
-test("it behaves as a Map, also when the first map is full or has room again", () => {
+slowTest("it behaves as a Map, also when the first map is full or has room again", () => {
   const [map, model] = [new PathMap<number>(), new Map<string, number>()];
   const paths = Array.from({ length: 50_000 }, (_, at) => `/services/${at}/leader`);
   const set = (path: string, value: number) => [map, model].forEach((one) => one.set(path, value));

@@ -4,6 +4,7 @@ import { parentPath } from "../../../src/protocol/path.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { type Watcher, type WatcherPaths, WatchManager } from "../../../src/watch/watch_manager.ts";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
+import { countCases } from "../../kit/quick_run.ts";
 
 class RecordingWatcher implements Watcher {
   watches: WatcherPaths | null = null;
@@ -232,7 +233,7 @@ test("wchc lists a watcher until its last watch has fired", () => {
 test("under random use the events are those of a simple list of watches", () => {
   const paths = ["/", "/a", "/a/b", "/a/b/c", "/a/bb", "/ab", "/c", "/ä", "/ö", "/ä/日本", "/ä/日本/c"];
   const none = new Set<string>();
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= countCases(40); seed++) {
     const random = seededRandom(seed);
     const pick = <T>(items: readonly T[]): T => items[randomBelow(random, items.length)];
     const world = new World();

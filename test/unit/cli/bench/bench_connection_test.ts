@@ -6,6 +6,7 @@ import { JuteReader } from "../../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../../src/jute/writer.ts";
 import { encodeConnectResponse } from "../../../../src/protocol/connect.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
 
 /** Bytes of the answer to a connect request. */
 function sessionAnswer(): Uint8Array {
@@ -86,7 +87,7 @@ test("a lost connection reconnects at once, then after pauses, but not after it 
   expect(options.lost).toEqual({ connections: 1, sessions: 0 });
 });
 
-test("requests arrive whole and in order, though the socket takes them in pieces", async () => {
+slowTest("requests arrive whole and in order, though the socket takes them in pieces", async () => {
   const [count, bytes] = [40, 500_000];
   const seen: number[] = [];
   const [splitter, all] = [new FrameSplitter(2 * bytes), Promise.withResolvers<void>()];

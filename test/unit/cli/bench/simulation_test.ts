@@ -2,6 +2,7 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { isSlowerBy, type Verdict } from "../../../../cli/bench/comparison.ts";
 import { cold, type Scene, SimulatedRun, steady } from "./_simulated_runs.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
 
 setDefaultTimeout(60_000);
 
@@ -21,7 +22,7 @@ function countPercent(way: Way, scene: Scene, has = isDifferent, runs = 100): nu
 
 const equal = (count: number) => new Array(count).fill(steady(1));
 
-test.each<Noise>([{}, { drift: 0.03 }, { drift: 0.1 }, { drift: 0.25 }, { scatter: 0.25 }])(
+slowTest.each<Noise>([{}, { drift: 0.03 }, { drift: 0.1 }, { drift: 0.25 }, { scatter: 0.25 }])(
   "equal servers are called different in at most 5 of 100 runs, with the noise %j",
   (noise) => {
     // Two saved runs cannot see noise that lasts for a whole run.
@@ -31,7 +32,10 @@ test.each<Noise>([{}, { drift: 0.03 }, { drift: 0.1 }, { drift: 0.25 }, { scatte
   },
 );
 
-test.each<[number, Way]>([[2, "against"], [2, "list"], [3, "short list"], [5, "list"], [12, "short list"]])(
+slowTest.each<[number, Way]>([[2, "against"], [2, "list"], [3, "short list"], [5, "list"], [
+  12,
+  "short list",
+]])(
   "also %d equal variants (%s), while other work comes and goes",
   (count, way) => {
     for (const noise of [{ drift: 0.03, hogTicks: 15 }, { drift: 0.1, hogTicks: 50 }]) {
@@ -40,7 +44,7 @@ test.each<[number, Way]>([[2, "against"], [2, "list"], [3, "short list"], [5, "l
   },
 );
 
-test("also if nine operations are judged apart", () => {
+slowTest("also if nine operations are judged apart", () => {
   const scene = { servers: equal(2), operations: 9, hasRate: true, scatter: 0.25 };
   expect(countPercent("list", scene, isDifferent, 200)).toBeLessThanOrEqual(5);
 });
@@ -48,7 +52,7 @@ test("also if nine operations are judged apart", () => {
 /** The order of the percentages below. */
 const ways = ["against", "list", "saved"] as const;
 
-test.each<[Noise, number[]]>([
+slowTest.each<[Noise, number[]]>([
   [{ drift: 0.03 }, [100, 98, 99]],
   [{ drift: 0.1 }, [100, 98, 66]],
   [{ drift: 0.25 }, [94, 80, 13]],
@@ -60,12 +64,12 @@ test.each<[Noise, number[]]>([
   expect(percents.map((_, at) => Math.floor(countPercent(ways[at], scene, isFound, 200)))).toEqual(percents);
 });
 
-test.each([...ways])("a slowdown of a fifth does not pass a limit of a tenth (%s)", (way) => {
+slowTest.each([...ways])("a slowdown of a fifth does not pass a limit of a tenth (%s)", (way) => {
   const scene = { servers: [steady(1), steady(0.8)], drift: 0.1, slowerMax: 0.1 };
   expect(countPercent(way, scene, (verdict) => isSlowerBy(verdict, 0.1) === false)).toBeLessThanOrEqual(1);
 });
 
-test.each<[Noise, number, number[]]>([
+slowTest.each<[Noise, number, number[]]>([
   [{ drift: 0.03 }, 20, [0, 0, 0]],
   [{ drift: 0.03 }, 40, [0, 0, 0]],
   [{ drift: 0.1 }, 20, [1, 0, 9]],

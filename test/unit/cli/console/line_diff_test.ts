@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { allLines, changedLines, linePairs } from "../../../../web/line_diff.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
 
 const diff = (before: string, after: string) =>
   changedLines(before, after).map(({ sign, text }) => sign + text).join("|");
@@ -23,7 +24,7 @@ test("lines that were replaced stand beside each other", () => {
   expect(sides).toEqual([["a", "a"], ["old", "new"], [null, "more"], ["b", "b"]]);
 });
 
-test("no line is lost if the comparison takes too long", () => {
+slowTest("no line is lost if the comparison takes too long", () => {
   const texts = [3, 7].map((step) => Array.from({ length: 100_000 }, (_, i) => `${i * step % 11}`));
   const lines = allLines(texts[0], texts[1]);
   const without = (left: string) => lines.filter(({ sign }) => sign !== left).map(({ text }) => text);

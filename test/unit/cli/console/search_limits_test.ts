@@ -4,6 +4,7 @@ import { childPath } from "../../../../src/protocol/path.ts";
 import { walkWithin } from "../../../../cli/console/search_limits.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
 import { failure } from "../../../kit/failure.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
 
 const crowd = 1_000;
 
@@ -38,7 +39,7 @@ function failingAt(failing: string, error: Error): FakeTree {
 describe("a walk within limits", () => {
   const request = { op: "getChildren", path: "/a" };
 
-  test("sees everything", async () => {
+  slowTest("sees everything", async () => {
     const tree = crowdedTree();
     const { seen, end } = await walkAll(tree);
     expect(["/", ...seen].sort()).toEqual([...tree.nodes.keys()].sort());

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { freePort } from "../../../../local_ensemble/free_port.ts";
 import { runProcess, startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
 
 const main = new URL("../../../../cli/main.ts", import.meta.url).pathname;
 const directory = makeTempDir();
@@ -30,7 +31,7 @@ function runToEnd(...words: string[]) {
 }
 
 describe("zoon server", () => {
-  test("prints one ready line, serves on the port it names, and stops in order at SIGTERM", async () => {
+  slowTest("prints one ready line, serves on the port it names, and stops in order at SIGTERM", async () => {
     const child = start("ready");
     const [line] = await child.line(/.*/);
     const [, port] = /^ready standalone 127\.0\.0\.1:(\d+) data \S+ready in \d+ ms$/.exec(line) ?? [];
@@ -57,7 +58,7 @@ describe("zoon server", () => {
     expect((await child.ended).err).toContain("Stopping reason=SIGTERM");
   });
 
-  test("prints the same as one JSON object, and stops at SIGINT", async () => {
+  slowTest("prints the same as one JSON object, and stops at SIGINT", async () => {
     const child = start("json", "--json", "--log-format", "json");
     const ready = JSON.parse((await child.line(/.*/))[0]);
     expect(ready).toEqual({
@@ -73,7 +74,7 @@ describe("zoon server", () => {
     expect(events.map(({ message }) => message)).toContain("Stopping");
   });
 
-  test("names the port that is busy and who uses it", async () => {
+  slowTest("names the port that is busy and who uses it", async () => {
     const listener = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
     const { err, code } = await runToEnd(
       "--client-port",
@@ -98,7 +99,7 @@ describe("zoon server", () => {
     );
   });
 
-  test("names file, line, key and value of a bad configuration, and exits 2", async () => {
+  slowTest("names file, line, key and value of a bad configuration, and exits 2", async () => {
     writeFileSync(join(directory, "bad.cfg"), "dataDir=d\n\ntickTime=2s\n");
     const { err, out, code } = await runToEnd("bad.cfg");
     expect(err).toBe("zoon: bad.cfg:3: tickTime=2s must be a whole number of milliseconds, at least 1\n");
@@ -106,7 +107,7 @@ describe("zoon server", () => {
     expect(code).toBe(2);
   });
 
-  test("is refused alone without a port for clients", async () => {
+  slowTest("is refused alone without a port for clients", async () => {
     writeFileSync(join(directory, "closed.cfg"), "dataDir=./closed\nclientport=32181\n");
     const { err, out, code } = await runToEnd("closed.cfg");
     expect(err).toBe(
@@ -116,13 +117,13 @@ describe("zoon server", () => {
     expect([out, code]).toEqual(["", 2]);
   });
 
-  test("names a file that is missing", async () => {
+  slowTest("names a file that is missing", async () => {
     const { err, code } = await runToEnd("none.cfg");
     expect(err).toBe("zoon: none.cfg: there is no such file\n");
     expect(code).toBe(2);
   });
 
-  test("names a data directory that cannot be created", async () => {
+  slowTest("names a data directory that cannot be created", async () => {
     writeFileSync(join(directory, "file"), "");
     const { err, code } = await runToEnd("--client-port", "0", "--data-dir", join(directory, "file"));
     expect(err).toContain(join(directory, "file"));
@@ -131,7 +132,7 @@ describe("zoon server", () => {
     expect(code).toBe(1);
   });
 
-  test("names a data directory that another server uses", async () => {
+  slowTest("names a data directory that another server uses", async () => {
     const child = start("locked");
     await child.line(/^ready /);
     const { err, code } = await runToEnd("--client-port", "0", "--data-dir", join(directory, "locked"));
@@ -142,7 +143,7 @@ describe("zoon server", () => {
     expect(await child.ended).toMatchObject({ code: 0 });
   });
 
-  test("names the port of an ensemble that is in use, and what it is for", async () => {
+  slowTest("names the port of an ensemble that is in use, and what it is for", async () => {
     const taken = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
     const spare = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
     spare.stop(true);

@@ -2,7 +2,7 @@
  * A server with TLS for clients, and the commands that connect to it. The stores are those of
  * `test/unit/tls`.
  */
-import { describe, expect, test } from "bun:test";
+import { describe, expect } from "bun:test";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
 import { runProcess, startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
 
 const main = new URL("../../../../cli/main.ts", import.meta.url).pathname;
 const store = (name: string) => new URL(`../../tls/stores/${name}`, import.meta.url).pathname;
@@ -42,7 +43,7 @@ async function zoon(...words: string[]) {
 const identity = ["--ca", store("ca.pem"), "--cert", store("client.pem")];
 
 describe("a client port with client.portUnification", () => {
-  test("tells a client without a certificate that it needs one", async () => {
+  slowTest("tells a client without a certificate that it needs one", async () => {
     const server = await start(
       "need",
       "clientPort=0\nclientPortAddress=127.0.0.1\nclient.portUnification=true\n",
@@ -54,7 +55,7 @@ describe("a client port with client.portUnification", () => {
     expect(await zoon("doctor", "--log", log)).toContain("TLS connections were refused");
   }, 60_000);
 
-  test("if an Apache server closes all clients with TLS, the error explains why", async () => {
+  slowTest("if an Apache server closes all clients with TLS, the error explains why", async () => {
     const secure = createTlsServer(
       { key: pem("plain.pem"), cert: pem("server.pem") },
       (socket) => socket.end(),

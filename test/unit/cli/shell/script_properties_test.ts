@@ -7,6 +7,7 @@ import { readLine, type Statement } from "../../../../cli/shell/script/statement
 import { Variables } from "../../../../cli/shell/script/variables.ts";
 import { splitLine, typeWord } from "../../../../cli/shell/words.ts";
 import { Chance } from "../../../kit/chance.ts";
+import { countCases, slowTest } from "../../../kit/quick_run.ts";
 
 /** Pieces that mean something to the parser. */
 const pieces = [
@@ -76,7 +77,7 @@ describe("whatever a value holds", () => {
     });
   });
 
-  test("it arrives between text and other values, and as the value of a flag", () => {
+  slowTest("it arrives between text and other values, and as the value of a flag", () => {
     forSeeds((chance) => {
       const [v, w] = [bytesOf(chance), bytesOf(chance)];
       const joined = Uint8Array.from([0x2d, ...v, 0xff, ...w, ...Buffer.from("😀")]);
@@ -142,7 +143,7 @@ describe("whatever a line holds", () => {
   });
 
   test("it is read or refused with a message, and a check finds each refusal", async () => {
-    for (let seed = 1; seed <= 2_000; seed++) {
+    for (let seed = 1; seed <= countCases(2_000); seed++) {
       const chance = new Chance(seed);
       const command = chance.pick(commandTable.filter(({ name }) => name !== "begin"));
       const line = `${chance.pick(["", "x = "])}${command.name} ${chance.pick(["", "/a "])}${textOf(chance)}`;

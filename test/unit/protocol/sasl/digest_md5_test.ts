@@ -8,6 +8,7 @@ import {
 } from "../../../../src/protocol/sasl/digest_md5.ts";
 import { type Random, seededRandom } from "../../../../src/base/random.ts";
 import { systemHasher } from "../../../../src/io/system_hasher.ts";
+import { countCases } from "../../../kit/quick_run.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const textOf = (token: Uint8Array) => new TextDecoder().decode(token);
@@ -114,7 +115,7 @@ test("any input from a peer gives a verdict and no exception", () => {
 test("a client is not confused by what a server sends", () => {
   const random = seededRandom(9);
   const challenge = server(random).challenge();
-  for (let round = 0; round < 5000; round++) {
+  for (let round = 0; round < countCases(5000); round++) {
     const client = new DigestClient(systemHasher, random, clientRealm, "bob", "bob secret");
     const token = challenge.slice(
       0,

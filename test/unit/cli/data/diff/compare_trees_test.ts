@@ -4,13 +4,14 @@ import { compareTrees } from "../../../../../cli/data/diff/compare_trees.ts";
 import { randomBelow, seededRandom } from "../../../../../src/base/random.ts";
 import { noZnode } from "../../../../../src/tree/znode_store.ts";
 import { Applier, create, makeTree, pick, remove, setData } from "../../../../kit/txns.ts";
+import { countCases } from "../../../../kit/quick_run.ts";
 
 const names = ["a", "b", "a-b", "é"];
 const paths = names.flatMap((one) => [`/${one}`, ...names.map((two) => `/${one}/${two}`)]);
 
 test("every created, changed and deleted znode is found, in order", () => {
   const random = seededRandom(11);
-  for (let round = 0; round < 60; round++) {
+  for (let round = 0; round < countCases(60); round++) {
     const [before, after] = [0, 1].map(() => {
       const applier = new Applier(makeTree());
       for (let count = randomBelow(random, 40); count > 0; count--) {

@@ -1,7 +1,7 @@
 /** The tools as processes, against ports that answer words as a server with a given status does. */
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { afterAll, expect, test } from "bun:test";
+import { afterAll, expect } from "bun:test";
 import {
   answerFourLetter,
   enabledFourLetterWords,
@@ -11,6 +11,7 @@ import {
 import type { SicknessStatus, StatusView } from "../../../../../src/admin/status_view.ts";
 import { runProcess } from "../../../../kit/process.ts";
 import { statusOf } from "../../../../kit/status.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
 const listeners: Server[] = [];
@@ -50,7 +51,7 @@ const standstill = {
   isBehind: false,
 } as const;
 
-test.each<[string, SicknessStatus, string, { ready: number; doctor: number }]>([
+slowTest.each<[string, SicknessStatus, string, { ready: number; doctor: number }]>([
   ["a disk that is behind", disk, "dmesg", { ready: 1, doctor: 2 }],
   ["a disk that is as slow as all", { ...disk, isBehind: false }, "dmesg", { ready: 0, doctor: 1 }],
   ["a blocked port", port, "open that port", { ready: 0, doctor: 2 }],
@@ -75,7 +76,7 @@ test.each<[string, SicknessStatus, string, { ready: number; doctor: number }]>([
   expect(servers[1]).toMatchObject({ state: "observer", sickness });
 }, 60_000);
 
-test("status and doctor name a slow disk, and what a leader has noticed of its followers", async () => {
+slowTest("status and doctor name a slow disk, and what a leader has noticed of its followers", async () => {
   const leader = await server({
     mode: "leader",
     recentFsyncMs: 310.94,
@@ -115,7 +116,7 @@ async function textsOf(...servers: Promise<string>[]): Promise<string[]> {
   return (await Promise.all(runs)).map(({ text }) => text);
 }
 
-test("advice to give up data is shown only while the missing servers do not answer", async () => {
+slowTest("advice to give up data is shown only while the missing servers do not answer", async () => {
   const lost = await textsOf(missing(1, "3, 4, 5"), missing(2, "3, 4, 5"));
   for (const text of lost) expect(text).toContain("recover-quorum");
   const cutOff = [
@@ -128,7 +129,7 @@ test("advice to give up data is shown only while the missing servers do not answ
   }
 }, 60_000);
 
-test("while a quorum port is blocked, nobody advises to wait", async () => {
+slowTest("while a quorum port is blocked, nobody advises to wait", async () => {
   const electing = (id: number) => waiting(id, "election", "it takes part in an election", "wait");
   const texts = await textsOf(
     server(electing(1), "mntr"),
@@ -140,7 +141,7 @@ test("while a quorum port is blocked, nobody advises to wait", async () => {
   }
 }, 60_000);
 
-test("a server that accepts connections and says nothing is called frozen", async () => {
+slowTest("a server that accepts connections and says nothing is called frozen", async () => {
   const frozen = await listen(() => {});
   for (const command of ["status", "doctor"]) {
     const { text } = await zoon(command, "-s", frozen, "--timeout", "1000");

@@ -1,8 +1,9 @@
 /** `zoon status` as a process, against servers that answer as a test says. */
-import { afterAll, describe, expect, test } from "bun:test";
+import { afterAll, describe, expect } from "bun:test";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 import { createServer, type Server } from "node:net";
 import { runProcess } from "../../../../kit/process.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
 const cwd = makeTempDir();
@@ -37,7 +38,7 @@ const srvr = (mode: string) =>
   `Connections: 2\nOutstanding: 0\nZxid: 0x100000007\nMode: ${mode}\nNode count: 5\n`;
 
 describe("zoon status", () => {
-  test("asks all servers of -s and exits 0 as one of them leads", async () => {
+  slowTest("asks all servers of -s and exits 0 as one of them leads", async () => {
     const leader = await server({
       srvr: srvr("leader"),
       mntr: "zk_server_state\tleader\nzk_synced_followers\t1\n",
@@ -52,7 +53,7 @@ describe("zoon status", () => {
     expect(code).toBe(0);
   });
 
-  test("exits 1 when none leads, and says of each server why", async () => {
+  slowTest("exits 1 when none leads, and says of each server why", async () => {
     const looking = await server({ srvr: "This ZooKeeper instance is not currently serving requests\n" });
     const mute = await server({});
     const { out, code } = await zoon("status", "-s", `${looking},${mute},127.0.0.1:1`);
@@ -62,7 +63,7 @@ describe("zoon status", () => {
     expect(code).toBe(1);
   });
 
-  test("prints one JSON object without values that a server does not report", async () => {
+  slowTest("prints one JSON object without values that a server does not report", async () => {
     const alone = await server({ srvr: srvr("standalone") });
     const { out, code } = await zoon("status", "--json", "-s", `${alone},127.0.0.1:1`);
     expect(JSON.parse(out)).toEqual({
@@ -91,7 +92,7 @@ describe("zoon status", () => {
     expect(code).toBe(0);
   });
 
-  test("refuses an invalid connection string or flag with exit code 2", async () => {
+  slowTest("refuses an invalid connection string or flag with exit code 2", async () => {
     const bad = await zoon("status", "-s", "a:b:c");
     expect(bad.err).toContain('"a:b:c" is ambiguous');
     expect(bad.code).toBe(2);

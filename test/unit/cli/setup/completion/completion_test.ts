@@ -8,6 +8,7 @@ import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
 import { expectInShell } from "../../../../../cli/shell/command.ts";
 import { runProcessSync } from "../../../../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
 const zoon = (...words: string[]) => runProcessSync([process.execPath, main, ...words]);
@@ -46,7 +47,7 @@ describe("zoon completion", () => {
     expect(`${out}${err}`).toBe("ensemble\nensemble\n");
   }, 30_000);
 
-  test("completes commands, flags and their values", () => {
+  slowTest("completes commands, flags and their values", () => {
     const wordsOf = (...words: string[]) =>
       zoon("complete", "--", ...words).out.split("\n").map((line) => line.split("\t")[0]);
     expect(wordsOf("ser")).toContain("server");
