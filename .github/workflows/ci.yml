@@ -46,9 +46,19 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      - run: node scripts/bootstrap.mjs scripts/test.ts build smoke
+      - run: node scripts/bootstrap.mjs scripts/test.ts test/e2e/smoke_test.ts
       - if: runner.os == 'macOS'
         run: npm test
+
+  # Only here does Docker itself build the Dockerfile, with the stage that compiles.
+  image:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: docker compose -f packaging/container/compose.yaml up --wait --wait-timeout 300
+      - run: docker run --rm --network zookeeper_default zoon zkCli.sh -server zk1 ls /
 
   new-seeds:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
@@ -64,23 +74,14 @@ jobs:
 
   long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
-    strategy:
-      fail-fast: false
-      matrix:
-        command:
-          - npm run test:interop -- --long
-          - node scripts/bootstrap.mjs test/mutations/main.ts --jobs 2
     runs-on: ubuntu-24.04
     container:
       image: node:24-bookworm
       options: --privileged --init
     timeout-minutes: 180
-    env:
-      ZOON_CHECK_SKIPS: "1"
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/install
-      - run: ${{ matrix.command }}
+      - run: bash .ci/run --long
