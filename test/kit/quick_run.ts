@@ -1,4 +1,4 @@
-/** Keeps a bare `npm test` or `bun test` quick. CI, and a test file that is run by its name, try everything. */
+/** Keeps a bare `npm test` or `bun test` quick. CI tries everything, and so does `bun test PATH`. */
 import { test } from "bun:test";
 import { quickVariable } from "./run_variables.ts";
 
