@@ -1,6 +1,7 @@
 /** Drives a headless Chromium over its DevTools protocol. */
 import { type RunningProcess, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
 
 /** Path of the browser; null if this machine has none. */
 export const chromium: string | null = Bun.which("chromium") ?? Bun.which("chromium-browser");
@@ -12,8 +13,6 @@ interface Reply {
   readonly result?: Record<string, unknown>;
   readonly error?: { readonly message: string };
 }
-
-const openMaxMs = 30_000;
 
 /** One browser with one page. */
 export class Browser implements AsyncDisposable {
@@ -100,17 +99,19 @@ export class Browser implements AsyncDisposable {
 
   /** Waits until an expression in the page is true. */
   async until(expression: string): Promise<void> {
-    const endMs = performance.now() + openMaxMs;
     const retryAfterNavigation = (error: Error) => {
       if (!error.message.includes("target navigated")) throw error;
       return false;
     };
-    while (!await this.evaluate<boolean>(`Boolean(${expression})`).catch(retryAfterNavigation)) {
-      if (performance.now() > endMs) {
-        const text = await this.evaluate<string>("document.body?.innerText");
-        throw new Error(`The page never came to ${expression}. It shows:\n${text}`);
-      }
-      await Bun.sleep(20);
+    try {
+      await until(
+        expression,
+        () => this.evaluate<boolean>(`Boolean(${expression})`).catch(retryAfterNavigation),
+      );
+    } catch (error) {
+      throw new Error(
+        `${error}. The page shows:\n${await this.evaluate<string>("document.body?.innerText")}`,
+      );
     }
   }
 

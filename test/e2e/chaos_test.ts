@@ -18,50 +18,50 @@ const kinds = [
 ];
 const minutes = "0.5";
 
-interface Ended {
-  readonly code: number;
-  readonly report: ChaosReport;
-  readonly progress: string;
-}
+/** A slow machine does less in the same time, so a test may need several runs. Each of them must pass. */
+const runsTimeoutMs = 600_000;
 
-async function chaos(...more: string[]): Promise<Ended> {
+async function runChaos(...more: string[]): Promise<ChaosReport> {
   const args = ["--minutes", minutes, "--faults", kinds.join(","), "--json", ...more];
-  const { code, out: stdout, err: progress } = await runProcess([process.execPath, script, ...args]);
-  if (!stdout.startsWith("{")) throw new Error(`chaos ended with code ${code}:\n${progress}`);
-  return { code, report: JSON.parse(stdout), progress };
+  const { code, out, err } = await runProcess([process.execPath, script, ...args]);
+  expect(code, err + out).toBe(0);
+  const report: ChaosReport = JSON.parse(out);
+  expect(report.violations).toEqual([]);
+  expect(report.passed).toBeGreaterThan(8);
+  return report;
 }
 
-function expectGood({ code, report, progress }: Ended): void {
-  if (report.failed > 0) console.error(progress);
-  expect(report.violations).toEqual([]);
-  expect(code).toBe(0);
-  expect(report.passed).toBeGreaterThan(8);
-  expect(Object.keys(report.faults).length).toBeGreaterThan(2);
-  expect(report.elections).toBeGreaterThan(1);
-  // Enough that the checkers had something to judge. The number depends on the speed of the machine.
-  expect(report.operations.writesAcknowledged).toBeGreaterThan(100);
+/** Goes on until the checkers have had enough to judge. */
+async function runEnoughChaos(...more: string[]): Promise<void> {
+  const faults = new Set<string>();
+  let elections = 0;
+  let writes = 0;
+  while (faults.size < 3 || elections < 2 || writes < 100) {
+    const report = await runChaos(...more);
+    for (const name of Object.keys(report.faults)) faults.add(name);
+    elections += report.elections;
+    writes += report.operations.writesAcknowledged;
+  }
 }
 
 describe.skipIf(process.platform === "win32")("an ensemble of real processes keeps its promises", () => {
   test("while they are killed and paused, and the links between them are cut", async () => {
-    expectGood(await chaos());
-  });
+    await runEnoughChaos();
+  }, runsTimeoutMs);
 
   test.skipIf(process.platform !== "linux")("with workers", async () => {
-    expectGood(await chaos("--workers", "2"));
-  });
+    await runEnoughChaos("--workers", "2");
+  }, runsTimeoutMs);
 });
 
 test.skipIf(process.platform === "win32")(
   "no write is lost under a lock whose holders are killed, paused and cut off",
   async () => {
-    const { troubles, additions } = await runLocks({
-      seed: 3,
-      durationMs: 15_000,
-      holders: 4,
-      say: () => {},
-    });
-    expect(troubles).toEqual([]);
-    expect(additions).toBeGreaterThan(20);
+    for (let seed = 3, additions = 0; additions <= 20; seed++) {
+      const report = await runLocks({ seed, durationMs: 15_000, holders: 4, say: () => {} });
+      expect(report.troubles).toEqual([]);
+      additions += report.additions;
+    }
   },
+  runsTimeoutMs,
 );

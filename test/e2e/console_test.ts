@@ -9,27 +9,38 @@ import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import type { RunningProcess } from "../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
-import { startZoon } from "../kit/zoon.ts";
+import { patientFlags, startZoon } from "../kit/zoon.ts";
 import { Browser, chromium } from "./browser.ts";
 import { until } from "../kit/wait.ts";
 
 setDefaultTimeout(60_000);
 
-let ensemble: RunningProcess;
 let hosts: string;
 let dataDir: string;
 let zk: ZooKeeper;
 
-beforeAll(async () => {
-  dataDir = makeTempPath();
-  ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);
-  [, hosts] = await ensemble.line(/^ready (\S+)/);
-  zk = await connect(hosts);
-});
-afterAll(async () => {
-  await zk.close();
-  await ensemble.stop("SIGTERM");
-});
+/** Runs an ensemble for the tests of one `describe`. */
+function useEnsemble(size: number): void {
+  let ensemble: RunningProcess;
+  beforeAll(async () => {
+    dataDir = makeTempPath();
+    ensemble = startZoon([
+      "ensemble",
+      String(size),
+      "--base-port",
+      "0",
+      "--data-dir",
+      dataDir,
+      ...patientFlags,
+    ]);
+    [, hosts] = await ensemble.line(/^ready (\S+)/);
+    zk = await connect(hosts);
+  });
+  afterAll(async () => {
+    await zk.close();
+    await ensemble.stop();
+  });
+}
 
 /** A running console, and a page of it that is not in a browser. */
 class Console {
@@ -77,6 +88,9 @@ const digestOf = (login: string) => digestId(systemHasher, "SHA1", login);
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 describe("over HTTP", () => {
+  // Of several servers, the one that the console reads could lag behind the writes of a test.
+  useEnsemble(1);
+
   test("the page comes from one place and may load nothing from elsewhere", async () => {
     const { url, run } = await Console.start();
     const page = await fetch(url);
@@ -412,6 +426,8 @@ describe("over HTTP", () => {
 
 const inBrowser = chromium === null ? "in a browser (skipped: there is no chromium here)" : "in a browser";
 describe.skipIf(chromium === null)(inBrowser, () => {
+  useEnsemble(3);
+
   test("data from users is shown and never run", async () => {
     const page = await Console.start();
     const attack = "<img src=x onerror=\"document.title='run'\">";

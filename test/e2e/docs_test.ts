@@ -8,7 +8,7 @@ import { basename, join, resolve } from "node:path";
 import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { runProcessSync, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { patientFlags, zoonBinary } from "../kit/zoon.ts";
 import { examplesOf, matches, programOf } from "./docs_examples.ts";
 
 setDefaultTimeout(60_000);
@@ -30,7 +30,7 @@ interface Servers {
 
 /** Starts an ensemble as `zoon ensemble` does. */
 async function startServers(directory: string, flags: readonly string[]): Promise<Servers> {
-  const words = ["ensemble", "--json", "--base-port", "0", "--exit-with-parent", ...flags];
+  const words = ["ensemble", "--json", "--base-port", "0", "--exit-with-parent", ...patientFlags, ...flags];
   const child = startProcess([join(bin, "zoon"), ...words], { cwd: directory });
   const [ready] = await child.line(/^.*"event":"ready".*$/);
   return { address: JSON.parse(ready).connectionString, stop: () => child.stop() };

@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { makeTempPath } from "../kit/temporary.ts";
-import { startZoon } from "../kit/zoon.ts";
+import { patientFlags, startZoon } from "../kit/zoon.ts";
 
 test(
   "zoon ensemble --tls makes certificates for clients, who use the same ports as those without",
   async () => {
     const dataDir = makeTempPath();
-    const run = startZoon(["ensemble", "--tls", "--base-port", "0", "--data-dir", dataDir]);
+    const run = startZoon(["ensemble", "--tls", "--base-port", "0", "--data-dir", dataDir, ...patientFlags]);
     const [, hosts] = await run.line(/^ready (\S+) leader/);
     const textOf = (name: string) => readFileSync(join(dataDir, "certificates", `${name}.pem`), "utf8");
     const client = textOf("client");

@@ -13,7 +13,10 @@ setDefaultTimeout(120_000);
 for (const workers of process.platform === "linux" ? [1, 2] : [1]) {
   test(`no connection, write or watch event is lost, with --workers ${workers}`, async () => {
     const flags = ["--workers", String(workers)];
-    await using ensemble = await createEnsemble(alike("zoon"), { base: sampleCfg(), flags });
+    await using ensemble = await createEnsemble(alike("zoon"), {
+      cfg: { holdClientsMs: "60000", silentLeaderMs: "3000" },
+      flags,
+    });
     for (const fault of Object.keys(leaderFaults) as LeaderFault[]) {
       const leader = await ensemble.start();
       const survivors = fault === "hands over" ? ensemble.members : othersThan(ensemble, leader);
@@ -28,7 +31,10 @@ for (const workers of process.platform === "linux" ? [1, 2] : [1]) {
 
 test("a server that finds no leader lets its clients go, and their sessions live on", async () => {
   // syncLimit is longer than the test may take.
-  await using ensemble = await createEnsemble(alike("zoon"), { base: sampleCfg(60_000) });
+  await using ensemble = await createEnsemble(alike("zoon"), {
+    base: sampleCfg(60_000),
+    cfg: { silentLeaderMs: "3000" },
+  });
   const [follower] = othersThan(ensemble, await ensemble.start());
   const session = await WireSession.open(follower);
   for (const member of othersThan(ensemble, follower)) member.pause();

@@ -9,6 +9,7 @@ import { checkLog } from "../../cli/lib/checks/log_checks.ts";
 import { runProcessSync } from "../kit/process.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
 import { runZoon } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
@@ -51,9 +52,18 @@ test.skipIf(whyNot !== undefined)(
   async () => {
     const dataDir = join(mountPoint, "data");
     // A small preallocation, else the log has room for a long time.
-    const flags = ["--set", "preAllocSize=64", "--four-letter-words", "*", "--set", "tickTime=500"];
+    const flags = [
+      "--set",
+      "preAllocSize=64",
+      "--four-letter-words",
+      "*",
+      "--set",
+      "tickTime=500",
+      "--set",
+      "maxSessionTimeout=60000",
+    ];
     const server = await startServer({ cfg: null, dataDir, flags });
-    const session = await WireSession.open(server, { timeoutMs: 10_000 });
+    const session = await WireSession.open(server, { timeoutMs: 60_000 });
     const kept = new Map<string, string>();
     const create = async (name: string) => {
       const data = `${name} `.repeat(1000);
@@ -105,12 +115,12 @@ test.skipIf(whyNot !== undefined)(
         .toBeLessThan(20);
 
       rmSync(ballast);
-      let answer = await create(`after-${round}-0`);
-      for (let i = 1; answer.name !== "OK"; i++) {
+      let attempt = 0;
+      await until("a write to succeed", async () => {
+        const answer = await create(`after-${round}-${attempt++}`);
         expect(answer.lost).toBe(false);
-        await Bun.sleep(20);
-        answer = await create(`after-${round}-${i}`);
-      }
+        return answer.name === "OK";
+      });
       for (let i = 0; i < 20; i++) expect((await create(`room-${round}-${i}`)).name).toBe("OK");
     }
 
@@ -139,7 +149,7 @@ test.skipIf(whyNot !== undefined)(
     const dataDir = join(mountPoint, "killed");
     const flags = ["--set", "preAllocSize=64"];
     const server = await startServer({ cfg: null, dataDir, flags });
-    const session = await WireSession.open(server, { timeoutMs: 10_000 });
+    const session = await WireSession.open(server, { timeoutMs: 60_000 });
     const kept: string[] = [];
     const ballast = fillDisk();
     for (let i = 0; i < 1000; i++) {

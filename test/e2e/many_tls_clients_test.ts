@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { connect as dial } from "node:net";
 import { text } from "node:stream/consumers";
 import { connect as dialSecurely } from "node:tls";
-import { connect } from "../../mod.ts";
+import { connect, type ZooKeeper } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
@@ -39,6 +39,15 @@ async function startSecure(flags: string[] = []) {
 test("a client is served while hundreds of others shake hands", async () => {
   const { server, port } = await startSecure();
   await using zk = await connect(`localhost:${port}`, { tls });
+  // On a busy machine, all handshakes of one crowd may fit between two replies.
+  await until(
+    "three replies amid the handshakes",
+    async () => await countRepliesAmidHandshakes(zk, port) > 2,
+  );
+  await server.stop();
+});
+
+async function countRepliesAmidHandshakes(zk: ZooKeeper, port: number): Promise<number> {
   let handshakes = 0;
   /** How many handshakes were over at each reply. */
   const replies: number[] = [];
@@ -60,10 +69,9 @@ test("a client is served while hundreds of others shake hands", async () => {
     replies.push(handshakes);
   }
   const between = new Set(replies.filter((count) => count > 0 && count < clients));
-  expect(between.size).toBeGreaterThan(2);
   for (const socket of await sockets) socket.terminate();
-  await server.stop();
-}, 60_000);
+  return between.size;
+}
 
 test.skipIf(process.platform !== "linux")(
   "workers serve clients on a port that requires TLS, without another",
@@ -88,8 +96,12 @@ test.skipIf(process.platform !== "linux")("mntr counts the handshakes that fail 
     const plain = dial(port, "127.0.0.1", () => plain.write("ruok"));
     await new Promise((resolve) => plain.on("error", () => {}).on("close", resolve).resume());
   }
-  const secure = dialSecurely({ ...tls, host: "localhost", port }, () => secure.write("mntr"));
-  const reply = await text(secure);
+  // A worker reports its failures a little later.
+  const counted = await until("30 failed handshakes in mntr", async () => {
+    const secure = dialSecurely({ ...tls, host: "localhost", port }, () => secure.write("mntr"));
+    const count = Number(/^zk_unsuccessful_handshake\t(\d+)$/m.exec(await text(secure))![1]);
+    return count >= 30 && count;
+  });
   await server.stop();
-  expect(reply).toContain("zk_unsuccessful_handshake\t30\n");
+  expect(counted).toBe(30);
 }, 60_000);

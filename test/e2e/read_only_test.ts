@@ -114,7 +114,12 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
     const refused = run("-r", "set", "/ro", "fourth");
     expect(refused.code).toBe(1);
     expect(refused.out).toContain("This server is read-only at the moment");
-    const without = run("--timeout", "3000", "get", "/ro");
+    // The shell gives up at its timeout, and can only report an answer that has arrived by then.
+    let timeoutMs = 500;
+    const without = await until("the server to answer in time", () => {
+      const ended = run("--timeout", String(timeoutMs *= 2), "get", "/ro");
+      return !ended.out.includes("does not answer") && ended;
+    });
     expect(without.code).toBe(1);
     expect(without.out).toContain("is read-only at the moment; zoon shell -r accepts that");
     await survivor.heal();

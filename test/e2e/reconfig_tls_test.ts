@@ -6,7 +6,7 @@ import { connectionProblem } from "../../cli/lib/kit/connect/connection_problem.
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { readyPattern } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
-import { until } from "../kit/wait.ts";
+import { until, untilMaxMs } from "../kit/wait.ts";
 import { runZoon, startZoon } from "../kit/zoon.ts";
 
 test("an observer gets a vote, opens a port without TLS, and closes it again", async () => {
@@ -21,7 +21,7 @@ test("an observer gets a vote, opens a port without TLS, and closes it again", a
     const data = join(directory, String(id));
     mkdirSync(data);
     const lines = [
-      `dataDir=${data}\ninitLimit=10\nsyncLimit=5\nreconfigEnabled=true`,
+      `dataDir=${data}\ninitLimit=10\nsyncLimit=30\nsilentLeaderMs=0\nreconfigEnabled=true`,
       `ssl.keyStore.location=${own}\nssl.trustStore.location=${ca}\nX509AuthenticationProvider.superUser=CN=client`,
       line(1),
       line(2),
@@ -44,6 +44,6 @@ test("an observer gets a vote, opens a port without TLS, and closes it again", a
   await logs(3, "The client port has moved");
   await add(line(3));
   await logs(3, "The client port without TLS is closed");
-  expect(await connectionProblem("127.0.0.1", plain, 2000)).toBe("nothing listens there");
+  expect(await connectionProblem("127.0.0.1", plain, untilMaxMs)).toBe("nothing listens there");
   await Promise.all(servers.map((server) => server.stop()));
 }, 60_000);

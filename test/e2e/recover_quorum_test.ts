@@ -1,15 +1,19 @@
 /** Most servers of an ensemble are lost, and one that is left goes on alone. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { connect } from "../../mod.ts";
+import { caughtUp } from "../interop/ensemble_checks.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
-import { startZoon } from "../kit/zoon.ts";
+import { runZoon } from "../kit/zoon.ts";
 
 setDefaultTimeout(60_000);
 
-async function recoverQuorum(...words: string[]) {
-  const run = startZoon(["recover-quorum", ...words]);
-  const { code } = await run.ended;
-  return { code, out: run.out, err: run.err };
+function recoverQuorum(...words: string[]) {
+  return runZoon(["recover-quorum", ...words]);
+}
+
+async function createAt(address: string, path: string): Promise<void> {
+  await using zk = await connect(address);
+  await zk.create(path);
 }
 
 async function childrenAt(address: string): Promise<string[]> {
@@ -23,13 +27,12 @@ test.each([{ size: 3 }, { size: 5 }])("an ensemble of $size loses its quorum", a
   await using ensemble = await createEnsemble(alike("zoon", size));
   await ensemble.start();
   const zooCfg = ensemble.member(1).zooCfg;
-  const zk = await connect(ensemble.member(2).address);
-  await zk.create("/early");
+  await createAt(ensemble.member(2).address, "/early");
   // Server 1 goes on. Of five, server 2 is left, too, and has newer data.
   if (size === 5) await ensemble.member(1).kill();
-  await zk.create("/late");
-  await zk.sync("/");
-  await zk.close();
+  await ensemble.settled();
+  await createAt(ensemble.member(2).address, "/late");
+  await caughtUp(ensemble);
   const left = size === 5 ? [1, 2] : [1];
   const lost = ensemble.ids.filter((id) => !left.includes(id));
   const data = left.slice(1).map((id) => ensemble.member(id).dataDir);
@@ -38,7 +41,9 @@ test.each([{ size: 3 }, { size: 5 }])("an ensemble of $size loses its quorum", a
   expect(running).toMatchObject({ code: 1, out: "", err: expect.stringContaining("Stop it first") });
 
   // One of the others still answers, if only on its election port.
-  for (const id of ensemble.ids) if (id !== lost[0]) await ensemble.member(id).kill();
+  for (const id of lost.slice(1)) await ensemble.member(id).kill();
+  // A kill could lose a txn that the server has applied but not yet logged.
+  for (const id of left) await ensemble.member(id).stop();
   const refused = await recoverQuorum(zooCfg, ...data, "--yes");
   expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(`Server ${lost[0]} may be alive`) });
   await ensemble.member(lost[0]).kill();

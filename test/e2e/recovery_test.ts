@@ -7,11 +7,12 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { caughtUp } from "../interop/ensemble_checks.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { startZoon, zoonBinary } from "../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 
 setDefaultTimeout(90_000);
 
@@ -22,25 +23,33 @@ const zooCfg = (id: number) => ensemble.member(id).zooCfg;
 const fileOf = (id: number, name: string) => join(ensemble.member(id).versionDir, name);
 
 async function zoon(...words: string[]): Promise<{ code: number; out: string }> {
-  const run = startZoon(words);
-  return { code: (await run.ended).code, out: run.out + run.err };
+  const { code, out, err } = await runZoon(words);
+  return { code, out: out + err };
 }
 
-/** Starts three servers that have the znode /a. */
-async function begin(): Promise<void> {
-  ensemble = await createEnsemble(alike("zoon"));
-  await ensemble.start();
+/** Starts servers that have the znode /a. The tests name zxids and files of epoch 1, so it must be that epoch. */
+async function begin(size = 3): Promise<void> {
+  ensemble = await createEnsemble(alike("zoon", size));
+  const leader = await ensemble.start();
   await create(1, "/a");
+  if (/^Zxid: 0x1\w{8}$/m.test(await leader.word("srvr"))) return;
+  await ensemble.destroy();
+  await begin(size);
 }
 
 async function create(id: number, path: string): Promise<void> {
   const zk = await connect(ensemble.member(id).address);
   await zk.create(path);
   await zk.close();
+  await caughtUp(ensemble);
 }
 
+/** Stops the leader last, because it would otherwise hand over to a server that is about to stop. */
 async function down(...ids: number[]): Promise<void> {
-  await Promise.all(ids.map((id) => ensemble.member(id).stop()));
+  const leader = await ensemble.leader();
+  const members = ids.map((id) => ensemble.member(id));
+  await Promise.all(members.filter((member) => member !== leader).map((member) => member.stop()));
+  await members.find((member) => member === leader)?.stop();
 }
 
 function start(...ids: number[]): void {
@@ -311,10 +320,8 @@ test("the others stop serving when they meet the server that went on alone, with
 });
 
 test("recover-quorum says what it gives up for a backup that was restored", async () => {
-  ensemble = await createEnsemble(alike("zoon", 5));
-  await ensemble.start(1, 2, 3, 4, 5);
+  await begin(5);
   const backup = `${makeTempPath()}.gz`;
-  await create(1, "/a");
   expect((await zoon("backup", "save", zooCfg(1), backup)).code).toBe(0);
   await create(2, "/later");
   await down(1, 2, 3, 4, 5);

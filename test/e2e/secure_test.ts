@@ -6,11 +6,12 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
+import { connectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import type { RunningProcess } from "../kit/process.ts";
 import { readyPattern } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
-import { until } from "../kit/wait.ts";
+import { until, untilMaxMs } from "../kit/wait.ts";
 import { startZoon } from "../kit/zoon.ts";
 
 const ids = [1, 2, 3];
@@ -28,7 +29,9 @@ test.skipIf(process.platform !== "linux")("an ensemble changes to TLS while a cl
     writeFileSync(join(data, "myid"), `${id}\n`);
     writeFileSync(
       zooCfg(id),
-      `dataDir=${data}\ntickTime=500\ninitLimit=20\nsyncLimit=10\nclientPortAddress=${hostOf(id)}\n` +
+      `dataDir=${data}\ntickTime=500\ninitLimit=20\nsyncLimit=60\nsilentLeaderMs=0\nclientPortAddress=${
+        hostOf(id)
+      }\n` +
         `clientPort=${open}\n${members}`,
     );
   }
@@ -162,8 +165,8 @@ portUnification=true\nssl.quorum.keyStore.location=${store}\nssl.quorum.trustSto
   const secured = await connect(ids.map((id) => `${hostOf(id)}:${secure}`).join(","), { tls });
   expect((await secured.getData("/a")).text).toBe("kept");
   await secured.close();
-  expect((await connect(hosts, { connectTimeoutMs: 300 }).catch((error) => error)).message).toContain(
-    "refused",
-  );
+  for (const id of ids) {
+    expect(await connectionProblem(hostOf(id), open, untilMaxMs)).toBe(nothingListensThere);
+  }
   await Promise.all([...servers.values()].map((server) => server.stop()));
 }, 120_000);

@@ -35,6 +35,8 @@ test("three rolling restarts turn TLS on, and no write is lost", async () => {
     await ensemble.member(id).stop();
     ensemble.member(id).configure(cfg);
     await ensemble.start(id);
+    const goal = written.length + 20;
+    await until("more writes", () => written.length >= goal);
   };
   for (const id of ids) await restart(id, { portUnification: "true" });
   for (const id of ids) await restart(id, { sslQuorum: "true" });
@@ -42,7 +44,7 @@ test("three rolling restarts turn TLS on, and no write is lost", async () => {
   await restart((await ensemble.settled()).id, { portUnification: "false" });
   isOver = true;
   await writer;
-  expect(written.length).toBeGreaterThan(100);
+  await client.sync();
   const found = new Set((await client.getChildren("/writes")).children);
   expect(written.filter((name) => !found.has(name))).toEqual([]);
   for (const id of ids) {

@@ -4,14 +4,17 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Services } from "../../src/recipes/mod.ts";
-import { runProcess, startProcess } from "../kit/process.ts";
+import { type Finished, runProcess, startProcess } from "../kit/process.ts";
 import { startProxy } from "../kit/proxy.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 import { startOwnServer, type TestServer, testServer } from "./shell_harness.ts";
 import { TerminalRun } from "../kit/terminal.ts";
+import { ExitCode } from "../../cli/lib/kit/errors.ts";
+import { formatTimeout } from "../../cli/lib/kit/text/timeouts.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { OpCode } from "../../src/protocol/op_code.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
@@ -33,6 +36,20 @@ const words = (
 ) => [zoonBinary, command, "-s", server.address, ...args];
 const run = (command: string, ...args: string[]) => runProcess(words(command, ...args));
 const start = (command: string, ...args: string[]) => startProcess(words(command, ...args));
+
+/**
+ * Runs a command into its `--timeout`. The time doubles until it is long enough for the server to answer.
+ *
+ * @returns The result, with "TIME" for that time.
+ */
+function runOutOfTime(command: string, ...args: string[]): Promise<Finished> {
+  let timeoutMs = 100;
+  return until(`the server to answer zoon ${command} in time`, async () => {
+    const ended = await run(command, "--timeout", `${timeoutMs *= 2}ms`, ...args);
+    return ended.code !== ExitCode.zoonFailed &&
+      { ...ended, err: ended.err.replace(formatTimeout(timeoutMs), "TIME") };
+  });
+}
 
 /** The words for a command that is a script. */
 const sh = (script: string) => ["--", "sh", "-c", script];
@@ -91,11 +108,11 @@ describe("zoon lock", () => {
         out: "",
         err: "",
       });
-      const late = await run("lock", "/locks/busy", "--timeout", "200ms", "--", "true");
+      const late = await runOutOfTime("lock", "/locks/busy", "--", "true");
       expect(late).toEqual({
         code: 124,
         out: "",
-        err: 'zoon: /locks/busy is locked by "host-7", and was not free within 200 ms\n',
+        err: 'zoon: /locks/busy is locked by "host-7", and was not free within TIME\n',
       });
       holder.signal("SIGTERM");
       expect(await holder.ended).toMatchObject({ code: 0 });
@@ -162,8 +179,8 @@ describe("zoon lock", () => {
       const own = await startOwnServer();
       const client = await connect(own.address);
       await client.create("/there", null);
-      const script = `trap "touch ${directory}/told" TERM; echo on; while :; do sleep 0.05; done`;
-      const flags = ["--session-timeout", "4s", "--grace", "500ms"];
+      const script = `trap ": > ${directory}/told" TERM; echo on; while :; do sleep 1000 & wait; done`;
+      const flags = ["--session-timeout", "10s", "--grace", "2s"];
       const holder = startProcess(
         [zoonBinary, "lock", "-s", own.address, ...flags, "/lock", ...sh(script)],
       );
@@ -267,10 +284,12 @@ describe("zoon lock", () => {
 test("a signal ends a command whose server has stopped answering", async () => {
   // Passes on nothing but the connect request and its answer.
   let unanswered = 0;
-  const mute = await startProxy(server.address, () => {
+  using mute = await startProxy(server.address, (cut) => {
     let requests = 0;
     return {
-      onRequest() {
+      onRequest(frame) {
+        // A command would wait 5 s for an answer to the end of its session.
+        if (requests > 0 && frame.readInt32BE(8) === OpCode.closeSession) cut();
         if (++requests === 2) unanswered++;
         if (requests > 1) return null;
       },
@@ -281,9 +300,6 @@ test("a signal ends a command whose server has stopped answering", async () => {
   const running = commands.map(([command, ...rest]) => startZoon([command, "-s", address, ...rest]));
   await until("a request of each command", () => unanswered >= commands.length);
   for (const each of running) each.signal("SIGTERM");
-  // They would wait 5 s for an answer to the end of their sessions.
-  await Bun.sleep(200);
-  mute.close();
   for (const each of running) expect(await each.ended).toMatchObject({ code: 143 });
 }, 60_000);
 
@@ -305,18 +321,20 @@ describe("zoon elect", () => {
       "/leaders/a",
       "--id",
       "two",
-      ...sh('echo "lead $ZOON_LEADER_PATH"; sleep 0.2'),
+      ...sh(`echo "lead $ZOON_LEADER_PATH"; until [ -e ${directory}/seen ]; do sleep 0.05; done`),
     );
     await until(
       "the second candidate",
       async () => (await zk.getChildren("/leaders/a")).children.length >= 2,
     );
-    expect(await run("elect", "/leaders/a", "--timeout", "100ms")).toMatchObject({
+    expect(await runOutOfTime("elect", "/leaders/a")).toMatchObject({
       code: 124,
-      err: "zoon: not elected within 100 ms: one leads /leaders/a\n",
+      err: "zoon: not elected within TIME: one leads /leaders/a\n",
     });
     first.signal("SIGTERM");
     expect(await first.ended).toMatchObject({ code: 0 });
+    await observer.printed("two\n");
+    writeFileSync(join(directory, "seen"), "");
     expect(await second.ended).toMatchObject({ code: 0 });
     expect(second.out).toBe("lead /leaders/a\n");
     await observer.printed("two\nnobody\n");
@@ -343,10 +361,10 @@ describe("zoon barrier", () => {
   test("blocks until it is removed", async () => {
     expect((await run("barrier", "/gate")).code).toBe(0);
     expect((await run("barrier", "/gate", "--set")).code).toBe(0);
-    expect(await run("barrier", "/gate", "--timeout", "100ms")).toEqual({
+    expect(await runOutOfTime("barrier", "/gate")).toEqual({
       code: 124,
       out: "",
-      err: "zoon: /gate: the barrier was not removed within 100 ms\n",
+      err: "zoon: /gate: the barrier was not removed within TIME\n",
     });
     const waiting = start("barrier", "/gate");
     expect((await run("barrier", "/gate", "--remove")).code).toBe(0);
@@ -400,10 +418,10 @@ describe("zoon discover", () => {
     const waiting = start("discover", "/later", "db", "--wait");
     const services = new Services(zk, "/later");
     await using instance = await services.register({ name: "db", address: "a", port: 1, enabled: false });
-    expect(await run("discover", "/later", "db", "--wait", "--timeout", "200ms")).toEqual({
+    expect(await runOutOfTime("discover", "/later", "db", "--wait")).toEqual({
       code: 124,
       out: "",
-      err: "zoon: no instance of db in /later within 200 ms\n",
+      err: "zoon: no instance of db in /later within TIME\n",
     });
     await instance.update({ enabled: true });
     expect([(await waiting.ended).code, waiting.out]).toEqual([0, "a:1\n"]);

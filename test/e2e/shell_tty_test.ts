@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
+import { startProxy } from "../kit/proxy.ts";
 import type { Screen } from "../kit/screen.ts";
 import type { RunningServer } from "../kit/server.ts";
 import { makeTempDir } from "../kit/temporary.ts";
@@ -222,8 +223,8 @@ describe("keys", () => {
     await shell.prompt(0);
     shell.type("create /fast one\rget /fast\rdelete /fast\rquit\r");
     expect(await shell.ended).toMatchObject({ code: 0 });
-    expect(shell.screen.lines).toContain("one");
-    expect(shell.screen.lines).toContain(`[zk: ${address}(CONNECTED) 1] get /fast`);
+    await shell.line("one");
+    await shell.line(`[zk: ${address}(CONNECTED) 1] get /fast`);
     expect(await zk.exists("/fast")).toBeNull();
   }, 60_000);
 });
@@ -333,13 +334,18 @@ describe("watch events", () => {
 describe("large work", () => {
   test("can be ended with Ctrl-C, and shows how far it is", async () => {
     await zk.create("/many", null);
-    for (let part = 0; part < 40; part++) {
+    for (let part = 0; part < 4; part++) {
       const multi = zk.multi();
       for (let at = 0; at < 500; at++) multi.create(`/many/${part}-${at}`, null);
       await multi.commit();
     }
-    const shell = open();
-    await shell.prompt(0);
+    // Until Ctrl-C, the 2,000 deletes would take longer than the test may.
+    let delayMs = 100;
+    using proxy = await startProxy(address, () => ({ onRequest: () => Bun.sleep(delayMs) }));
+    const shell = open(["-s", proxy.address]);
+    const prompt = (number: number) =>
+      shell.until("the prompt", ({ current }) => current.trimEnd().endsWith(`(CONNECTED) ${number}]`));
+    await prompt(0);
     shell.type("deleteall /many -b 0\r");
     await shell.until(
       "a progress line",
@@ -347,9 +353,10 @@ describe("large work", () => {
     );
     shell.type(ctrlC);
     await shell.line("Interrupted");
-    await shell.prompt(1);
+    delayMs = 0;
+    await prompt(1);
     shell.type("deleteall /many\r");
-    await shell.prompt(2);
+    await prompt(2);
     expect(await zk.exists("/many")).toBeNull();
   }, 120_000);
 });
@@ -362,8 +369,7 @@ describe("a server that goes away", () => {
     const at = (state: string, number: number) => (screen: Screen) =>
       screen.current.trimEnd() === `[zk: ${its}(${state}) ${number}]`;
     try {
-      // Apache does not reply on a connection that was made while it starts.
-      const shell = open(["-s", its, "--timeout", "12000"]);
+      const shell = open(["-s", its, "--timeout", "40000"]);
       await shell.until("prompt", at("CONNECTED", 0));
       shell.type("create -e /eph x\r");
       await shell.line("Created /eph");

@@ -16,7 +16,7 @@ import { startEnsemble } from "../../testing.ts";
 import type { RunningProcess } from "../kit/process.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon, startZoon } from "../kit/zoon.ts";
+import { patientFlags, runZoon, startZoon } from "../kit/zoon.ts";
 
 setDefaultTimeout(60_000);
 
@@ -43,15 +43,26 @@ async function succeed(...words: string[]): Promise<string> {
   return out;
 }
 
-async function listNodes(): Promise<NodeView[]> {
-  return JSON.parse(await succeed("ensemble", "status", "--json")).nodes;
+function listServingNodes(): Promise<NodeView[]> {
+  return until("a leader and two followers", async () => {
+    const { nodes }: { nodes: NodeView[] } = JSON.parse((await zoon("ensemble", "status", "--json")).out);
+    return nodes.map(({ state }) => state).sort().join() === "follower,follower,leader" && nodes;
+  });
 }
 
 beforeAll(async () => {
   mkdirSync(files);
   mkdirSync(ensembleDir);
   writeFileSync(join(ensembleDir, ".DS_Store"), "");
-  launcher = startZoon(["ensemble", "--base-port", "0", "--data-dir", ensembleDir, "--json"]);
+  launcher = startZoon([
+    "ensemble",
+    "--base-port",
+    "0",
+    "--data-dir",
+    ensembleDir,
+    "--json",
+    ...patientFlags,
+  ]);
   env.ZOON_SERVER = JSON.parse((await launcher.line(/.*"event":"ready".*/))[0]).connectionString;
 });
 
@@ -112,7 +123,7 @@ test("the ensemble serves through each fault", async () => {
       "fast",
     ]]
   ) {
-    const nodes = await listNodes();
+    const nodes = await listServingNodes();
     const { id } = nodes.find(({ state }) => state === (fault === "kill" ? "leader" : "follower"))!;
     await succeed("ensemble", fault, String(id));
     const others = nodes.filter((node) => node.id !== id).map(({ client }) => client);
@@ -125,7 +136,7 @@ test("the ensemble serves through each fault", async () => {
 });
 
 test("the table shows the memory of each node", async () => {
-  for (const { rssBytes } of await listNodes()) expect(rssBytes).toBeGreaterThan(2 ** 20);
+  for (const { rssBytes } of await listServingNodes()) expect(rssBytes).toBeGreaterThan(2 ** 20);
 });
 
 test("a short bench runs a fault's command with its quotes", async () => {
@@ -143,7 +154,7 @@ test("a short bench runs a fault's command with its quotes", async () => {
 });
 
 test("no node outlives a killed launcher, not even a paused one", async () => {
-  const ports = (await listNodes()).map(({ electionPort }) => electionPort);
+  const ports = (await listServingNodes()).map(({ electionPort }) => electionPort);
   const countBusy = async () => (await Promise.all(ports.map(isPortFree))).filter((isFree) => !isFree).length;
   await succeed("ensemble", "pause", "1");
   expect(await countBusy()).toBe(3);

@@ -4,6 +4,7 @@ import { existsSync, readdirSync } from "node:fs";
 import type { Report } from "../../cli/bench/report/report.ts";
 import { connectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { makeTempDir } from "../kit/temporary.ts";
+import { untilMaxMs } from "../kit/wait.ts";
 import { startZoon, zoonBinary } from "../kit/zoon.ts";
 
 /** Runs zoon in an empty directory, which is its TMPDIR, too. */
@@ -31,7 +32,7 @@ test.each(["SIGINT", "SIGKILL"] as const)("%s leaves no server and no file", asy
   const [, host, port] = await run.line(/^(.+):(\d+)$/);
   await run.stop(signal);
   expect(run.files()).toEqual([]);
-  expect(await connectionProblem(host, Number(port), 5000)).toBe(nothingListensThere);
+  expect(await connectionProblem(host, Number(port), untilMaxMs)).toBe(nothingListensThere);
 });
 
 test("a server that cannot start has its log shown, and the command does not run", async () => {
@@ -55,7 +56,7 @@ test("a directory that was named stays", async () => {
 });
 
 test("the bench starts servers for each size, with the keys and the disk that were asked for", async () => {
-  const run = start(`bench --servers 1,2 --fsync-delay 20ms --set tickTime=700 --duration 400ms ${brief}`);
+  const run = start(`bench --servers 1,2 --fsync-delay 20ms --set tickTime=700 --ops 30 ${brief}`);
   await run.ended;
   const { clusters, results }: Report = JSON.parse(run.out);
   const ticks = clusters.map(({ servers }) => servers.map(({ configuration }) => configuration?.tickTime));
@@ -69,7 +70,7 @@ test("the bench starts servers for each size, with the keys and the disk that we
 });
 
 test("the bench compares ensembles with and without observers", async () => {
-  const run = start(`bench --servers 1 --observers 0,1 --duration 400ms ${brief}`);
+  const run = start(`bench --servers 1 --observers 0,1 --ops 30 ${brief}`);
   await run.ended;
   const { clusters, variants }: Report = JSON.parse(run.out);
   expect(variants.map(({ name }) => name)).toEqual(["0 observers", "1 observer"]);

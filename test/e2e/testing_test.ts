@@ -120,11 +120,7 @@ test("the servers outlive a test that times out, and end with the test process",
     }, 20_000);`,
   );
   const env = { TMPDIR: directory };
-  const { err } = runProcessSync([process.execPath, "test", file], {
-    cwd: directory,
-    replacesEnv: true,
-    env,
-  });
+  const { err } = runProcessSync([process.execPath, "test", file], { cwd: directory, env });
   expect(err).toMatch(/timed out[^]* 1 pass\n 1 fail/);
   const hasServers = () => readdirSync(directory).some((name) => name.startsWith("zoon-testing-"));
   await until(

@@ -3,9 +3,10 @@
  * tells in which process it started: they assign ids in turn.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readProcessStat } from "../../src/io/process/system_file.ts";
 import { readyPattern, type RunningServer, startServer } from "../kit/server.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon } from "../kit/zoon.ts";
 import { createFlags } from "../wire/codes.ts";
@@ -26,12 +27,17 @@ function childrenOf(pid: number): number[] {
   return existsSync(path) ? readFileSync(path, "utf8").split(" ").filter(Boolean).map(Number) : [];
 }
 
-const isRunning = (pid: number) =>
-  existsSync(`/proc/${pid}`) && !/^\d+ \(.*\) Z/.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
+const isRunning = (pid: number) => (readProcessStat(pid)[0] ?? "Z") !== "Z";
 
 /** Starts a server whose workers all have clients. */
-async function startWorkers(count: number, dataDir: string, flags: string[] = []): Promise<RunningServer> {
+async function startWorkers(
+  count: number,
+  dataDir: string,
+  flags: string[] = [],
+  env = {},
+): Promise<RunningServer> {
   const server = await startServer({
+    env,
     cfg: null,
     dataDir,
     flags: ["--workers", String(count), ...words, ...flags],
@@ -71,7 +77,12 @@ function moved(session: WireSession, lastZxidSeen: bigint): (target: Target) => 
 describe.skipIf(process.platform !== "linux")("a server of three processes", () => {
   let server: RunningServer;
   beforeAll(async () => {
-    server = await startWorkers(3, makeTempPath(), ["--tick-time", "1000"]);
+    server = await startWorkers(3, makeTempPath(), [
+      "--tick-time",
+      "1000",
+      "--set",
+      "maxSessionTimeout=60000",
+    ]);
   });
   afterAll(async () => {
     expect(await server?.stop()).toMatchObject({ code: 0 });
@@ -128,10 +139,9 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
   test("leaves no process and no socket when it is killed, and starts again on its data and port", async () => {
     const dataDir = makeTempPath();
     // Directory of the private socket between the processes.
-    const { TMPDIR } = process.env;
-    const ownTmpdir = process.env.TMPDIR = makeTempPath();
-    mkdirSync(ownTmpdir);
-    let server = await startWorkers(2, dataDir);
+    const ownTmpdir = makeTempDir();
+    const env = { TMPDIR: ownTmpdir };
+    let server = await startWorkers(2, dataDir, [], env);
     const { port } = server;
     expect(readdirSync(ownTmpdir)).toHaveLength(1);
     for (let round = 0; round < 3; round++) {
@@ -149,8 +159,8 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
       await until("some writes", () => acknowledged.length > 300 || undefined);
       await server.stop("SIGKILL");
       await Promise.all(loads);
-      server = await startWorkers(2, dataDir, ["--client-port", String(port)]);
-      for (const pid of workers) expect(isRunning(pid)).toBe(false);
+      await until("the workers to end", () => !workers.some(isRunning));
+      server = await startWorkers(2, dataDir, ["--client-port", String(port)], env);
       const again = await sessionsOfAll(server, 2);
       for (const session of again) {
         const there = new Set((await session.getChildren("/")).body.children);
@@ -163,8 +173,6 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
     expect(await server.stop()).toMatchObject({ code: 0 });
     for (const pid of workers) expect(isRunning(pid)).toBe(false);
     expect(readdirSync(ownTmpdir)).toEqual([]);
-    if (TMPDIR === undefined) delete process.env.TMPDIR;
-    else process.env.TMPDIR = TMPDIR;
   });
 
   test("does not share its port with another server", async () => {

@@ -17,7 +17,12 @@ export type LeaderFault = keyof typeof leaderFaults;
 /** Causes a fault, and waits until another server leads. @returns That one. */
 export async function depose(ensemble: Ensemble, leader: Member, fault: LeaderFault): Promise<Member> {
   await leaderFaults[fault](leader);
-  return await until("another leader", () => ensemble.leader(othersThan(ensemble, leader)));
+  return await until("another leader", async () => {
+    const next = await ensemble.leader(othersThan(ensemble, leader));
+    // A hand-over is called off if the successor is slow.
+    if (next === undefined && fault === "hands over") await leaderFaults[fault](leader);
+    return next;
+  });
 }
 
 export function othersThan({ members }: Ensemble, one: Member): Member[] {

@@ -39,3 +39,6 @@ export function startZoon(words: Words, options: StartOptions = {}): RunningProc
 export function runZoon(words: Words, options: RunOptions = {}): Promise<Finished> {
   return startZoon(words, options).ended;
 }
+
+/** Flags of `zoon ensemble` with which a slow leader keeps its leadership. */
+export const patientFlags = ["--set", "silentLeaderMs=0", "--set", "syncLimit=30"];
