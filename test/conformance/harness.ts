@@ -154,7 +154,7 @@ export interface Conditions {
   needsOneProcess?: boolean;
   /** The test starts servers. */
   needsLaunch?: boolean;
-  /** Time limit in ms (default: 60000). */
+  /** Time limit in ms (default: that of all tests). */
   timeoutMs?: number;
 }
 
@@ -190,7 +190,7 @@ export function conform(title: string, body: (t: Scratch) => Promise<void>, when
     } finally {
       await scratch.dispose();
     }
-  }, when.timeoutMs ?? 90_000);
+  }, when.timeoutMs);
 }
 
 /** The name of a reply's error: `expect(await name(c.create(path))).toBe("NODEEXISTS")`. */

@@ -1,5 +1,5 @@
 /** Backups of a server that is written to, restores, and what kill -9 leaves of either. */
-import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,8 +11,6 @@ import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon, startZoon } from "../kit/zoon.ts";
-
-setDefaultTimeout(60_000);
 
 const dataDir = makeTempPath();
 const files = makeTempPath();

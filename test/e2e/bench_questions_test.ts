@@ -120,7 +120,7 @@ describe.concurrent("questions", () => {
     expect(err).toMatch(/^ +1,000\/s +p50 .* ms +p99 .* ms +(met|missed)$/m);
     expect(out).toMatch(/^ *rate +goal +ops\/s +p50 ms/m);
     expect(code).toBe(0);
-  }, 90_000);
+  });
 
   test("with a rate the goal sets the exit code", async () => {
     const { code, out } = await bench(
@@ -163,7 +163,7 @@ describe.concurrent("questions", () => {
     }
     expect((await bench("compare --fail-if-slower 10%", files)).code).toBe(1);
     expect((await bench("compare --fail-if-slower 10%", files.toReversed())).code).toBe(0);
-  }, 90_000);
+  });
 
   test("a value of a list that cannot work is refused before the first round", async () => {
     const server = await startServer({ cfg: null });

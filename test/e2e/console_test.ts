@@ -1,7 +1,7 @@
 /** `zoon console` as the compiled executable serves it: over HTTP, and in a browser where there is one. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { connect, Perms, type ZooKeeper } from "../../mod.ts";
 import { mayLogIn } from "../../cli/console/logins.ts";
 import type { DeletedReply, HistoryEntry, RowsReply } from "../../cli/console/messages.ts";
@@ -12,8 +12,6 @@ import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { patientFlags, startZoon } from "../kit/zoon.ts";
 import { Browser, chromium } from "./browser.ts";
 import { until } from "../kit/wait.ts";
-
-setDefaultTimeout(60_000);
 
 let hosts: string;
 let dataDir: string;

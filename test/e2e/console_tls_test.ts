@@ -38,7 +38,7 @@ test("the page is served by HTTPS alone, and takes changes", async () => {
     .toBe("refused");
   await page.stop();
   await server.stop();
-}, 60_000);
+});
 
 test("people who log in do not get the rights of the console's own certificate", async () => {
   const certificates = makeTempPath();
@@ -88,7 +88,7 @@ test("people who log in do not get the rights of the console's own certificate",
   expect((await refused.ended).code).toBe(1);
   expect(refused.err).toContain("name a port with ssl.clientAuth=want");
   await server.stop();
-}, 60_000);
+});
 
 test("a port that is taken ends the console", async () => {
   const taken = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
@@ -96,10 +96,10 @@ test("a port that is taken ends the console", async () => {
   expect((await run.ended).code).toBe(1);
   expect(run.err).toContain("choose another with --port");
   taken.stop();
-}, 60_000);
+});
 
 test("a file without a key stops the console", async () => {
   const run = startZoon(["console", "-s", "127.0.0.1:1", "--https", store("ca.pem")]);
   expect((await run.ended).code).toBe(2);
   expect(run.err).toContain("ca.pem must have a private key and its certificate");
-}, 60_000);
+});

@@ -22,7 +22,7 @@ test("a standalone server continues after its 2^32nd txn, and can be restarted t
     await session.close();
     await server.stop(round === 1 ? "SIGKILL" : "SIGTERM");
   }
-}, 30_000);
+});
 
 test("a copy of a log in the data directory brings back no old values", async () => {
   const dataDir = makeTempPath();
@@ -44,7 +44,7 @@ test("a copy of a log in the data directory brings back no old values", async ()
   expect(server.err).toContain("log.1.bak");
   await reader.close();
   await server.stop();
-}, 30_000);
+});
 
 test("a znode written under a higher jute.maxbuffer is still there without it", async () => {
   const dataDir = makeTempPath();
@@ -68,7 +68,7 @@ test("a znode written under a higher jute.maxbuffer is still there without it", 
   await reader.close();
   await server.stop();
   expect(server.err).not.toMatch(/ERROR|WARN/);
-}, 30_000);
+});
 
 test("a copy of a live data directory starts, and the directory itself is still refused", async () => {
   const dataDir = makeTempPath();
@@ -86,7 +86,7 @@ test("a copy of a live data directory starts, and the directory itself is still 
   expect(refused.err).toContain("belongs to a running server");
   for (const each of [session, reader]) await each.close();
   for (const each of [live, server]) await each.stop();
-}, 30_000);
+});
 
 test("TTL znodes are created only where Apache would keep them, and those that exist stay", async () => {
   const dataDir = makeTempPath();
@@ -108,4 +108,4 @@ test("TTL znodes are created only where Apache would keep them, and those that e
   const server = await startServer({ words: [zooCfg] });
   expect(await createTtl(server, "/after")).toEqual(["OK", "OK"]);
   expect(server.err).toContain("extendedTypesEnabled=true");
-}, 30_000);
+});

@@ -104,4 +104,4 @@ test("a session follows changed records, and keeps the last ones while the name 
     : [third, second];
   nameServer.records.delete(name);
   expect(await movedFrom(now)).toBe(`localhost:${other.port}`);
-}, 60_000);
+});

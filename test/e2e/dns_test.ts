@@ -34,5 +34,4 @@ test.if(process.platform === "linux" && Bun.which("cc") !== null)(
     }
     expect(await hanging.stop()).toBe(true);
   },
-  120_000,
 );

@@ -5,13 +5,11 @@
  */
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, describe, expect, test } from "bun:test";
 import { runProcessSync, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { patientFlags, zoonBinary } from "../kit/zoon.ts";
 import { examplesOf, matches, programOf } from "./docs_examples.ts";
-
-setDefaultTimeout(60_000);
 
 const root = resolve(import.meta.dir, "../..");
 const guide = join(root, "docs", "guide");

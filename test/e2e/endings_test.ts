@@ -27,7 +27,7 @@ test("connections that the server ends are not reset", async () => {
   expect(await overLimit.expectClose()).toBe("fin");
   for (const one of [session, second]) await one.close();
   expect(await server.stop()).toMatchObject({ code: 0 });
-}, 60_000);
+});
 
 /** Starts one of three members, whose own name is `host`. */
 async function startMember(host: string, flags: string[] = []) {
@@ -49,13 +49,13 @@ test("one SIGTERM ends a server whose own name has no address yet", async () => 
   const run = await startMember("no-such-name.invalid");
   await logged(run, "has no address");
   expect(await run.stop()).toMatchObject({ code: 0 });
-}, 60_000);
+});
 
 test("one SIGTERM ends a server that looks for the others", async () => {
   const run = await startMember("127.0.0.1");
   await logged(run, "Now looking for a leader");
   expect(await run.stop()).toMatchObject({ code: 0 });
-}, 60_000);
+});
 
 test("a server started with nohup survives its terminal", async () => {
   const words = ["server", "--client-port", "0", "--data-dir", makeTempPath()];
@@ -67,7 +67,7 @@ test("a server started with nohup survives its terminal", async () => {
   await session.close();
   child.signal("SIGTERM");
   expect(await child.ended).toMatchObject({ code: 0 });
-}, 60_000);
+});
 
 test.skipIf(process.platform !== "linux")(
   "without free file descriptors it refuses connections, logs that once, and recovers",
@@ -91,5 +91,4 @@ test.skipIf(process.platform !== "linux")(
     child.signal("SIGTERM");
     expect(await child.ended).toMatchObject({ code: 0 });
   },
-  60_000,
 );

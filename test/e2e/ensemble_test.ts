@@ -352,7 +352,6 @@ test.skipIf(!existsSync("/dev/full"))(
     expect(await run.ended).toMatchObject({ code: 1 });
     expect(run.err).toBe("zoon: cannot write to standard output: the disk is full (ENOSPC)\n");
   },
-  60_000,
 );
 
 test("each election gets a line with its winner, the votes and the reason", async () => {

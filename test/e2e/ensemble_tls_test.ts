@@ -27,5 +27,4 @@ test(
     expect(doctor.out).not.toContain("error");
     await run.stop();
   },
-  30_000,
 );

@@ -1,5 +1,5 @@
 /** Clients with many requests in flight do not notice a change of leader, if their own server survives. */
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { localSessionsCfg } from "../interop/local_session_checks.ts";
 import { alike, createEnsemble, sampleCfg } from "../kit/ensemble.ts";
@@ -7,8 +7,6 @@ import { depose, type LeaderFault, leaderFaults, noticedOn, othersThan } from ".
 import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
-
-setDefaultTimeout(120_000);
 
 for (const workers of process.platform === "linux" ? [1, 2] : [1]) {
   test(`no connection, write or watch event is lost, with --workers ${workers}`, async () => {

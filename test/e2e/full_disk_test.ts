@@ -139,7 +139,6 @@ test.skipIf(whyNot !== undefined)(
     await reader.close();
     await again.stop();
   },
-  120_000,
 );
 
 test.skipIf(whyNot !== undefined)(
@@ -167,7 +166,6 @@ test.skipIf(whyNot !== undefined)(
     await reader.close();
     await again.stop();
   },
-  120_000,
 );
 
 test.skipIf(whyNot !== undefined)("a backup for which there is no room leaves no file", async () => {

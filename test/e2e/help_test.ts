@@ -16,16 +16,16 @@ test("help in a pipe has 80 columns, and leads to the manual", async () => {
   expect(bench).toEndWith("Manual: zoon help guide bench\n");
   const lines = [all, bench, await print("shell", "help", "create")].join("").split("\n");
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
-}, 30_000);
+});
 
 test("the examples of help guide have no #", async () => {
   expect((await print("help", "guide")).split("Examples:")[1]).not.toContain("#");
-}, 30_000);
+});
 
 test("the executable prints a topic, and a part of a page", async () => {
   expect(await print("help", "environment")).toContain("\nZOON_HISTORY ");
   expect(await print("help", "guide", "bench", "--rate")).not.toStartWith("Usage");
-}, 30_000);
+});
 
 test.each([
   ["sed s/^/paged:/", "paged:Exit codes"],
@@ -36,4 +36,4 @@ test.each([
   await run.line(line);
   expect(await run.ended).toMatchObject({ code: 0 });
   await run.end();
-}, 60_000);
+});

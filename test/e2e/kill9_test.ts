@@ -195,5 +195,4 @@ test(
     console.log(`${total} acknowledged writes over ${rounds} kills, ${kept.size} znodes left`);
     expect(await server.stop()).toMatchObject({ code: 0 });
   },
-  180_000,
 );

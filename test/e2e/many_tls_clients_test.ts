@@ -86,7 +86,6 @@ test.skipIf(process.platform !== "linux")(
     });
     await server.stop();
   },
-  60_000,
 );
 
 test.skipIf(process.platform !== "linux")("mntr counts the handshakes that fail at workers", async () => {
@@ -104,4 +103,4 @@ test.skipIf(process.platform !== "linux")("mntr counts the handshakes that fail 
   });
   await server.stop();
   expect(counted).toBe(30);
-}, 60_000);
+});

@@ -40,5 +40,4 @@ test.skipIf(process.platform !== "linux")(
     ]);
     await server.stop();
   },
-  30_000,
 );

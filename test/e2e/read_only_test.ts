@@ -20,7 +20,7 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
   beforeAll(async () => {
     survivor = await LoneSurvivor.start();
     ensemble = survivor.ensemble;
-  }, 60_000);
+  });
 
   afterAll(async () => {
     await ensemble?.destroy();
@@ -81,7 +81,6 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
       await again.close();
       await fresh.close();
     },
-    90_000,
   );
 
   test(
@@ -105,7 +104,6 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
         await zk.close();
       }
     },
-    90_000,
   );
 
   test("serves the shell with -r, which is suggested if it is missing", async () => {
@@ -124,5 +122,5 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
     expect(without.out).toContain("is read-only at the moment; zoon shell -r accepts that");
     await survivor.heal();
     expect(run("-r", "set", "/ro", "fourth").code).toBe(0);
-  }, 90_000);
+  });
 });

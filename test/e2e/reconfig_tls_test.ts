@@ -46,4 +46,4 @@ test("an observer gets a vote, opens a port without TLS, and closes it again", a
   await logs(3, "The client port without TLS is closed");
   expect(await connectionProblem("127.0.0.1", plain, untilMaxMs)).toBe("nothing listens there");
   await Promise.all(servers.map((server) => server.stop()));
-}, 60_000);
+});

@@ -1,11 +1,9 @@
 /** Most servers of an ensemble are lost, and one that is left goes on alone. */
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { caughtUp } from "../interop/ensemble_checks.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
 import { runZoon } from "../kit/zoon.ts";
-
-setDefaultTimeout(60_000);
 
 function recoverQuorum(...words: string[]) {
   return runZoon(["recover-quorum", ...words]);

@@ -2,7 +2,7 @@
  * Accidents with real servers and commands: nothing committed is given up unless a person says so, and the
  * printed advice works.
  */
-import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, expect, test } from "bun:test";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
@@ -13,8 +13,6 @@ import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
-
-setDefaultTimeout(90_000);
 
 let ensemble: Ensemble;
 afterEach(() => ensemble.destroy());

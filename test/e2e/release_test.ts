@@ -24,7 +24,7 @@ beforeAll(async () => {
     await archive(platform, program, release);
   }
   writeInstallers(release, url);
-}, 60_000);
+});
 
 afterAll(() => server.stop(true));
 

@@ -169,4 +169,4 @@ portUnification=true\nssl.quorum.keyStore.location=${store}\nssl.quorum.trustSto
     expect(await connectionProblem(hostOf(id), open, untilMaxMs)).toBe(nothingListensThere);
   }
   await Promise.all([...servers.values()].map((server) => server.stop()));
-}, 120_000);
+});

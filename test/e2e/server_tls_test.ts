@@ -52,7 +52,7 @@ test("three rolling restarts turn TLS on, and no write is lost", async () => {
       /TLS connection of another server refused|speaks TLS/,
     );
   }
-}, 60_000);
+});
 
 test("a hand-over tries the successor's port, which is no failed handshake", async () => {
   await using ensemble = await createEnsemble(alike("zoon"), { cfg: { ...stores, sslQuorum: "true" } });
@@ -63,4 +63,4 @@ test("a hand-over tries the successor's port, which is no failed handshake", asy
     return await ensemble.leader(othersThan(ensemble, leader));
   });
   expect(await successor.word("mntr")).toContain("zk_refused_peers_tls\t0\n");
-}, 60_000);
+});

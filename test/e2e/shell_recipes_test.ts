@@ -23,12 +23,12 @@ const directory = makeTempDir();
 beforeAll(async () => {
   server = await testServer();
   zk = await connect(server.address);
-}, 120_000);
+});
 
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-}, 60_000);
+});
 
 const words = (
   command: string,
@@ -81,14 +81,13 @@ test.each([["lock", "--strict"], ["elect", "--once"], ["watch", "--initial"]])(
     expect(await holder.ended).toMatchObject({ code: 137 });
     expect(holder.out).toMatch(/^\d+ \d+ \d+\n$/);
   },
-  60_000,
 );
 
 describe("zoon lock", () => {
   test("leaves a background process alone if the command ends by itself", async () => {
     const { out } = await run("lock", "/locks/left", ...sh("(sleep 0.3; echo later) &"));
     expect(out).toBe("later\n");
-  }, 60_000);
+  });
 
   test("runs a command with the lock in its environment, and ends with its exit code", async () => {
     const script = 'echo "$ZOON_LOCK_PATH $ZOON_LOCK_NODE $ZOON_LOCK_TOKEN"; exit 3';
@@ -96,7 +95,7 @@ describe("zoon lock", () => {
     expect({ code, err }).toEqual({ code: 3, err: "" });
     expect(out).toMatch(/^\/locks\/env \/locks\/env\/_c_[0-9a-f-]{36}-lock-\d{10} \d+\n$/);
     expect((await zk.getChildren("/locks/env")).children).toEqual([]);
-  }, 60_000);
+  });
 
   test(
     "fails with 124 or --conflict-exit-code while another client holds the lock, and names the holder",
@@ -118,7 +117,6 @@ describe("zoon lock", () => {
       expect(await holder.ended).toMatchObject({ code: 0 });
       expect((await run("lock", "/locks/busy", "--try", "--", "true")).code).toBe(0);
     },
-    60_000,
   );
 
   test("can be shared by all with --shared, and by n programs with --holders n", async () => {
@@ -133,7 +131,7 @@ describe("zoon lock", () => {
     expect((await run("lock", "/locks/two", "--holders", "2", "--try", "-q", "--", "true")).code).toBe(124);
     for (const each of [...readers, ...holders]) each.signal("SIGTERM");
     for (const each of [...readers, ...holders]) expect(await each.ended).toMatchObject({ code: 0 });
-  }, 60_000);
+  });
 
   test("passes TERM on, waits for the command, and releases only then", async () => {
     const script =
@@ -145,7 +143,7 @@ describe("zoon lock", () => {
     expect(await holder.ended).toMatchObject({ code: 5 });
     expect(await next.ended).toMatchObject({ code: 0 });
     expect(next.out).toBe("after\n");
-  }, 60_000);
+  });
 
   test("a signal ends the wait", async () => {
     const holder = start("lock", "/locks/wait");
@@ -160,7 +158,7 @@ describe("zoon lock", () => {
     expect((await zk.getChildren("/locks/wait")).children.length).toBe(1);
     holder.signal("SIGTERM");
     await holder.ended;
-  }, 60_000);
+  });
 
   test("kills the command and what it started when somebody deletes the lock", async () => {
     const holder = start("lock", "/locks/deleted", ...sh(family));
@@ -171,7 +169,7 @@ describe("zoon lock", () => {
     expect(await holder.ended).toMatchObject({ code: 123 });
     expect(pids.filter(isAlive)).toEqual([]);
     expect(holder.err).toContain("zoon: the lock /locks/deleted was lost: ");
-  }, 60_000);
+  });
 
   test(
     "without a server the command gets TERM, and KILL if that does not end it",
@@ -189,7 +187,6 @@ describe("zoon lock", () => {
       expect(await holder.ended).toMatchObject({ code: 123 });
       await made("told");
     },
-    60_000,
   );
 
   test("at a terminal the command can read, and nothing that it started outlives the lock", async () => {
@@ -206,7 +203,7 @@ describe("zoon lock", () => {
     expect(await holder.ended).toMatchObject({ code: 123 });
     expect(pids.map(isAlive)).toEqual([false, false]);
     await holder.end();
-  }, 60_000);
+  });
 
   test("Ctrl-C at a terminal ends the command and all that it started", async () => {
     const script = "sleep 1000 & echo pids $! $$; exec sleep 1000";
@@ -224,7 +221,7 @@ describe("zoon lock", () => {
     expect(await holder.ended).toMatchObject({ code: 130 });
     expect(pids.map(isAlive)).toEqual([false, false]);
     await holder.end();
-  }, 60_000);
+  });
 
   test("refuses to wait for a lock that its own caller holds", async () => {
     const inner = words("lock", "/locks/self", "--", "echo", "job");
@@ -233,7 +230,7 @@ describe("zoon lock", () => {
       out: "",
       err: "zoon: the command that started this one holds /locks/self, so it would wait for itself\n",
     });
-  }, 60_000);
+  });
 
   test("--hold keeps the lock after the command has ended, until a signal comes", async () => {
     const holder = start("lock", "/locks/hold", "--hold", "1h", "--", "echo", "done");
@@ -242,7 +239,7 @@ describe("zoon lock", () => {
     holder.signal("SIGTERM");
     expect(await holder.ended).toMatchObject({ code: 0 });
     expect((await run("lock", "/locks/hold", "--try", "-q", "--", "true")).code).toBe(0);
-  }, 60_000);
+  });
 
   test("waits for a server that starts later", async () => {
     const clientPort = await freePort();
@@ -260,7 +257,7 @@ describe("zoon lock", () => {
     const own = await startOwnServer({ clientPort });
     for (const command of commands) expect(await command.ended).toMatchObject({ code: 0 });
     await own.stop();
-  }, 60_000);
+  });
 
   test("has exit codes for each failure: no server 125, no such command 127, wrong usage 2", async () => {
     const nowhere = await runProcess([
@@ -278,7 +275,7 @@ describe("zoon lock", () => {
     expect((await run("lock", "/locks/none", "--", "no-such-command")).code).toBe(127);
     expect((await zk.getChildren("/locks/none")).children).toEqual([]);
     expect((await run("lock", "locks", "--", "true")).code).toBe(2);
-  }, 60_000);
+  });
 });
 
 test("a signal ends a command whose server has stopped answering", async () => {
@@ -301,7 +298,7 @@ test("a signal ends a command whose server has stopped answering", async () => {
   await until("a request of each command", () => unanswered >= commands.length);
   for (const each of running) each.signal("SIGTERM");
   for (const each of running) expect(await each.ended).toMatchObject({ code: 143 });
-}, 60_000);
+});
 
 describe("zoon elect", () => {
   test("refuses a command with --observe, and a --grace that the session cannot give", async () => {
@@ -310,7 +307,7 @@ describe("zoon elect", () => {
       code: 125,
       err: expect.stringContaining("--grace 1 s needs a session timeout of 5 s, and this session has 4 s"),
     });
-  }, 60_000);
+  });
 
   test("one candidate leads at a time, others see who, and the next one takes over", async () => {
     const observer = start("elect", "/leaders/a", "--observe");
@@ -340,7 +337,7 @@ describe("zoon elect", () => {
     await observer.printed("two\nnobody\n");
     observer.signal("SIGTERM");
     expect(await observer.ended).toMatchObject({ code: 143 });
-  }, 60_000);
+  });
 
   test("campaigns again after it has lost leadership, or ends with 123 for --once", async () => {
     const script = 'echo "term $ZOON_LEADER_NODE"; exec sleep 1000';
@@ -354,7 +351,7 @@ describe("zoon elect", () => {
     await once.printed("\n");
     await zk.delete(once.out.trim().split(" ")[1]);
     expect(await once.ended).toMatchObject({ code: 123 });
-  }, 60_000);
+  });
 });
 
 describe("zoon barrier", () => {
@@ -369,7 +366,7 @@ describe("zoon barrier", () => {
     const waiting = start("barrier", "/gate");
     expect((await run("barrier", "/gate", "--remove")).code).toBe(0);
     expect(await waiting.ended).toMatchObject({ code: 0 });
-  }, 60_000);
+  });
 
   test("--count starts and ends all programs together", async () => {
     const member = (name: string, seconds: string) =>
@@ -381,7 +378,7 @@ describe("zoon barrier", () => {
     expect(existsSync(join(directory, "slow"))).toBe(true);
     expect(await slow.ended).toMatchObject({ code: 0 });
     expect((await run("barrier", "/step", "--", "true")).code).toBe(2);
-  }, 60_000);
+  });
 });
 
 describe("zoon discover", () => {
@@ -412,7 +409,7 @@ describe("zoon discover", () => {
     writeFileSync(join(directory, "stop"), "");
     expect(await service.ended).toMatchObject({ code: 4 });
     expect(await run("discover", "/services", "api")).toEqual({ code: 1, out: "", err: "" });
-  }, 60_000);
+  });
 
   test("--wait ends at the first enabled instance, or with 124 at --timeout", async () => {
     const waiting = start("discover", "/later", "db", "--wait");
@@ -426,14 +423,14 @@ describe("zoon discover", () => {
     await instance.update({ enabled: true });
     expect([(await waiting.ended).code, waiting.out]).toEqual([0, "a:1\n"]);
     expect((await run("discover", "/later", "db", "--timeout", "0s")).out).toBe("a:1\n");
-  }, 60_000);
+  });
 
   test("refuses what it cannot use", async () => {
     expect((await run("discover", "/services", "--wait")).code).toBe(2);
     expect((await run("discover", "/services", "api", "--register", "8080")).code).toBe(2);
     expect((await run("discover", "/services", "api", "--register", "a:1", "--payload", "x")).code).toBe(2);
     expect((await run("discover", "/services", "api", "--", "true")).code).toBe(2);
-  }, 60_000);
+  });
 });
 
 test("Tab offers the paths of znodes, and nothing without a server", async () => {
@@ -447,4 +444,4 @@ test("Tab offers the paths of znodes, and nothing without a server", async () =>
   });
   expect(offered).toBe("/tab/one\t\n/tab/one/below\t\n:4\n");
   expect(await complete(`127.0.0.1:${await freePort()}`)).toBe(":4\n");
-}, 60_000);
+});

@@ -1,5 +1,5 @@
 /** Scripts of `zoon shell`, and what their exit codes promise. The guide's examples run in docs_test.ts. */
-import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -14,8 +14,6 @@ import type { RunningServer } from "../kit/server.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon, zoonBinary } from "../kit/zoon.ts";
 import { runShell, startOwnServer, useShellFixture } from "./shell_harness.ts";
-
-setDefaultTimeout(60_000);
 
 const fixture = useShellFixture();
 const { directory } = fixture;

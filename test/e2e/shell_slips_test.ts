@@ -1,5 +1,5 @@
 /** `zoon shell` with slips, lost replies, copies and scripts that run twice. */
-import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { beforeAll, describe, expect, test } from "bun:test";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
@@ -9,8 +9,6 @@ import { until } from "../kit/wait.ts";
 import { runShell, startOwnServer, useShellFixture, withoutReport } from "./shell_harness.ts";
 import { expectFailure } from "../kit/failure.ts";
 import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
-
-setDefaultTimeout(60_000);
 
 const fixture = useShellFixture();
 const { directory } = fixture;

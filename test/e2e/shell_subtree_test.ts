@@ -16,12 +16,12 @@ const directory = makeTempDir();
 beforeAll(async () => {
   server = await testServer();
   zk = await connect(server.address);
-}, 120_000);
+});
 
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-}, 60_000);
+});
 
 const run = (words: readonly string[], options?: RunOptions) =>
   runShell(["-s", server.address, ...words], options);
@@ -161,7 +161,7 @@ describe("cp and mv", () => {
     expect(await zk.exists("/wide")).toBeNull();
     expect((await zk.getChildren("/moved")).children.length).toBe(1500);
     expect((await zk.getData("/moved/n1499")).text).toBe("n1499".padEnd(1000));
-  }, 60_000);
+  });
 });
 
 describe("export and import", () => {
@@ -237,7 +237,7 @@ describe("files", () => {
     expect(readFileSync(kept, "utf8")).toBe("mine\n");
     rmSync(join(kept, ".."), { recursive: true });
     expect((await zk.getData("/text")).text).toBe("theirs");
-  }, 60_000);
+  });
 });
 
 describe("credentials", () => {

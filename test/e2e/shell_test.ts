@@ -15,13 +15,13 @@ beforeAll(async () => {
   server = await testServer();
   zk = await connect(server.address);
   await zk.create(base, null);
-}, 120_000);
+});
 
 afterAll(async () => {
   await runAny(["-s", server.address, "deleteall", base]);
   await zk?.close();
   await server?.stop();
-}, 60_000);
+});
 
 /** Runs one command. */
 const run = (...words: string[]) => runAny(["-s", server.address, ...words]);
@@ -70,7 +70,7 @@ describe("an unreachable server", () => {
     expect(err).toStartWith("Cannot connect to ZooKeeper:\n");
     expect(err).toContain(`127.0.0.1:${port}: connection refused`);
     expect(err).toContain("no-such-host.invalid:2181: ");
-  }, 30_000);
+  });
 
   test("that accepts connections but never answers is reported as such", async () => {
     const mute = createServer(() => {});
@@ -84,7 +84,7 @@ describe("an unreachable server", () => {
     } finally {
       mute.close();
     }
-  }, 30_000);
+  });
 });
 
 describe("a script", () => {
@@ -199,7 +199,7 @@ describe("SIGINT", () => {
     child.signal("SIGINT");
     expect(await child.ended).toMatchObject({ code: 130 });
     expect(await zk.exists(path)).toBeNull();
-  }, 30_000);
+  });
 });
 
 describe("quotas", () => {
@@ -276,14 +276,14 @@ describe("large work", () => {
     expect(paths.at(-1)).toStartWith(`${big}/d9/`);
     expect(new Set(paths).size).toBe(paths.length);
     expect(Number((await run("getAllChildrenNumber", big)).out)).toBe(paths.length - 1);
-  }, 120_000);
+  });
 
   test("stops without a message when the reader closes its output", async () => {
     const child = startZoon(["shell", "-s", server.address, "ls", "-R", big]);
     const stdout = child.child.stdout!;
     stdout.once("data", () => stdout.destroy());
     expect(await child.ended).toMatchObject({ code: 0, err: "" });
-  }, 60_000);
+  });
 });
 
 describe("beside Apache's own shell", () => {
@@ -365,7 +365,6 @@ describe("beside Apache's own shell", () => {
       );
       expect(comparable(ours.out + ours.err)).toEqual(comparable(theirs.out + theirs.err));
     },
-    60_000,
   );
 
   /** The advice that our shell prints after Apache's sentence. */

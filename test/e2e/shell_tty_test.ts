@@ -45,16 +45,16 @@ beforeAll(async () => {
   home = makeTempDir();
   zk = await connect(address);
   for (const path of ["/app", "/apple", "/app/config", "/app/locks"]) await zk.create(path, null);
-}, 120_000);
+});
 
 afterEach(async () => {
   for (const session of sessions.splice(0)) await session.end();
-}, 30_000);
+});
 
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-}, 60_000);
+});
 
 function open(args: readonly string[] = ["-s", address], env: Record<string, string> = {}): Session {
   const session = new Session(args, { HOME: home, XDG_STATE_HOME: "", ...env });
@@ -92,7 +92,7 @@ describe("the prompt", () => {
     await shows(`${prompt(1)}${line}^C${prompt(1)}${line}${line.slice(5)}${prompt(2)}`);
     expect(shell.screen.lines.join("").match(/addWatch|NodeDataChanged|echo/g))
       .toEqual(["addWatch", "NodeDataChanged", "echo", "echo"]);
-  }, 60_000);
+  });
 
   test("drops the rest of a paste after a line that fails", async () => {
     const shell = open();
@@ -128,12 +128,12 @@ describe("the prompt", () => {
     shell.type("lss\r");
     await shell.line(/did you mean ls\?/);
     await shell.prompt(3);
-  }, 60_000);
+  });
 
   test("names only the first of several servers", async () => {
     const shell = open(["-s", `${address},127.0.0.1:1,127.0.0.1:2/app`]);
     await shell.until("prompt", ({ current }) => current.startsWith(`[zk: ${address},…/app(CONNECT`));
-  }, 60_000);
+  });
 
   test("says CONNECTING and why while there is no server", async () => {
     const shell = open(["-s", "127.0.0.1:1"]);
@@ -146,14 +146,14 @@ describe("the prompt", () => {
     );
     shell.type("close\r");
     await shell.until("the next prompt", ({ current }) => current.startsWith("[zk: 127.0.0.1:1(CLOSED) 2]"));
-  }, 60_000);
+  });
 });
 
 test("a malformed connection string ends the shell with exit code 2", async () => {
   const shell = open(["-s", "a:b:c"]);
   expect(await shell.ended).toMatchObject({ code: 2 });
   await shell.line(/Cannot use the connection string "a:b:c"/);
-}, 60_000);
+});
 
 describe("keys", () => {
   test("Tab completes commands, flags and znode paths, and lists several", async () => {
@@ -173,7 +173,7 @@ describe("keys", () => {
     await shell.line("'world,'anyone");
     await shell.line("numChildren = 0");
     await shell.prompt(1);
-  }, 60_000);
+  });
 
   test("Tab asks before it lists more than a hundred names", async () => {
     const multi = zk.multi().create("/crowd", null);
@@ -189,7 +189,7 @@ describe("keys", () => {
     expect(shell.screen.lines.some((line) => line.includes("/crowd/n149"))).toBe(false);
     shell.type(tab);
     await shell.line(/\/crowd\/n149/);
-  }, 60_000);
+  });
 
   test("Ctrl-C clears the line, even when the cursor is inside it, and does not end the shell", async () => {
     const shell = open();
@@ -205,7 +205,7 @@ describe("keys", () => {
     shell.type("ls /app\r");
     await shell.line("config  locks");
     expect(await zk.exists("/app")).not.toBeNull();
-  }, 60_000);
+  });
 
   test("Ctrl-D leaves with exit code 0 and ends the session", async () => {
     const shell = open();
@@ -216,7 +216,7 @@ describe("keys", () => {
     shell.type(ctrlD);
     expect(await shell.ended).toMatchObject({ code: 0 });
     expect(await zk.exists("/mine")).toBeNull();
-  }, 60_000);
+  });
 
   test("lines typed while a command runs are run after it", async () => {
     const shell = open();
@@ -226,7 +226,7 @@ describe("keys", () => {
     await shell.line("one");
     await shell.line(`[zk: ${address}(CONNECTED) 1] get /fast`);
     expect(await zk.exists("/fast")).toBeNull();
-  }, 60_000);
+  });
 });
 
 describe("a person at the prompt", () => {
@@ -244,7 +244,7 @@ describe("a person at the prompt", () => {
     await shell.line(`  zoon undelete /shop/tea -s ${address}`);
     await shell.line(/^Command not found undelete: .* run zoon undelete$/);
     await shell.line("/");
-  }, 60_000);
+  });
 
   test("searches the history with Ctrl-R, and puts back with Ctrl-Y what was cut", async () => {
     const shell = open(["-s", address], { ZOON_HISTORY: "" });
@@ -259,7 +259,7 @@ describe("a person at the prompt", () => {
     await shell.prompt(2, "echo new first one");
     shell.type("\r");
     await shell.line("new first one");
-  }, 60_000);
+  });
 });
 
 describe("history", () => {
@@ -284,7 +284,7 @@ describe("history", () => {
     await second.prompt(0, "stat /app");
     second.type("\r");
     await second.line("numChildren = 2");
-  }, 60_000);
+  });
 
   test("is not saved if ZOON_HISTORY is empty", async () => {
     const shell = open(["-s", address], { HOME: join(home, "other"), ZOON_HISTORY: "" });
@@ -292,7 +292,7 @@ describe("history", () => {
     shell.type("ls /\rquit\r");
     expect(await shell.ended).toMatchObject({ code: 0 });
     expect(existsSync(join(home, "other", ".zoon_history"))).toBe(false);
-  }, 60_000);
+  });
 });
 
 describe("watch events", () => {
@@ -312,7 +312,7 @@ describe("watch events", () => {
     expect(lines.findIndex((line) => line.includes("NodeDataChanged"))).toBe(lines.length - 2);
     shell.type(" and more\r");
     await shell.line(/set does not take "and"/);
-  }, 60_000);
+  });
 
   test("do not damage a typed line that is longer than the screen", async () => {
     const shell = open();
@@ -328,7 +328,7 @@ describe("watch events", () => {
     shell.type("\r");
     await shell.prompt(2);
     expect((await zk.getData("/app")).stat.dataLength).toBe(150);
-  }, 60_000);
+  });
 });
 
 describe("large work", () => {
@@ -358,7 +358,7 @@ describe("large work", () => {
     shell.type("deleteall /many\r");
     await prompt(2);
     expect(await zk.exists("/many")).toBeNull();
-  }, 120_000);
+  });
 });
 
 describe("a server that goes away", () => {
@@ -385,7 +385,7 @@ describe("a server that goes away", () => {
     } finally {
       await own.kill();
     }
-  }, 120_000);
+  });
 
   test("and returns without the session gets a new session, with the same ids", async () => {
     const dataDirs = [1, 2].map(() => makeTempDir());
@@ -408,5 +408,5 @@ describe("a server that goes away", () => {
     } finally {
       await own.kill();
     }
-  }, 120_000);
+  });
 });

@@ -14,12 +14,12 @@ let zk: ZooKeeper;
 beforeAll(async () => {
   server = await testServer();
   zk = await connect(server.address);
-}, 120_000);
+});
 
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-}, 60_000);
+});
 
 const words = (...args: string[]) => [zoonBinary, "watch", "-s", server.address, ...args];
 
@@ -44,7 +44,7 @@ describe("zoon watch", () => {
     watching.signal("SIGTERM");
     expect(await watching.ended).toMatchObject({ code: 143 });
     expect(watching.err).toBe("");
-  }, 60_000);
+  });
 
   test("--json --once prints one object and ends with 0", async () => {
     await zk.create("/once", null);
@@ -52,7 +52,7 @@ describe("zoon watch", () => {
     await changeUntil(watching, "/once", "\n");
     expect(await watching.ended).toMatchObject({ code: 0 });
     expect(JSON.parse(watching.out)).toMatchObject({ event: "NodeDataChanged", path: "/once" });
-  }, 60_000);
+  });
 
   test("gives a command event, path and data, and ends with its exit code", async () => {
     await zk.create("/config", "port=1");
@@ -61,7 +61,7 @@ describe("zoon watch", () => {
     );
     await changeUntil(watching, "/config", "NodeDataChanged /config again\n");
     expect(await watching.ended).toMatchObject({ code: 7 });
-  }, 60_000);
+  });
 
   test("runs a command once more for all changes during a run", async () => {
     await zk.create("/busy", null);
@@ -74,7 +74,7 @@ describe("zoon watch", () => {
     watching.signal("SIGTERM");
     expect(await watching.ended).toMatchObject({ code: 143 });
     expect(watching.out).toBe("run \nrun 3\n");
-  }, 60_000);
+  });
 
   const showData = [
     "--initial",
@@ -92,7 +92,7 @@ describe("zoon watch", () => {
       out: "Initial false \n",
       err: "zoon: /missing does not exist, so the command gets no data\n",
     });
-  }, 60_000);
+  });
 
   test("runs no command with data that it may not read", async () => {
     await zk.create("/hidden", "secret");
@@ -104,7 +104,7 @@ describe("zoon watch", () => {
     await zk.setData("/hidden", "new");
     await zk.setAcl("/hidden", acl);
     expect([(await watching.ended).code, watching.out]).toEqual([1, "run secret\n"]);
-  }, 60_000);
+  });
 
   /** Watches through a proxy that breaks the connection at the first read of data. */
   async function watchAcrossCut(acceptsAgain: boolean, ...args: string[]) {
@@ -125,12 +125,12 @@ describe("zoon watch", () => {
   test("runs a command only after the reconnect, if the read of its data was cut off", async () => {
     await zk.create("/cut", "whole");
     expect(await watchAcrossCut(true, "/cut")).toMatchObject({ code: 0, out: "Reconnected true whole\n" });
-  }, 60_000);
+  });
 
   test("fails at its timeout if it never could read the data of a change", async () => {
     const end = await watchAcrossCut(false, "/unread", "--timeout", "3s");
     expect(end).toMatchObject({ code: 124, out: "" });
-  }, 60_000);
+  });
 
   test("passes signals on to the command and ends after it", async () => {
     const script = 'trap "echo stopping; exit 9" TERM; echo started; while :; do sleep 0.05; done';
@@ -139,12 +139,12 @@ describe("zoon watch", () => {
     watching.signal("SIGTERM");
     expect(await watching.ended).toMatchObject({ code: 9 });
     expect(watching.out).toBe("started\nstopping\n");
-  }, 60_000);
+  });
 
   test("refuses a bad path with 2, and a command that cannot run with 126 or 127", async () => {
     expect((await runProcess(words("config"))).code).toBe(2);
     const missing = await runProcess(words("--initial", "/x", "--", "no-such-command"));
     expect(missing).toEqual({ code: 127, out: "", err: "zoon: no-such-command: command not found\n" });
     expect((await runProcess(words("--initial", "/x", "--", "/etc/passwd"))).code).toBe(126);
-  }, 60_000);
+  });
 });

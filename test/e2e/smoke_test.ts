@@ -2,7 +2,7 @@
  * The ensemble, the shell and the bench on any system. Nothing here may need a POSIX shell or its programs:
  * the commands that Zoon runs are scripts for Bun.
  */
-import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, expect, test } from "bun:test";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -17,8 +17,6 @@ import type { RunningProcess } from "../kit/process.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { patientFlags, runZoon, startZoon } from "../kit/zoon.ts";
-
-setDefaultTimeout(60_000);
 
 const bun = process.execPath;
 const files = makeTempPath();

@@ -1,15 +1,13 @@
 /** `zoon/testing`: tests start servers, break them, and leave nothing behind. */
 import { mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { Mutex } from "../../recipes.ts";
 import { startEnsemble } from "../../testing.ts";
 import { runProcessSync, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-
-setDefaultTimeout(60_000);
 
 const root = join(import.meta.dir, "..", "..");
 

@@ -204,7 +204,7 @@ describe.skipIf(process.platform !== "linux")("three servers of two processes", 
   beforeAll(async () => {
     ensemble = await createEnsemble(alike("zoon"), { flags: ["--workers", "2"] });
     await ensemble.start();
-  }, 60_000);
+  });
   afterAll(() => ensemble?.destroy());
 
   test("when the leader is killed, its clients continue on other servers and its workers end", async () => {

@@ -32,5 +32,4 @@ test.skipIf(process.platform === "win32")(
     });
     expect(out).toBe("free");
   },
-  60_000,
 );

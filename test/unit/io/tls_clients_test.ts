@@ -1,5 +1,5 @@
 /** Clients that are refused although their certificate is valid: it is revoked, or for another machine. */
-import { beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CertificateFiles } from "../../../cli/lib/server_files/certificate_files.ts";
@@ -10,9 +10,6 @@ import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
-
-// Loading the library and making keys takes a while on a busy machine.
-setDefaultTimeout(30_000);
 
 const terms = { days: 40, renew: false };
 let directory = "";

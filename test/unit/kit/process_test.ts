@@ -19,13 +19,12 @@ test.each([["runProcess", runProcess], ["runProcessSync", runProcessSync]])(
     expect((await run(bun("await Bun.sleep(60_000)"), { timeoutMs: 1 })).code).toBe(137);
     await expectFailure((async () => await run(echo, { mustSucceed: true }))(), "ended with code 3");
   },
-  60_000,
 );
 
 test("a wait for output fails with that output if the process ends", async () => {
   const child = startProcess(bun("console.log('one')"), { output: "files" });
   await expectFailure(child.printed("two"), /ended with code 0 before the text "two"[^]*one/);
-}, 60_000);
+});
 
 test("a wait ends at its deadline, also if the condition hangs", async () => {
   await expectFailure(until("nothing", () => new Promise(() => {}), 1), "Waited 1 ms for nothing");
@@ -54,7 +53,6 @@ test.each(["test", "test --isolate", "test --parallel=2", "run"])(
       await until("the process to end", () => !isRunning(pid));
     }
   },
-  120_000,
 );
 
 function isRunning(pid: number): boolean {

@@ -1,12 +1,9 @@
 import "reflect-metadata/lite";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { toPem } from "../../../src/tls/pem.ts";
 import { isRevoked, readRevocationLists } from "../../../src/tls/revocation_list.ts";
-
-// Loading the library and making keys takes a while on a busy machine.
-setDefaultTimeout(30_000);
 
 // Loaded last, as it needs the first import.
 const { X509CrlGenerator } = await import("@peculiar/x509");

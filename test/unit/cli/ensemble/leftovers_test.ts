@@ -39,7 +39,7 @@ describe("endLeftovers()", () => {
     ]);
     expect((await child.ended).code).not.toBe(0);
     expect(existsSync(paths.pidFile)).toBe(false);
-  }, 30_000);
+  });
 
   test("does not touch another process that has the id of an old node", async () => {
     const child = await start("server", join(directory, "2", "zoo.cfg"));

@@ -1,5 +1,5 @@
 import "reflect-metadata/lite";
-import { afterEach, beforeEach, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,9 +8,6 @@ import { serverOf } from "../../../../../cli/setup/certificates/run.ts";
 import { passwordVariable } from "../../../../../cli/lib/kit/connect/tls_flags.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
-
-// Loading the library and making keys takes a while on a busy machine.
-setDefaultTimeout(30_000);
 
 // Loaded last, as it needs the first import.
 const { BasicConstraintsExtension, X509CertificateGenerator, X509Crl } = await import("@peculiar/x509");
