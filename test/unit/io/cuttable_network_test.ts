@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Socket, SocketEvents } from "../../../src/base/network.ts";
+import type { Network, Socket, SocketEvents } from "../../../src/base/network.ts";
 import { CuttableNetwork } from "../../../src/io/network/cuttable_network.ts";
 import { expectFailure } from "../../kit/failure.ts";
 import { MemoryNetwork } from "../../kit/memory_network.ts";
@@ -100,5 +100,58 @@ describe("a server that is cut off", () => {
     await dialled;
     late.say("here");
     expect(inner.openConnections).toBe(2);
+  });
+});
+
+describe("a connection", () => {
+  const peer = { remoteAddress: "10.0.0.2", remotePort: 4000, certificate: Uint8Array.of(1) };
+
+  /**
+   * Plays calls on an accepted connection: `cut`, `heal`, the owner's calls, and the network's events.
+   *
+   * @returns The same words, each followed by the calls that it has caused in brackets.
+   */
+  async function play(words: string): Promise<string> {
+    const calls: string[] = [];
+    const record = (names: string) =>
+      Object.fromEntries(names.split(" ").map((name) => [name, () => (calls.push(name), 0)]));
+    const real = { ...peer, ...record("write end destroy pause resume") } as unknown as Socket;
+    let link!: Record<string, (bytes: Uint8Array) => void>;
+    const listen = (_host: string, _port: number, accept: (socket: Socket) => never) => link = accept(real);
+    const network = new CuttableNetwork({ listen } as unknown as Network);
+    const played: string[] = [];
+    for (const word of words.split(" ")) {
+      if (word === "cut" || word === "heal") network.setCut(word === "cut");
+      else if (word !== "accept") link[word](Uint8Array.of(1));
+      else network.listen("", 1, () => record("onData onDrain onClose") as unknown as SocketEvents);
+      await Promise.resolve();
+      played.push(calls.length === 0 ? word : `${word}(${calls.splice(0)})`);
+    }
+    expect(link).toMatchObject(peer);
+    return played.join(" ");
+  }
+
+  test.each([
+    [
+      "passes everything on without a cut",
+      "accept write(write) pause(pause) resume(resume) end(end) destroy(destroy)",
+    ],
+    [
+      "passes each event on without a cut",
+      "accept onData(onData) onDrain(onDrain) onClose(onClose) onData cut",
+    ],
+    ["that is accepted during a cut is cut", "cut accept(pause) cut onData onDrain heal(onData,resume)"],
+    ["that its owner has paused stays paused", "accept cut(pause) pause heal resume(resume)"],
+    ["is read only after the cut", "accept pause(pause) cut(pause) resume heal(resume)"],
+    [
+      "sends what came before its end",
+      "accept cut(pause) write end(onClose) write destroy heal(write,end,resume)",
+    ],
+    [
+      "tells its owner once that it has ended",
+      "accept cut(pause) destroy(onClose) onData onClose heal(destroy)",
+    ],
+  ])("%s", async (_, expected) => {
+    expect(await play(expected.replaceAll(/\(.*?\)/g, ""))).toBe(expected);
   });
 });

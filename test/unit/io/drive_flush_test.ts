@@ -3,8 +3,10 @@
  * their way.
  */
 import { expect, test } from "bun:test";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, openSync, writeFileSync } from "node:fs";
 import { DriveFlush, fullFsync } from "../../../src/io/drive_flush.ts";
+import { makeTempPath } from "../../kit/temporary.ts";
+import { WatchedWorkers } from "./_watched_workers.ts";
 
 const getFlags = 1;
 const notOpen = 1_000_000;
@@ -21,3 +23,43 @@ test.skipIf(process.platform === "win32")("each flush gets its own answer", asyn
   expect(await later(file, new DriveFlush(12_345))).toBeNull();
   closeSync(file);
 });
+
+test.skipIf(process.platform !== "linux")(
+  "the thread keeps the process alive only while flushes wait",
+  async () => {
+    using workers = new WatchedWorkers();
+    const flush = new DriveFlush(getFlags);
+    const later = () => new Promise((done) => flush.later(notOpen, () => done(workers.keepProcessAlive)));
+    expect(await Promise.all([later(), later()])).toEqual([true, false]);
+    const last = later();
+    expect([workers.keepProcessAlive, await last]).toEqual([true, false]);
+  },
+);
+
+test.skipIf(process.platform !== "linux")(
+  "a thread that dies fails its flushes, and is replaced",
+  async () => {
+    const preload = makeTempPath("dies_at_its_answer.js");
+    writeFileSync(preload, `globalThis.postMessage = () => { throw new Error("the thread dies"); };`);
+    using workers = new WatchedWorkers({ preload });
+    const flush = new DriveFlush(getFlags);
+    for (const threads of [1, 2]) {
+      const failed = new Promise((done) => flush.later(0, done));
+      expect(workers.started.length).toBe(threads);
+      expect(await failed).toMatchObject({ code: "EIO" });
+    }
+  },
+);
+
+test.skipIf(process.platform !== "linux")(
+  "both kinds of flush make the call with their command",
+  async () => {
+    // Unlike other commands, F_GETPIPE_SZ fails for a file.
+    const getPipeSize = 1032;
+    const flush = new DriveFlush(getPipeSize);
+    const file = openSync(import.meta.path, "r");
+    expect(() => flush.now(file)).toThrow("EBADF");
+    expect(await new Promise((done) => flush.later(file, done))).toMatchObject({ code: "EBADF" });
+    closeSync(file);
+  },
+);

@@ -8,6 +8,7 @@ import {
   LineWriter,
   type LogOptions,
 } from "../../../src/io/log_sink.ts";
+import { runProcess } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 
 const wallMs = Date.UTC(2026, 10, 21, 1, 26, 19, 123);
@@ -183,6 +184,23 @@ describe("LineWriter", () => {
     expect(file.text).toBe("");
   });
 
+  test("reports a failed write once, and keeps no line that waited", () => {
+    for (const isBlocking of [false, true]) {
+      const file = new SlowFile();
+      const failures: unknown[] = [];
+      const lines = new LineWriter(file, (error) => failures.push(error));
+      lines.writeLine("one\n");
+      lines.writeLine("two\n");
+      file.writeNow = () => {
+        throw Object.assign(new Error("full"), { code: "ENOSPC" });
+      };
+      if (isBlocking) lines.writeWaitingNow();
+      else file.finish({ code: "ENOSPC" });
+      lines.writeWaitingNow();
+      expect(failures).toMatchObject([{ code: "ENOSPC" }]);
+    }
+  });
+
   test("writes what waits at once for a process that is failing", () => {
     const file = new SlowFile();
     const lines = new LineWriter(file);
@@ -222,4 +240,13 @@ test("the journal gets each line's priority, and no time in text", () => {
   expect(logged({ format: "json", isJournal: true }, (logger) => logger.warn("a"))).toStartWith(
     '<4>{"time":',
   );
+});
+
+test("lines that still wait when the process exits reach stderr", async () => {
+  const module = JSON.stringify(import.meta.resolve("../../../src/io/log_sink.ts"));
+  const source = `const { logger } = (await import(${module})).openStderrLog("info", "text");
+    logger.info("first");
+    logger.error("last words");
+    process.exit(1);`;
+  expect((await runProcess([process.execPath, "-e", source])).err).toContain("ERROR last words\n");
 });

@@ -1,4 +1,6 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import * as fs from "node:fs";
+import { loadCall } from "../../../src/io/libc.ts";
 import { takeSystemLock } from "../../../src/io/system_lock.ts";
 import type { DataLock } from "../../../src/storage/data_lock.ts";
 import { startProcess } from "../../kit/process.ts";
@@ -36,3 +38,41 @@ test("one of several processes gets the lock, and it ends with kill -9", async (
   expect(again).toHaveProperty("release");
   (again as DataLock).release();
 });
+
+/** Takes the lock as another process would. @returns Its descriptor; null if the directory is locked. */
+function lockAsAnother(directory: string): number | null {
+  const descriptor = fs.openSync(directory, "r");
+  const exclusiveAtOnce = 2 | 4;
+  if (loadCall("flock")!(descriptor, exclusiveAtOnce) === 0) return descriptor;
+  fs.closeSync(descriptor);
+  return null;
+}
+
+test.skipIf(process.platform === "win32")(
+  "a second lock of one process does nothing, and a later one holds again",
+  () => {
+    const directory = makeTempDir();
+    for (let round = 0; round < 2; round++) {
+      const [first, second] = [takeSystemLock(directory), takeSystemLock(directory)] as DataLock[];
+      second.release();
+      expect(lockAsAnother(directory)).toBeNull();
+      first.release();
+    }
+  },
+);
+
+test.skipIf(process.platform === "win32")(
+  "a lock waits 200 ms for its holder, and leaks no descriptor meanwhile",
+  () => {
+    const directory = makeTempDir();
+    const holder = lockAsAnother(directory)!;
+    let sleptMs = 0;
+    using close = spyOn(fs, "closeSync");
+    using _sleep = spyOn(Bun, "sleepSync").mockImplementation((ms) => {
+      if ((sleptMs += ms) === 300) fs.closeSync(holder);
+    });
+    expect([takeSystemLock(directory), sleptMs, close.mock.calls.length]).toEqual(["taken", 200, 11]);
+    (takeSystemLock(directory) as DataLock).release();
+    expect(sleptMs).toBe(300);
+  },
+);
