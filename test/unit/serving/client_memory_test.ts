@@ -4,6 +4,8 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { statBytes } from "../../../src/protocol/stat.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
+import type { WaitReason } from "../../../src/serving/back_pressure.ts";
+import type { Connection } from "../../../src/serving/connection.ts";
 import { frame } from "../../kit/frame.ts";
 import { BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
 import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
@@ -226,6 +228,33 @@ test("a session does not expire while its client is not read, and a dead one doe
   expect(session.closing).toBe(true);
 });
 
+test("while a client's replies are unsent and it is not read, its session lives only if it reads some", () => {
+  const server = new SmallServer();
+  const clients = times(2, () => server.withUnsent(5 * mebibyte));
+  const sessions = clients.map((client) => server.connectionOf(client).session!);
+  for (const client of clients) client.request(2, OpCode.setData, setBody("/large", 2000));
+  expect(clients.map(({ isPaused }) => isPaused)).toEqual([true, true]);
+  server.pass(21_000, () => clients[0].unsentBytes--);
+  expect(sessions.map(({ closing }) => closing)).toEqual([false, true]);
+});
+
+test.each<[string, (server: SmallServer, client: BenchClient) => void]>([
+  ["the client disconnects", (_, client) => client.end()],
+  ["the server closes it", (server, client) => server.connectionOf(client).close()],
+  ["its session expires", (server) => server.pass(21_000)],
+])("a connection with unsent replies and half a large request returns all memory if %s", (_, end) => {
+  const server = new SmallServer();
+  const { memory } = server.hub;
+  const listBytes = () => [memory.replies, memory.kernel, memory.requests, memory.admitted];
+  const client = server.holding(OpCode.getData, "/large");
+  client.sendRaw(frame(setBody("/large", 500_000)).subarray(0, 50_000));
+  expect(listBytes()).not.toContain(0);
+  end(server, client);
+  server.settle();
+  if (!client.destroyed) client.end();
+  expect(listBytes()).toEqual([0, 0, 0, 0]);
+});
+
 describe("large requests", () => {
   const request = frame((payload) => {
     payload.int(1);
@@ -267,6 +296,44 @@ describe("large requests", () => {
     server.pass(500);
     expect(clients.map(({ destroyed }) => destroyed)).toEqual(wereRead);
     expect([small.destroyed, clients.at(-1)!.isPaused]).toEqual([false, false]);
+  });
+
+  /** Each makes the server stop reading a connection, and returns the function that ends the wait. */
+  const waits: [WaitReason, (connection: Connection) => () => void][] = [
+    ["leader", (connection) => (connection.hold(), () => connection.release())],
+    ["earlierWrite", (connection) => connection.backPressure.awaitEarlierWrite()],
+  ];
+
+  test.each(waits)(
+    "do not stall while the server waits for %s, and then get a whole timeout",
+    (reason, wait) => {
+      const server = new SmallServer();
+      const [writer] = beginWrites(server, 100);
+      const endWait = wait(server.connectionOf(writer));
+      server.pass(25_000);
+      expect([server.reasonOf(writer), writer.destroyed]).toEqual([reason, false]);
+      endWait();
+      server.pass(19_500);
+      expect([writer.isPaused, writer.destroyed]).toEqual([false, false]);
+      server.pass(1000);
+      expect(writer.destroyed).toBe(true);
+    },
+  );
+
+  test("that are complete, and wait for a stalled disk, are all answered", () => {
+    const server = new SmallServer();
+    const clients = beginWrites(server, 100);
+    const halfSent = new Set(clients);
+    const sendRests = () => {
+      for (const client of halfSent) if (!client.isPaused && halfSent.delete(client)) client.sendRaw(rest);
+    };
+    server.pass(25_000, () => (sendRests(), server.ping(clients.filter((client) => !halfSent.has(client)))));
+    expect(clients.map((client) => server.reasonOf(client))).toContainValues(["bulkWrite", "requestMemory"]);
+    while (halfSent.size > 0 && !clients.some(({ destroyed }) => destroyed)) {
+      sendRests();
+      server.settle();
+    }
+    expect(clients.filter((client) => xidsOf(client)[0] !== 1).length).toBe(0);
   });
 
   test("hold no more than the bytes that have come, so that 500 of them fit", () => {
