@@ -979,6 +979,41 @@ describe("a request of a learner", () => {
     expect(answers()).toEqual([[unknown, false], [ending, false]]);
   });
 
+  const states = ["open", "unknown", "closed meanwhile"];
+  test.each(states.flatMap((first) => states.map((second) => [first, second])))(
+    "to continue two sessions is answered for each by its own state: %s, %s",
+    async (...pair) => {
+      // The answer for an unknown session waits for a PING, and the others for a commit.
+      for (const steps of [["ping", "ping", "commit"], ["commit", "ping", "ping"]]) {
+        const { group, leader, follower, learner } = await withLearner();
+        follower.leave();
+        await group.settle();
+        const commit = () => {
+          const { lastProposed } = leader.core.hub.role as LeaderRole;
+          return learner.send((out) => writePacket(out, PacketType.ack, lastProposed, null));
+        };
+        const sessions = pair.map((state, at) => ({ state, id: 0x300000000000001n + BigInt(at) }));
+        for (const { id } of sessions.filter(({ state }) => state !== "unknown")) {
+          await learner.send(request(id, 0, OpCode.createSession, (out) => out.int(5000)));
+        }
+        await commit();
+        for (const { id } of sessions) {
+          const data = new JuteWriter();
+          data.long(id);
+          data.int(5000);
+          await learner.send((out) => writePacket(out, PacketType.revalidate, -1, data.copy()));
+        }
+        for (const { id } of sessions.filter(({ state }) => state === "closed meanwhile")) {
+          await learner.send(request(id, 1, OpCode.closeSession));
+        }
+        for (const step of steps) await (step === "ping" ? learner.send(pong) : commit());
+        const answers = learner.packets().filter(({ type }) => type === PacketType.revalidate)
+          .map((packet) => packet.data()).map((data) => [data.long(), data.bool()]);
+        expect(answers).toEqual(sessions.map(({ id, state }) => [id, state === "open"]));
+      }
+    },
+  );
+
   test("to renew leases is answered with the sessions that are ending", async () => {
     const { group, follower, learner } = await withLearner();
     follower.leave();
