@@ -25,24 +25,20 @@ It builds dist/zoon if the sources have changed. The output of each suite is kep
 
 Example: npm test -- check unit test/e2e/audit_test.ts`;
 
-/** The files with real servers in a quick run. */
+/**
+ * The end-to-end tests of a quick run. "smoke" runs an ensemble, a script and a benchmark, and
+ * "plan_properties" the code that plans and applies deletes.
+ */
 const quickE2e = [
   "audit",
-  "backup",
   "binary",
-  "data_directory",
-  "doctor",
-  "ensemble",
   "http",
   "kill9",
-  "offline_tools",
+  "plan_properties",
   "server_tls",
   "shell",
   "smoke",
-  "testing",
   "top",
-  "workers",
-  "zk_scripts",
 ].map((name) => `test/e2e/${name}_test.ts`);
 /** The simulator's own tests in a quick run. */
 const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts", "recipes/mutex_test.ts"]
@@ -121,7 +117,7 @@ function listComputingSuites(jobs: number): Suite[] {
   // Isolation would load the sources again for each of several hundred files.
   const flags = [`--parallel=${jobs}`, "--no-isolate"];
   const sim = `test/simulation/main.ts --jobs ${jobs}`;
-  const operator = isQuick ? "--seeds 10" : "--steps 3 --no-small --markers --every 127 --seeds 60";
+  const operator = "test/simulation/operator/main.ts --steps 3 --no-small --markers --every 127 --seeds 60";
   return [
     ...choose("check", ...listChecks()),
     ...choose("unit", {
@@ -133,11 +129,13 @@ function listComputingSuites(jobs: number): Suite[] {
     ...choose<Suite>(
       "sim",
       { name: "simulator", paths: isQuick ? quickSimulator : ["test/simulation"], flags, env },
-      makeScriptSuite("operator", `test/simulation/operator/main.ts ${operator}`),
       // The seeds are fixed, so that no other commit turns red to green.
-      makeScriptSuite("seeds", `${sim} --seed 1 --seeds ${isQuick ? 2 : 50}`),
-      makeScriptSuite("standalone", `${sim} --servers 1 --seed 1 --seeds ${isQuick ? 1 : 20}`),
-      makeScriptSuite("liveness", `${sim} --liveness --seed 1 --seeds ${isQuick ? 1 : 50}`),
+      makeScriptSuite("seeds", `${sim} --seed 1 --seeds ${isQuick ? 1 : 50}`),
+      ...isQuick ? [] : [
+        makeScriptSuite("standalone", `${sim} --servers 1 --seed 1 --seeds 20`),
+        makeScriptSuite("liveness", `${sim} --liveness --seed 1 --seeds 50`),
+        makeScriptSuite("operator", operator),
+      ],
     ),
     ...interop?.computing ?? [],
     ...isLong
@@ -156,7 +154,7 @@ const withServers = [
   ...listServerSuites(),
   ...paths.length > 0 ? [{ name: "files", paths, flags: serverFlags, env }] : [],
 ];
-// In a long run the servers last as long as the rest, so they get half of the cores.
+// In a full run the suites with servers last as long as the others, so they get half of the cores.
 const jobs = Math.ceil(availableParallelism() / (isAll ? 2 : 1));
 process.exit(
   await runSuites([withServers, listComputingSuites(jobs)], { isVerbose: isAll || paths.length > 0 }),

@@ -11,8 +11,9 @@ import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { type ConnectFields } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
+import { isQuickRun } from "../kit/quick_run.ts";
 
-const rounds = 5;
+const rounds = isQuickRun ? 2 : 5;
 const writers = 6;
 const inFlight = 32;
 /** Acknowledged writes after which a round is killed, with more in flight. */

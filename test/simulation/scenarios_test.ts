@@ -3,11 +3,25 @@ import { runScenario } from "./seed_run.ts";
 import { scenarios } from "./scenarios/all_scenarios.ts";
 import { isQuickRun } from "../kit/quick_run.ts";
 
-/** These three play dozens of runs each, and take almost as long as all others together. */
-const long = ["power-fails-during-changes", "zookeeper-5094", "all-disks-damaged"];
+/** The quick run plays these. They are short, and each is about another part of the server. */
+const quick = [
+  "zookeeper-2845",
+  "zookeeper-3911",
+  "zookeeper-4394",
+  "zookeeper-4643",
+  "zookeeper-4785",
+  "acks-before-a-cut",
+  "fuzzy-snapshot",
+  "joiners-may-have-committed",
+  "observer-helps",
+  "stalled-disk",
+  "stopping-leader",
+  "upgraded-then-read-only",
+  "workers-keep-the-port",
+];
 
 for (const scenario of scenarios) {
-  test.skipIf(isQuickRun && long.includes(scenario.name))(
+  test.skipIf(isQuickRun && !quick.includes(scenario.name))(
     `${scenario.name}: ${scenario.summary}`,
     async () => {
       expect(await runScenario(scenario)).toBeNull();

@@ -8,6 +8,7 @@ import { SimEnsemble } from "./sim_ensemble.ts";
 import { simulate } from "./simulation.ts";
 import { root } from "../../packaging/repository.ts";
 import { runProcess } from "../kit/process.ts";
+import { slowTest } from "../kit/quick_run.ts";
 
 /** Quick to run: few clients, little time. */
 const short = { chaosMs: 2000, clients: 2, thinkMs: 60 };
@@ -85,25 +86,29 @@ describe("a violation", () => {
 });
 
 describe("npm run sim", () => {
-  test("fails with property, seed, commit and the command that replays it, if a checker fails", async () => {
-    const { code, out: output } = await runProcess([
-      process.execPath,
-      join(root, "test/simulation/main.ts"),
-      "--seed",
-      "5",
-      "--seeds",
-      "1",
-      "--always-fail",
-    ]);
-    expect(code).toBe(1);
-    expect(output).toMatch(
-      /^FAIL AlwaysFails: this checker always fails\n {2}seed 5 {3}commit [0-9a-f]{7} {3}tick \d+$/m,
-    );
-    expect(output).toContain("  replay: npm run sim -- --seed 5 --trace out.ndjson\n");
-    expect(output).toMatch(/^0 passed, 1 failed\n1 seeds, /m);
-  }, 60_000);
+  slowTest(
+    "fails with property, seed, commit and the command that replays it, if a checker fails",
+    async () => {
+      const { code, out: output } = await runProcess([
+        process.execPath,
+        join(root, "test/simulation/main.ts"),
+        "--seed",
+        "5",
+        "--seeds",
+        "1",
+        "--always-fail",
+      ]);
+      expect(code).toBe(1);
+      expect(output).toMatch(
+        /^FAIL AlwaysFails: this checker always fails\n {2}seed 5 {3}commit [0-9a-f]{7} {3}tick \d+$/m,
+      );
+      expect(output).toContain("  replay: npm run sim -- --seed 5 --trace out.ndjson\n");
+      expect(output).toMatch(/^0 passed, 1 failed\n1 seeds, /m);
+    },
+    60_000,
+  );
 
-  test("writes a trace of one seed, a line of JSON for each event", async () => {
+  slowTest("writes a trace of one seed, a line of JSON for each event", async () => {
     const directory = makeTempDir();
     const file = join(directory, "out.ndjson");
     const { code } = await runProcess([
