@@ -39,7 +39,7 @@ func logIn(ca, identity string) {
 }
 
 func idsOf(name string, dial zk.Dialer) string {
-	conn, _, err := zk.Connect([]string{address}, 8*time.Second, zk.WithLogger(quiet{}), zk.WithDialer(dial))
+	conn, _, err := zk.Connect([]string{address}, 30*time.Second, zk.WithLogger(quiet{}), zk.WithDialer(dial))
 	must(err)
 	defer conn.Close()
 	path := "/go-" + name

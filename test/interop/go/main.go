@@ -46,7 +46,7 @@ func refused(expected, err error) {
 }
 
 func connect() *zk.Conn {
-	conn, events, err := zk.Connect([]string{address}, 8*time.Second, zk.WithLogger(quiet{}))
+	conn, events, err := zk.Connect([]string{address}, 30*time.Second, zk.WithLogger(quiet{}))
 	must(err)
 	for event := range events {
 		if event.State == zk.StateHasSession {
@@ -219,7 +219,7 @@ func ephemerals(root string) {
 }
 
 func words(string) {
-	equal([]bool{true}, zk.FLWRuok([]string{address}, 5*time.Second))
+	equal([]bool{true}, zk.FLWRuok([]string{address}, 30*time.Second))
 }
 
 func try(one check, root string) {

@@ -38,8 +38,8 @@ public final class CuratorClient {
         CuratorFramework client = CuratorFrameworkFactory.builder()
             .connectString(connectString)
             .namespace(namespace)
-            .sessionTimeoutMs(8000)
-            .connectionTimeoutMs(8000)
+            .sessionTimeoutMs(30_000)
+            .connectionTimeoutMs(30_000)
             .retryPolicy(new RetryNTimes(50, 100))
             .build();
         client.start();

@@ -26,7 +26,7 @@ import org.apache.zookeeper.data.Stat;
  */
 public final class EnsembleLoad {
     private static final int WRITERS = 3;
-    private static final int SESSION_TIMEOUT_MS = 12_000;
+    private static final int SESSION_TIMEOUT_MS = 30_000;
     private static final int BURST = 6;
     private static final long PAUSE_MS = 4;
     /** With this ACL, a client that reconnects without its credentials cannot do anything. */

@@ -37,6 +37,7 @@ import org.apache.zookeeper.data.Stat;
  * tickTime 400 or less, TTL nodes and a container check every second or faster.
  */
 public final class JavaClient {
+    private static final int SESSION_TIMEOUT_MS = 30_000;
     private static String address;
     private static final AtomicInteger roots = new AtomicInteger();
 
@@ -75,14 +76,15 @@ public final class JavaClient {
         final Events events = new Events();
         final ZooKeeper zk;
 
-        Client(String connectString, int timeoutMs) throws Exception {
-            zk = new ZooKeeper(connectString, timeoutMs, events);
+        Client(String connectString) throws Exception {
+            zk = new ZooKeeper(connectString, SESSION_TIMEOUT_MS, events);
             events.await(KeeperState.SyncConnected);
         }
 
-        Client(String connectString, int timeoutMs, Client sessionOf) throws Exception {
+        Client(String connectString, Client sessionOf) throws Exception {
             zk = new ZooKeeper(
-                connectString, timeoutMs, events, sessionOf.zk.getSessionId(), sessionOf.zk.getSessionPasswd());
+                connectString, SESSION_TIMEOUT_MS, events,
+                sessionOf.zk.getSessionId(), sessionOf.zk.getSessionPasswd());
             events.await(KeeperState.SyncConnected);
         }
 
@@ -95,14 +97,14 @@ public final class JavaClient {
     /** A connect string whose chroot exists and is empty. */
     private static String freshRoot() throws Exception {
         String path = "/java-client-" + Long.toHexString(System.nanoTime()) + "-" + roots.incrementAndGet();
-        try (Client client = new Client(address, 8000)) {
+        try (Client client = new Client(address)) {
             client.zk.create(path, new byte[0], OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         }
         return address + path;
     }
 
     private static Client fresh() throws Exception {
-        return new Client(freshRoot(), 8000);
+        return new Client(freshRoot());
     }
 
     private static byte[] bytes(String text) {
@@ -232,7 +234,7 @@ public final class JavaClient {
         try (Client c = fresh()) {
             String root = freshRoot();
             String path = root.substring(root.indexOf('/'));
-            Client other = new Client(address, 8000);
+            Client other = new Client(address);
             for (String name : new String[] {"/a", "/b1", "/b2"}) {
                 other.zk.create(path + name, null, OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
             }
@@ -241,7 +243,7 @@ public final class JavaClient {
             Checks.equal(Arrays.asList(path + "/a", path + "/b1", path + "/b2"), all);
             Checks.equal(2, other.zk.getEphemerals(path + "/b").size());
             Checks.equal(0, c.zk.getEphemerals().size());
-            try (Client watcher = new Client(root, 8000)) {
+            try (Client watcher = new Client(root)) {
                 Checks.holds(watcher.zk.exists("/a", true) != null, "the ephemeral is seen by others");
                 other.close();
                 Checks.equal("NodeDeleted /a", watcher.events.next());
@@ -303,7 +305,7 @@ public final class JavaClient {
     private static void removeWatches() throws Exception {
         // Without a chroot: below one, removeAllWatches of the client 3.10.0 fails with any server.
         String a = freshRoot().substring(address.length()) + "/a";
-        try (Client c = new Client(address, 8000)) {
+        try (Client c = new Client(address)) {
             ZooKeeper zk = c.zk;
             zk.create(a, null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             Events events = new Events();
@@ -386,7 +388,7 @@ public final class JavaClient {
 
     private static void digestAcl() throws Exception {
         String root = freshRoot();
-        try (Client owner = new Client(root, 8000); Client stranger = new Client(root, 8000)) {
+        try (Client owner = new Client(root); Client stranger = new Client(root)) {
             owner.zk.addAuthInfo("digest", bytes("anna:secret"));
             owner.zk.create("/a", bytes("0"), CREATOR_ALL_ACL, CreateMode.PERSISTENT);
             refused(Code.NOAUTH, () -> stranger.zk.getData("/a", false, null));
@@ -398,7 +400,7 @@ public final class JavaClient {
             refused(Code.NOAUTH, () -> stranger.zk.getData("/a", false, null));
             stranger.zk.addAuthInfo("digest", bytes("anna:secret"));
             Checks.equal("0", new String(stranger.zk.getData("/a", false, null), UTF_8));
-            Client refused = new Client(root, 8000);
+            Client refused = new Client(root);
             refused.zk.addAuthInfo("no-such-scheme", bytes("x"));
             refused.events.await(KeeperState.AuthFailed);
             refused.close();
@@ -407,7 +409,7 @@ public final class JavaClient {
 
     private static void aclVersions() throws Exception {
         String root = freshRoot();
-        try (Client owner = new Client(root, 8000); Client stranger = new Client(root, 8000)) {
+        try (Client owner = new Client(root); Client stranger = new Client(root)) {
             owner.zk.addAuthInfo("digest", bytes("anna:secret"));
             List<ACL> mixed = Arrays.asList(
                 new ACL(Perms.ALL, new Id("auth", "")), new ACL(Perms.READ, new Id("world", "anyone")),
@@ -451,9 +453,11 @@ public final class JavaClient {
         try (Client c = fresh()) {
             Stat stat = new Stat();
             Events events = new Events();
+            // One txn creates both, so that /u cannot expire before it has its child.
+            c.zk.multi(Arrays.asList(
+                Op.create("/u", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, 100),
+                Op.create("/u/keeps-it", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT)));
             c.zk.create("/t", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, stat, 100);
-            c.zk.create("/u", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, stat, 100);
-            c.zk.create("/u/keeps-it", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             if (c.zk.exists("/t", events) != null) Checks.equal("NodeDeleted /t", events.next());
             Checks.holds(c.zk.exists("/u", false) != null, "a TTL znode with children stays");
         }
@@ -494,7 +498,7 @@ public final class JavaClient {
             }, null);
             Checks.holds(done.await(30, TimeUnit.SECONDS), "sync answered its path");
         }
-        try (Client c = new Client(address, 8000)) {
+        try (Client c = new Client(address)) {
             Stat stat = new Stat();
             c.zk.getConfig(false, stat);
             Checks.equal(-1, stat.getAversion());
@@ -515,7 +519,7 @@ public final class JavaClient {
 
     private static void chroot() throws Exception {
         String root = freshRoot();
-        try (Client whole = new Client(address, 8000); Client c = new Client(root, 8000)) {
+        try (Client whole = new Client(address); Client c = new Client(root)) {
             String path = root.substring(root.indexOf('/'));
             c.zk.addWatch("/", AddWatchMode.PERSISTENT_RECURSIVE);
             Checks.equal("/a", c.zk.create("/a", bytes("0"), OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));
@@ -523,7 +527,7 @@ public final class JavaClient {
             Checks.equal("0", new String(whole.zk.getData(path + "/a", false, null), UTF_8));
             Checks.equal(Arrays.asList("NodeCreated /a", "NodeCreated /b"), c.events.next(2));
         }
-        try (Client nowhere = new Client(address + "/not-there/at-all", 8000)) {
+        try (Client nowhere = new Client(address + "/not-there/at-all")) {
             refused(Code.NONODE,
                 () -> nowhere.zk.create("/a", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));
         }
@@ -533,7 +537,7 @@ public final class JavaClient {
         Proxy proxy = new Proxy(address);
         String root = freshRoot();
         String path = root.substring(root.indexOf('/'));
-        try (Client c = new Client(proxy.address() + path, 20_000); Client other = new Client(root, 8000)) {
+        try (Client c = new Client(proxy.address() + path); Client other = new Client(root)) {
             c.zk.create("/d", bytes("0"), OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             c.zk.create("/gone", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             c.zk.create("/still", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -573,7 +577,7 @@ public final class JavaClient {
         Proxy proxy = new Proxy(address);
         String root = freshRoot();
         String path = root.substring(root.indexOf('/'));
-        try (Client c = new Client(proxy.address() + path, 20_000); Client other = new Client(root, 8000)) {
+        try (Client c = new Client(proxy.address() + path); Client other = new Client(root)) {
             Events list = new Events();
             c.zk.getChildren("/", list);
             for (int round = 0; round < 2; round++) {
@@ -590,41 +594,51 @@ public final class JavaClient {
     }
 
     private static void expiry() throws Exception {
+        for (int timeoutMs = 1000; !tryExpiry(timeoutMs); timeoutMs *= 2) {
+            Checks.holds(timeoutMs < 16_000, "a session lasts until its znode is watched");
+        }
+    }
+
+    /** Returns false if the machine is too slow to prepare the check within this session timeout. */
+    private static boolean tryExpiry(int timeoutMs) throws Exception {
         Proxy proxy = new Proxy(address);
         String root = freshRoot();
-        String path = root.substring(root.indexOf('/'));
-        Client c = new Client(proxy.address() + path, 1000);
-        try (Client other = new Client(root, 8000)) {
-            c.zk.create("/e", null, OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+        Events states = new Events();
+        try (Client other = new Client(root);
+             ZooKeeper zk = new ZooKeeper(proxy.address() + root.substring(root.indexOf('/')), timeoutMs, states)) {
+            try {
+                zk.create("/e", null, OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+            } catch (KeeperException.ConnectionLossException | KeeperException.SessionExpiredException late) {
+                return false;
+            }
             Events events = new Events();
-            other.zk.exists("/e", events);
+            if (other.zk.exists("/e", events) == null) return false;
             proxy.cut();
             Checks.equal("NodeDeleted /e", events.next());
             proxy.heal();
-            c.events.await(KeeperState.Expired);
-            refused(Code.SESSIONEXPIRED, () -> c.zk.exists("/", false));
-            Checks.equal(ZooKeeper.States.CLOSED, c.zk.getState());
-        } finally {
-            c.close();
+            states.await(KeeperState.Expired);
+            refused(Code.SESSIONEXPIRED, () -> zk.exists("/", false));
+            Checks.equal(ZooKeeper.States.CLOSED, zk.getState());
+            return true;
         }
     }
 
     private static void sessionMove() throws Exception {
         String root = freshRoot();
-        Client first = new Client(root, 8000);
+        Client first = new Client(root);
         first.zk.create("/e", null, OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
-        Client second = new Client(root, 8000, first);
+        Client second = new Client(root, first);
         Checks.equal(first.zk.getSessionId(), second.zk.getSessionId());
         Checks.equal(second.zk.getSessionId(), second.zk.exists("/e", false).getEphemeralOwner());
         second.close();
         first.events.await(KeeperState.Expired);
         first.close();
-        try (Client other = new Client(root, 8000)) {
+        try (Client other = new Client(root)) {
             Checks.equal(null, other.zk.exists("/e", false));
         }
         Events wrong = new Events();
-        try (Client real = new Client(root, 8000)) {
-            ZooKeeper thief = new ZooKeeper(root, 8000, wrong, real.zk.getSessionId(), new byte[16]);
+        try (Client real = new Client(root)) {
+            ZooKeeper thief = new ZooKeeper(root, SESSION_TIMEOUT_MS, wrong, real.zk.getSessionId(), new byte[16]);
             wrong.await(KeeperState.Expired);
             thief.close();
             // Apache cuts the rightful connection too, so it may have to come back; the session lives.
@@ -642,7 +656,7 @@ public final class JavaClient {
 
     private static void maybeReadOnly() throws Exception {
         Events events = new Events();
-        ZooKeeper zk = new ZooKeeper(freshRoot(), 8000, events, true);
+        ZooKeeper zk = new ZooKeeper(freshRoot(), SESSION_TIMEOUT_MS, events, true);
         events.await(KeeperState.SyncConnected);
         Checks.equal(ZooKeeper.States.CONNECTED, zk.getState());
         zk.create("/a", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);

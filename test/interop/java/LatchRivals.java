@@ -2,29 +2,47 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.apache.curator.retry.RetryNTimes;
+import org.apache.zookeeper.KeeperException;
 
 /**
- * Two clients want one LeaderLatch. Prints "holds" when the first leads. When the second leads, it prints how
- * many do. Arguments: host:port of the first, host:port of the second, path of the latch.
+ * Two clients want one LeaderLatch. Prints "holds" when the first leads. When the second leads, the first asks
+ * its server: "two holders" means that the server still shows its znode, "one holder" that it does not and that
+ * the first has stopped leading. Arguments: host:port of the first, host:port of the second, path of the latch.
  */
 public final class LatchRivals {
     public static void main(String[] args) throws Exception {
-        LeaderLatch first = latch(args[0], 4_000, args[2]);
+        CuratorFramework firstClient = connect(args[0], 4_000);
+        LeaderLatch first = new LeaderLatch(firstClient, args[2]);
+        first.start();
         first.await();
-        LeaderLatch second = latch(args[1], 30_000, args[2]);
+        String firstPath = first.getLastPathIsLeader();
+        LeaderLatch second = new LeaderLatch(connect(args[1], 30_000), args[2]);
+        second.start();
         System.out.println("holds");
         second.await();
-        System.out.println(first.hasLeadership() ? "two holders" : "one holder");
+        if (isShown(firstClient, firstPath)) {
+            System.out.println("two holders");
+        } else {
+            Checks.eventually("the first stops leading", () -> !first.hasLeadership());
+            System.out.println("one holder");
+        }
         System.out.flush();
         Runtime.getRuntime().halt(0);
     }
 
-    private static LeaderLatch latch(String address, int timeoutMs, String path) throws Exception {
+    private static CuratorFramework connect(String address, int timeoutMs) throws Exception {
         CuratorFramework client = CuratorFrameworkFactory.newClient(address, timeoutMs, timeoutMs, new RetryNTimes(100, 200));
         client.start();
         client.blockUntilConnected();
-        LeaderLatch latch = new LeaderLatch(client, path);
-        latch.start();
-        return latch;
+        return client;
+    }
+
+    /** Asks once, without Curator's retries. */
+    private static boolean isShown(CuratorFramework client, String path) throws Exception {
+        try {
+            return client.getZookeeperClient().getZooKeeper().exists(path, false) != null;
+        } catch (KeeperException.ConnectionLossException | KeeperException.SessionExpiredException noReply) {
+            return false;
+        }
     }
 }

@@ -58,11 +58,11 @@ public final class Logins {
         CountDownLatch ready = new CountDownLatch(1);
         KeeperState[] state = { KeeperState.Disconnected };
         ZKClientConfig config = new ZKClientConfig(configuration);
-        try (ZooKeeper client = new ZooKeeper(address, 10_000, event -> {
+        try (ZooKeeper client = new ZooKeeper(address, 40_000, event -> {
             state[0] = event.getState();
             if (state[0] != KeeperState.Disconnected) ready.countDown();
         }, config)) {
-            if (!ready.await(20, TimeUnit.SECONDS)) return "failed: no session";
+            if (!ready.await(60, TimeUnit.SECONDS)) return "failed: no session";
             // The session comes before the login, and the request waits for it.
             return idsOf(client);
         }
@@ -87,7 +87,7 @@ public final class Logins {
                 .retryPolicy(new RetryNTimes(2, 100))
                 .build()) {
                 client.start();
-                if (!client.blockUntilConnected(20, TimeUnit.SECONDS)) return "failed: no session";
+                if (!client.blockUntilConnected(60, TimeUnit.SECONDS)) return "failed: no session";
                 return idsOf(client.getZookeeperClient().getZooKeeper());
             }
         }

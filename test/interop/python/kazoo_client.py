@@ -60,7 +60,7 @@ class Clients:
         self.new(chroot="").create(self.root)
 
     def new(self, address=ADDRESS, chroot=None, **options):
-        options.setdefault("timeout", 8.0)
+        options.setdefault("timeout", 30.0)
         root = self.root if chroot is None else chroot
         client = KazooClient(hosts=address + root, **options)
         client.start(timeout=30)
@@ -300,7 +300,7 @@ def pipeline(clients):
 @check("after a lost connection, session, ephemerals and watches continue")
 def reconnect(clients):
     proxy = Proxy()
-    zk, other = clients.new(address=proxy.address, timeout=20.0), clients.new()
+    zk, other = clients.new(address=proxy.address), clients.new()
     states, datas = [], []
     zk.add_listener(states.append)
     zk.create("/e", ephemeral=True)
@@ -324,14 +324,18 @@ def expiry(clients):
     zk, other = clients.new(address=proxy.address, timeout=1.0), clients.new()
     states = []
     zk.add_listener(states.append)
-    zk.create("/e", ephemeral=True)
-    session = zk.client_id[0]
+
+    def create_ephemeral():
+        """Retries, because a busy machine may let so short a session expire at any moment."""
+        return KazooRetry(max_tries=50, max_delay=1)(zk.create, "/e-", ephemeral=True, sequence=True, include_data=True)
+
+    path, before = create_ephemeral()
     proxy.cut()
-    eventually("the ephemeral is deleted", lambda: other.exists("/e") is None)
+    eventually("the ephemeral is deleted", lambda: other.exists(path) is None)
     proxy.heal()
     eventually("lost", lambda: KazooState.LOST in states)
-    eventually("a new session", lambda: zk.connected and zk.client_id[0] != session)
-    zk.create("/e", ephemeral=True)
+    _, after = create_ephemeral()
+    equal(True, after.ephemeralOwner != before.ephemeralOwner)
 
 
 @check("server_version and four-letter commands answer")

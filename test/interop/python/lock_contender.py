@@ -20,7 +20,7 @@ class CuratorLock(Lock):
 
 
 kind, path, address = sys.argv[1:]
-client = KazooClient(hosts=address)
+client = KazooClient(hosts=address, timeout=30)
 client.start()
 client.ensure_path(path)
 holds = overlaps = 0

@@ -1,4 +1,5 @@
-"""Two clients want one lock. Prints "holds" when the first has it. When the second has it, it prints how many do.
+"""Two clients want one lock. Prints "holds" when the first has it. When the second has it, the first asks its server:
+"two holders" means that the server still shows its lock, "one holder" that it does not and has disconnected it.
 
 Arguments: host:port of the first, host:port of the second, path of the lock.
 """
@@ -11,9 +12,14 @@ from kazoo.client import KazooClient
 from kazoo.retry import KazooRetry
 
 first, second = KazooClient(sys.argv[1], timeout=4), KazooClient(sys.argv[2], timeout=30)
-first.start()
-second.start()
-first.Lock(sys.argv[3]).acquire()
+first.start(timeout=60)
+second.start(timeout=60)
+lock = first.Lock(sys.argv[3])
+KazooRetry(max_tries=-1, max_delay=0.2)(lock.acquire)
+disconnected = threading.Event()
+first.add_listener(lambda state: disconnected.set())
+if not first.connected:
+    disconnected.set()
 
 
 def stay_busy():
@@ -26,5 +32,11 @@ def stay_busy():
 threading.Thread(target=stay_busy, daemon=True).start()
 print("holds", flush=True)
 KazooRetry(max_tries=-1, max_delay=0.2)(second.Lock(sys.argv[3]).acquire)
-print("two holders" if first.connected else "one holder", flush=True)
+answer = first.exists_async(f"{lock.path}/{lock.node}")
+while not disconnected.is_set() and not answer.ready():
+    time.sleep(0.01)
+if answer.ready() and answer.successful() and answer.value is not None:
+    print("two holders", flush=True)
+elif disconnected.wait(30):
+    print("one holder", flush=True)
 os._exit(0)

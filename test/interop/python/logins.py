@@ -9,9 +9,9 @@ from kazoo.security import make_acl
 
 
 def ids_of(name, options):
-    client = KazooClient(timeout=6, connection_retry={"max_tries": 1}, **options)
+    client = KazooClient(timeout=30, connection_retry={"max_tries": 1}, **options)
     try:
-        client.start(timeout=10)
+        client.start(timeout=30)
         path = "/kazoo-" + name
         try:
             # In the place of "auth" the server puts all ids that it is sure of.

@@ -9,7 +9,7 @@ from kazoo.client import KazooClient
 from kazoo.recipe.barrier import Barrier, DoubleBarrier
 from kazoo.recipe.queue import LockingQueue
 
-client = KazooClient(hosts=sys.argv[1])
+client = KazooClient(hosts=sys.argv[1], timeout=30)
 client.start()
 
 counter = client.Counter("/kazoo/counter")
