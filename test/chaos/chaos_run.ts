@@ -306,7 +306,6 @@ export class ChaosRun {
         recording,
         ephemerals: `${layout.root}/ephemeral`,
         stepMsMax: boundMs,
-        expiryMsMax: this.#sessionTimeoutMs() * 3 + this.#options.tickMs * 4 + 5000,
       });
       violations = this.#judge.judge({ recording, txns: this.#logs.take(), trees });
     } catch (error) {

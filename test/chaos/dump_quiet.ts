@@ -1,7 +1,8 @@
 /** Stops the load and reads the trees of all servers, for the checkers. */
+import { within } from "../kit/wait.ts";
 import type { Znodes } from "../simulation/checkers/equal_trees.ts";
 import { dumpTree } from "./dump.ts";
-import { insist, within } from "./insist.ts";
+import { insist } from "./insist.ts";
 import type { LoadClient } from "./load_client.ts";
 import { outliveSessions } from "./outlive_sessions.ts";
 import type { Recording } from "./recording.ts";
@@ -16,8 +17,6 @@ export interface QuietOptions {
   readonly ephemerals: string;
   /** Time limit for each step, in ms. */
   readonly stepMsMax: number;
-  /** Time limit for the end of abandoned sessions, in ms. */
-  readonly expiryMsMax: number;
 }
 
 /** Attempts to read the trees while sessions still expire. */
@@ -25,8 +24,8 @@ const attemptsMax = 5;
 
 /** Reads every server's tree while no session ends: on a busy machine one may still expire. */
 export async function dumpQuiet(options: QuietOptions): Promise<ReadonlyMap<number, Znodes>> {
-  const { addresses, clients, recording, ephemerals, stepMsMax, expiryMsMax } = options;
-  await within(stepMsMax, "the answers to all requests", Promise.all(clients.map((one) => one.stop())));
+  const { addresses, clients, recording, ephemerals, stepMsMax } = options;
+  await within("the answers to all requests", Promise.all(clients.map((one) => one.stop())), stepMsMax);
   const liveCount = async () => {
     await Promise.all(
       clients.map((one) => insist(stepMsMax, "a round trip of every live session", () => one.settle())),
@@ -39,8 +38,7 @@ export async function dumpQuiet(options: QuietOptions): Promise<ReadonlyMap<numb
       servers: addresses.join(","),
       folder: ephemerals,
       recording,
-      lookMsMax: stepMsMax,
-      waitMsMax: expiryMsMax,
+      waitMsMax: stepMsMax,
     });
     const trees = new Map<number, Znodes>();
     for (const [index, address] of addresses.entries()) {

@@ -1,41 +1,19 @@
-/**
- * Waits with a time limit, and repeats requests after a lost connection: an ensemble may drop connections
- * again while it recovers.
- */
 import { ConnectionLossError, SessionExpiredError } from "../../mod.ts";
+import { until } from "../kit/wait.ts";
 
 /**
- * Rejects when `promise` takes longer than `ms`.
- *
- * @param what Waited for, for the message.
+ * Calls `run` again and again while it loses its connection or session, for `maxMs` at most: an ensemble may
+ * drop connections again while it recovers. `run` must be safe to repeat.
  */
-export async function within<T>(ms: number, what: string, promise: Promise<T>): Promise<T> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const late = new Promise<never>((_, fail) => {
-    timer = setTimeout(() => fail(new Error(`${what}: not within ${ms} ms`)), ms);
-  });
-  try {
-    return await Promise.race([promise, late]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-/**
- * Calls `run`, and calls it again if it fails because a connection was lost, for `ms` at most. `run` must be
- * safe to repeat.
- */
-export async function insist<T>(ms: number, what: string, run: () => Promise<T>): Promise<T> {
-  const endMs = performance.now() + ms;
-  for (;;) {
+export async function insist<T>(maxMs: number, what: string, run: () => Promise<T>): Promise<T> {
+  let lastError = "";
+  const { result } = await until(() => what + lastError, async () => {
     try {
-      return await within(Math.max(1, endMs - performance.now()), what, run());
+      return { result: await run() };
     } catch (error) {
       if (!(error instanceof ConnectionLossError) && !(error instanceof SessionExpiredError)) throw error;
-      if (performance.now() > endMs) {
-        throw new Error(`failed for ${ms} ms: ${what}; last: ${error.message}`);
-      }
-      await Bun.sleep(100);
+      lastError = `; last error: ${error.message}`;
     }
-  }
+  }, maxMs);
+  return result;
 }

@@ -3,11 +3,11 @@
  * `npm run chaos`: kills, pauses and isolates real servers under load, and checks every reply that clients
  * got.
  */
-import { spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { runProcessSync } from "../kit/process.ts";
+import { keepTempDir, makeTempDir } from "../kit/temporary.ts";
 import { type ChaosReport, ChaosRun } from "./chaos_run.ts";
 import { damageAgainAndAgain } from "./damage_run.ts";
 import { faults } from "./faults.ts";
@@ -110,19 +110,21 @@ if (!values.saturate && !values.damage) await enterMountNamespace();
 process.exit(await play());
 
 async function play(): Promise<number> {
-  const dir = mkdtempSync(join(tmpdir(), "zoon-chaos-"));
+  const dir = makeTempDir();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => process.exit(130));
   // Copied, so that a build during the run does not change it.
   const own = join(dir, "zoon");
   if (!values.apache) {
     copyFileSync(values.binary, own);
     // The executable may be older than src/: report its own version.
-    say(spawnSync(own, ["--version"], { encoding: "utf8" }).stdout.trim());
+    say(runProcessSync([own, "--version"]).out.trim());
   }
   const run = values.damage ? playDamage : values.saturate ? playLoad : playFaults;
   const good = await run(dir, own);
-  if (good && !values.keep) rmSync(dir, { recursive: true, force: true });
-  else say(`data and logs are kept in ${dir}`);
+  if (!good || values.keep) {
+    keepTempDir(dir);
+    say(`data and logs are kept in ${dir}`);
+  }
   return good ? 0 : 1;
 }
 

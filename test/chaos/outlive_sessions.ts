@@ -1,4 +1,5 @@
 import { connect } from "../../mod.ts";
+import { until } from "../kit/wait.ts";
 import { insist } from "./insist.ts";
 import type { Recording } from "./recording.ts";
 
@@ -8,9 +9,7 @@ export interface OutliveOptions {
   /** Parent of the ephemerals. */
   readonly folder: string;
   readonly recording: Recording;
-  /** Time limit for one look, in ms. */
-  readonly lookMsMax: number;
-  /** Time limit for all, in ms. A new leader gives each session its full timeout. */
+  /** In ms. A new leader gives each session its full timeout. */
   readonly waitMsMax: number;
 }
 
@@ -19,9 +18,8 @@ export interface OutliveOptions {
  * limit.
  */
 export async function outliveSessions(options: OutliveOptions): Promise<void> {
-  const { servers, folder, recording, lookMsMax, waitMsMax } = options;
+  const { servers, folder, recording, waitMsMax } = options;
   const live = new Set(recording.live.map(({ id }) => id));
-  const endMs = performance.now() + waitMsMax;
   const countLeft = async () => {
     await using zk = await connect(servers, { connectTimeoutMs: 20_000 });
     await zk.sync("/");
@@ -29,7 +27,6 @@ export async function outliveSessions(options: OutliveOptions): Promise<void> {
     const stats = await Promise.all(children.map((name) => zk.exists(`${folder}/${name}`)));
     return stats.filter((stat) => stat !== null && !live.has(stat.ephemeralOwner)).length;
   };
-  while (await insist(lookMsMax, "a look at the ephemerals", countLeft) > 0 && performance.now() < endMs) {
-    await Bun.sleep(200);
-  }
+  const haveEnded = async () => await insist(waitMsMax, "a look at the ephemerals", countLeft) === 0;
+  await until("abandoned sessions to expire", haveEnded, waitMsMax).catch(() => {});
 }

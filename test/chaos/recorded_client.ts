@@ -102,6 +102,7 @@ class Recorder implements Socket, SocketEvents {
   readonly #sent = new FrameSplitter(frameBytesMax);
   readonly #received = new FrameSplitter(frameBytesMax);
   readonly #pending: Operation[] = [];
+  readonly #openedMs = performance.now();
   /** The session that the client asked to continue; null before its first frame. */
   #asked: bigint | null = null;
   #session = 0n;
@@ -226,7 +227,7 @@ class Recorder implements Socket, SocketEvents {
     }
     this.#session = sessionId;
     this.#onSession(sessionId);
-    this.#recording.beginSession(this.#client, sessionId, timeoutMs);
+    this.#recording.beginSession(this.#client, sessionId, timeoutMs, performance.now(), this.#openedMs);
     this.#tell("connected");
   }
 

@@ -16,6 +16,9 @@ export interface SessionRecord {
   readonly client: string;
   readonly id: bigint;
   readonly timeoutMs: number;
+  /** When its client asked for it. The session began between this time and `beganMs`. */
+  readonly askedMs: number;
+  /** When its client read the answer. */
   readonly beganMs: number;
   /** Infinity while it lives. */
   endedMs: number;
@@ -71,9 +74,9 @@ export class Recording {
     session.endedMs = atMs;
   }
 
-  beginSession(client: string, id: bigint, timeoutMs: number, beganMs: number = performance.now()): void {
+  beginSession(client: string, id: bigint, timeoutMs: number, beganMs: number, askedMs = beganMs): void {
     if (this.sessions.has(id)) return;
-    this.sessions.set(id, { client, id, timeoutMs, beganMs, endedMs: Infinity, how: "live" });
+    this.sessions.set(id, { client, id, timeoutMs, askedMs, beganMs, endedMs: Infinity, how: "live" });
   }
 
   /** Begins a period in which an old leader may not know of a new one. */

@@ -59,7 +59,7 @@ export class SessionTimes implements Checker {
     const expiredMs = mayBeWrong ? this.#clock.findCommittedEndMs(id) : this.#clock.nowMs();
     // If a follower dies, the leader does not learn which clients were active since its last ping, half a
     // tick ago at most.
-    const heardMs = this.#heardMs.get(id) ?? session.beganMs;
+    const heardMs = this.#heardMs.get(id) ?? session.askedMs;
     const earlyMs = heardMs + session.timeoutMs - this.#clock.tickMs - expiredMs;
     if (earlyMs <= 0) return;
     this.#fail(

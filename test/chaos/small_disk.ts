@@ -1,7 +1,8 @@
 /** A small disk that can be filled: a tmpfs in this process's own mount namespace. */
-import { spawn, spawnSync } from "node:child_process";
 import { closeSync, cpSync, existsSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import { onCleanUp } from "../kit/clean_up.ts";
+import { runProcessSync, startProcess } from "../kit/process.ts";
 
 /** Size of the disk: room for a dozen snapshots and preallocated logs. */
 const sizeMb = 512;
@@ -13,13 +14,15 @@ const insideVariable = "ZOON_CHAOS_NAMESPACE";
  */
 export async function enterMountNamespace(): Promise<void> {
   const flags = process.getuid?.() === 0 ? ["--mount"] : ["--mount", "--map-root-user"];
-  if (process.env[insideVariable] === "1" || spawnSync("unshare", [...flags, "true"]).status !== 0) return;
-  const child = spawn("unshare", [...flags, process.execPath, ...process.argv.slice(1)], {
-    stdio: "inherit",
-    env: { ...process.env, [insideVariable]: "1" },
+  if (process.env[insideVariable] === "1" || runProcessSync(["unshare", ...flags, "true"]).code !== 0) return;
+  const child = startProcess(["unshare", ...flags, process.execPath, ...process.argv.slice(1)], {
+    output: "inherit",
+    env: { [insideVariable]: "1" },
   });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));
-  process.exit(await new Promise<number>((done) => child.on("exit", (code) => done(code ?? 130))));
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    process.on(signal, () => child.signal(signal));
+  }
+  process.exit((await child.ended).code);
 }
 
 export class SmallDisk {
@@ -27,6 +30,7 @@ export class SmallDisk {
 
   private constructor(dir: string) {
     this.#dir = dir;
+    onCleanUp(() => this.unmount());
   }
 
   /** Mounts one at `dir`; null outside the namespace, or if that is not permitted. */
@@ -34,7 +38,7 @@ export class SmallDisk {
     if (process.env[insideVariable] !== "1") return null;
     mkdirSync(dir, { recursive: true });
     const words = ["-t", "tmpfs", "-o", `size=${sizeMb}m`, "tmpfs", dir];
-    return spawnSync("mount", words, { stdio: "ignore" }).status === 0 ? new SmallDisk(dir) : null;
+    return runProcessSync(["mount", ...words]).code === 0 ? new SmallDisk(dir) : null;
   }
 
   /** Fills the disk. */
@@ -65,7 +69,7 @@ export class SmallDisk {
    * node_disk.ts).
    */
   unmount(): void {
-    spawnSync("umount", ["-l", this.#dir], { stdio: "ignore" });
+    runProcessSync(["umount", "-l", this.#dir]);
   }
 
   get #filler(): string {

@@ -3,10 +3,11 @@
  * `npm run chaos` runs longer and with every kind of fault.
  */
 import { describe, expect, test } from "bun:test";
+import { randomInt } from "node:crypto";
 import { resolve } from "node:path";
 import type { ChaosReport } from "../chaos/chaos_run.ts";
 import { runLocks } from "../chaos/lock_run.ts";
-import { runProcess } from "../kit/process.ts";
+import { startProcess } from "../kit/process.ts";
 
 const script = resolve(import.meta.dir, "../chaos/main.ts");
 const kinds = [
@@ -16,52 +17,64 @@ const kinds = [
   "leader hears",
   "kill majority",
 ];
-const minutes = "0.5";
+const runsMax = 6;
+const timeoutMs = 900_000;
 
-/** A slow machine does less in the same time, so a test may need several runs. Each of them must pass. */
-const runsTimeoutMs = 600_000;
-
-async function runChaos(...more: string[]): Promise<ChaosReport> {
-  const args = ["--minutes", minutes, "--faults", kinds.join(","), "--json", ...more];
-  const { code, out, err } = await runProcess([process.execPath, script, ...args]);
-  expect(code, err + out).toBe(0);
-  const report: ChaosReport = JSON.parse(out);
+/** Runs chaos with a new seed, and expects that no promise is broken. */
+async function expectGoodRun(flags: readonly string[]): Promise<ChaosReport> {
+  const words = ["--seed", `${randomInt(2 ** 31)}`, "--minutes", "0.5", ...flags, "--faults"];
+  const toRepeat = `npm run chaos -- ${words.join(" ")} "${kinds}"`;
+  // It is printed first, in case the run hangs.
+  console.log(toRepeat);
+  const command = [process.execPath, script, ...words, `${kinds}`, "--json"];
+  const { code, out, err } = await startProcess(command, { ownGroup: true }).ended;
+  expect(code, `${toRepeat}\n${err}`).toBe(0);
+  const report = JSON.parse(out) as ChaosReport;
   expect(report.violations).toEqual([]);
   expect(report.passed).toBeGreaterThan(8);
   return report;
 }
 
-/** Goes on until the checkers have had enough to judge. */
-async function runEnoughChaos(...more: string[]): Promise<void> {
+/** Goes on until the checkers had enough to judge. A busy machine needs more than one run for that. */
+async function expectPromisesKept(...flags: string[]): Promise<void> {
   const faults = new Set<string>();
-  let elections = 0;
-  let writes = 0;
-  while (faults.size < 3 || elections < 2 || writes < 100) {
-    const report = await runChaos(...more);
+  let [elections, writes] = [0, 0];
+  for (let run = 0; run < runsMax; run++) {
+    const report = await expectGoodRun(flags);
     for (const name of Object.keys(report.faults)) faults.add(name);
     elections += report.elections;
     writes += report.operations.writesAcknowledged;
+    if (faults.size > 2 && elections > 1 && writes > 100) return;
   }
+  throw new Error(
+    `${runsMax} runs had ${faults.size} kinds of faults, ${elections} elections and ${writes} writes`,
+  );
 }
 
 describe.skipIf(process.platform === "win32")("an ensemble of real processes keeps its promises", () => {
-  test("while they are killed and paused, and the links between them are cut", async () => {
-    await runEnoughChaos();
-  }, runsTimeoutMs);
-
-  test.skipIf(process.platform !== "linux")("with workers", async () => {
-    await runEnoughChaos("--workers", "2");
-  }, runsTimeoutMs);
+  test(
+    "while they are killed and paused, and the links between them are cut",
+    () => expectPromisesKept(),
+    timeoutMs,
+  );
+  test.skipIf(process.platform !== "linux")(
+    "with workers",
+    () => expectPromisesKept("--workers", "2"),
+    timeoutMs,
+  );
 });
 
 test.skipIf(process.platform === "win32")(
   "no write is lost under a lock whose holders are killed, paused and cut off",
   async () => {
-    for (let seed = 3, additions = 0; additions <= 20; seed++) {
-      const report = await runLocks({ seed, durationMs: 15_000, holders: 4, say: () => {} });
-      expect(report.troubles).toEqual([]);
-      additions += report.additions;
-    }
+    const { troubles, additions } = await runLocks({
+      seed: 3,
+      durationMs: 15_000,
+      holders: 4,
+      say: () => {},
+    });
+    expect(troubles).toEqual([]);
+    // At the end, the run waits until each holder has added ten times.
+    expect(additions).toBeGreaterThanOrEqual(40);
   },
-  runsTimeoutMs,
 );

@@ -95,7 +95,6 @@ export class EnsembleLoad {
         recording: this.#recording,
         ephemerals: `${this.#layout!.root}/ephemeral`,
         stepMsMax: timeoutMs,
-        expiryMsMax: tickMs * (sessionTicks * 3 + 4),
       });
       const judge = new Judge({ tickMs, staleMs: null });
       const violations = judge.judge({ recording: this.#recording, txns: this.#logs.take(), trees })

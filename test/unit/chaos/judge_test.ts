@@ -323,7 +323,7 @@ test("An early expiry is excused only for Apache, and only if the session began 
 });
 
 test("Only a server's word is excused: a session must not be ended early, and its client must not give up early", () => {
-  /** @param endsAfterMs How long after the client's end a reply proves that the session's end was committed. */
+  /** @param endsAfterMs When a reply proves the session's end committed, counted from the client's end. */
   const isReported = (how: "told expired" | "gave up", endsAfterMs: number | "before") => {
     const round = new Round();
     round.recording.disturbances.push({ name: "pause", beganMs: 0, endedMs: 50 });
@@ -344,4 +344,15 @@ test("Only a server's word is excused: a session must not be ended early, and it
   expect(isReported("told expired", 2000)).toBe(false);
   expect([isReported("told expired", "before"), isReported("told expired", 500), isReported("gave up", 2000)])
     .toEqual([true, true, true]);
+});
+
+test("A session's timeout counts from its client's request, because the client may read the answer late", () => {
+  const round = new Round();
+  const carol = 0x300n;
+  round.recording.beginSession("client3", carol, 3000, 2000, 0);
+  round.txn(opens, carol);
+  round.nowMs += 3000;
+  round.txn(ends, carol);
+  round.end(carol, "told expired");
+  expect(round.judge()).toEqual([]);
 });
