@@ -25,14 +25,14 @@ const options = benchCommand("bench:locks", about).option("--rounds <n>", "round
   .parse().opts();
 
 await runBench("bench:locks", options, async (rig) => {
-  const { command, args } = javaProgram("LockBench", ensureCurator59(), []);
+  const lockBench = javaProgram("LockBench", ensureCurator59(), { jvmFlags: [] });
   await using server = await startServer(rig, "zoon", { cfg: { maxClientCnxns: "0" }, flags: [] });
   await using zoon = startChild([
     process.execPath,
     resolve(import.meta.dir, "lock_client.ts"),
     server.address,
   ]);
-  await using curator = startChild([command, ...args, server.address]);
+  await using curator = startChild([...lockBench, server.address]);
   for (const side of [zoon, curator]) await side.line(/^ready$/);
   const rows: Row[] = [];
   for (const [measure, name] of Object.entries(measures)) {

@@ -4,7 +4,7 @@
  */
 import { Option } from "@commander-js/extra-typings";
 import { markdownTable } from "../cli/bench/report/formats.ts";
-import { alike, createEnsemble, sampleCfg, startLedByLast } from "../test/kit/ensemble.ts";
+import { alike, createEnsemble, sampleCfg, startLedBy } from "../test/kit/ensemble.ts";
 import { othersThan } from "../test/kit/leader_faults.ts";
 import { benchCommand, runBench } from "./command.ts";
 import type { Rig } from "./rig.ts";
@@ -24,7 +24,7 @@ async function cellOf(rig: Rig, side: Side, failure: Failure, showsLogs: boolean
   });
   useHostNames(ensemble);
   failure.prepare?.(ensemble, cleanup);
-  let leader = await (failure.leader === "server 3" ? startLedByLast(ensemble) : ensemble.start());
+  let leader = await (failure.leader === "server 3" ? startLedBy(ensemble, 3) : ensemble.start());
   if (failure.leader === "not server 3" && leader.id === 3) {
     await leader.kill();
     await ensemble.settled();

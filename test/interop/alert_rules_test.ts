@@ -1,10 +1,10 @@
 /** The alerts that we ship, as Prometheus' own tool evaluates them. */
-import { spawnSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { root } from "../../packaging/repository.ts";
-import { freshPath } from "../e2e/process.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 import { ensurePrometheus } from "./prometheus_install.ts";
 
 /** Values of a server's metrics, as promtool writes series. A name may have labels. */
@@ -171,14 +171,9 @@ test("each alert fires when it should, and at no other time", () => {
         })),
     }],
   }));
-  const directory = freshPath();
-  mkdirSync(directory);
-  const file = join(directory, "test.yml");
+  const file = makeTempPath("test.yml");
   writeFileSync(file, JSON.stringify({ rule_files: [join(root, "packaging/monitoring/alerts.yml")], tests }));
   const promtool = join(dirname(ensurePrometheus()), "promtool");
-  const { status, stdout, stderr } = spawnSync(promtool, ["test", "rules", file], { encoding: "utf8" });
-  expect({ status, output: stdout + stderr }).toEqual({
-    status: 0,
-    output: expect.stringContaining("SUCCESS"),
-  });
-}, 300_000);
+  const { code, out, err } = runProcessSync([promtool, "test", "rules", file]);
+  expect({ code, output: out + err }).toEqual({ code: 0, output: expect.stringContaining("SUCCESS") });
+});

@@ -7,9 +7,9 @@
  *   although its pom calls them "provided" or optional. Kept in `.cache/apache/<release>/lib`, which git
  *   ignores. 3.10 needs Java 17.
  */
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { ensureCached, ensureDebianPackages, ensureProgram, runMaven } from "./install.ts";
 
 /** The versions of Apache ZooKeeper that the suites run against, oldest first. */
 export const apacheVersions = ["3.8", "3.9", "3.10"] as const;
@@ -19,6 +19,15 @@ export type ApacheVersion = typeof apacheVersions[number];
 /** The release that each version from Maven Central stands for. */
 export const apacheReleases = { "3.9": "3.9.7", "3.10": "3.10.0" } as const;
 
+/** Flags of a JVM that lives for seconds: optimizing and verifying its classes would only cost CPU time. */
+export const quickJvmFlags: readonly string[] = [
+  "-XX:TieredStopAtLevel=1",
+  "-XX:+UseSerialGC",
+  "-XX:-UsePerfData",
+  "-XX:+UnlockDiagnosticVMOptions",
+  "-XX:-BytecodeVerificationRemote",
+];
+
 /** What a JVM needs to run Apache's server or client. */
 export interface ApacheInstall {
   version: ApacheVersion;
@@ -26,7 +35,6 @@ export interface ApacheInstall {
   classpath: string;
 }
 
-const repositoryRoot = resolve(import.meta.dir, "../..");
 const debianJars = "/usr/share/java";
 const debianNeeded = ["zookeeper.jar", "slf4j-api.jar", "slf4j-simple.jar"];
 
@@ -64,30 +72,17 @@ const dependenciesByVersion = {
  * @throws {Error} When Java, apt-get or Maven are missing or fail; the message says what to install by hand.
  */
 export function ensureApache(version: ApacheVersion): ApacheInstall {
-  const classpath = version === "3.8" ? ensureDebian() : ensureMaven(version);
-  if (!succeeds("java", ["-version"])) {
-    if (!aptInstall(["default-jre-headless"]) || !succeeds("java", ["-version"])) {
-      throw new Error(`Apache ZooKeeper ${version} needs a Java runtime (Debian: default-jre-headless)`);
-    }
-  }
-  return { version, classpath };
+  ensureProgram("java", "default-jre-headless");
+  return { version, classpath: version === "3.8" ? ensureDebian() : ensureMaven(version) };
 }
 
 function ensureDebian(): string {
-  const missing = () => debianNeeded.filter((jar) => !existsSync(join(debianJars, jar)));
-  if (missing().length > 0) {
-    const installed = aptInstall(["zookeeper", "libzookeeper-java", "libslf4j-java"]);
-    if (!installed || missing().length > 0) {
-      throw new Error(
-        `Apache ZooKeeper 3.8 is not here (${missing().join(", ")} missing in ${debianJars}); ` +
-          "install the Debian packages zookeeper, libzookeeper-java and libslf4j-java, " +
-          "or run this as root where apt-get reaches its archive",
-      );
-    }
-  }
-  return ["zookeeper", "slf4j-simple", ...nettyForTls].map((name) => join(debianJars, `${name}.jar`)).join(
-    ":",
+  ensureDebianPackages(
+    ["zookeeper", "libzookeeper-java", "libslf4j-java"],
+    () => debianNeeded.every((jar) => existsSync(join(debianJars, jar))),
   );
+  const names = ["zookeeper", "slf4j-simple", ...nettyForTls];
+  return names.map((name) => join(debianJars, `${name}.jar`)).join(delimiter);
 }
 
 function ensureMaven(version: keyof typeof apacheReleases): string {
@@ -107,36 +102,19 @@ function ensureMaven(version: keyof typeof apacheReleases): string {
  * @returns Their class path.
  */
 export function mavenJars(name: string, coordinates: string[]): string {
-  const home = join(repositoryRoot, ".cache", name);
-  const lib = join(home, "lib");
-  if (!existsSync(lib)) {
-    if (!succeeds("mvn", ["-version"]) && !aptInstall(["maven"])) {
-      throw new Error(`${coordinates[0]} comes from Maven Central: install Maven (Debian: maven)`);
-    }
-    mkdirSync(home, { recursive: true });
-    const pom = join(home, "pom.xml");
+  const lib = ensureCached(join(name, "lib"), (directory) => {
+    const pom = join(directory, "pom.xml");
     writeFileSync(pom, pomOf(coordinates));
-    // Filled under another name and renamed, so that an interrupted download does not look complete.
-    const partial = join(home, `lib.${process.pid}.part`);
-    const run = spawnSync("mvn", [
-      "-q",
-      "-B",
+    runMaven(
       "-f",
       pom,
       "dependency:copy-dependencies",
       "-DincludeScope=runtime",
-      `-DoutputDirectory=${partial}`,
-    ], { encoding: "utf8" });
-    if (run.status !== 0) {
-      rmSync(partial, { recursive: true, force: true });
-      throw new Error(`Maven could not fetch ${coordinates[0]}:\n${run.stdout}${run.stderr}`);
-    }
-    if (existsSync(lib)) rmSync(partial, { recursive: true, force: true });
-    else renameSync(partial, lib);
-  }
-  return readdirSync(lib).filter((name) => name.endsWith(".jar")).sort().map((name) => join(lib, name)).join(
-    ":",
-  );
+      `-DoutputDirectory=${directory}`,
+    );
+  });
+  const jars = readdirSync(lib).filter((file) => file.endsWith(".jar")).sort();
+  return jars.map((jar) => join(lib, jar)).join(delimiter);
 }
 
 function pomOf(coordinates: string[]): string {
@@ -155,20 +133,4 @@ function pomOf(coordinates: string[]): string {
     `</project>`,
     ``,
   ].join("\n");
-}
-
-/** True when a command runs and exits 0. */
-export function succeeds(command: string, args: string[]): boolean {
-  return spawnSync(command, args, { stdio: "ignore" }).status === 0;
-}
-
-/** Installs Debian packages when we are root and apt-get is here; false when that did not work. */
-export function aptInstall(packages: string[]): boolean {
-  if (process.getuid?.() !== 0 || !succeeds("apt-get", ["--version"])) return false;
-  // The packages would start a system-wide server on 2181; `--no-install-recommends` leaves the init script
-  // out.
-  const install = ["install", "-y", "--no-install-recommends", ...packages];
-  const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-  const run = () => spawnSync("apt-get", install, { stdio: "ignore", env }).status === 0;
-  return run() || (succeeds("apt-get", ["update"]) && run());
 }

@@ -7,8 +7,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { connect } from "../../mod.ts";
 import { sessionPassword } from "../../src/protocol/session_id.ts";
-import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
+import { type Ensemble, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import type { Flavor } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import { WireSession } from "../wire/session.ts";
 import { caughtUp, expectSameTrees, lastSync, writeSome } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
@@ -53,10 +54,11 @@ async function startWithStrayLast(servers: Ensemble): Promise<void> {
 
 /** Compares the numbers of znodes. That needs no session, so an idle ensemble stays idle. */
 async function expectSameCounts(servers: Ensemble): Promise<void> {
-  const counts = await Promise.all(
-    servers.running.map(async (member) => /^Node count: (\d+)$/m.exec(await member.word("srvr"))![1]),
+  const countZnodes = async (member: Member) => /^Node count: (\d+)$/m.exec(await member.word("srvr"))![1];
+  await until(
+    "equal numbers of znodes",
+    async () => new Set(await Promise.all(servers.running.map(countZnodes))).size === 1,
   );
-  expect(counts).toEqual(counts.map(() => counts[0]));
 }
 
 async function restart(servers: Ensemble, id: number): Promise<void> {
@@ -76,57 +78,57 @@ for (const peer of peers) {
   for (const [name, prepare] of Object.entries(cases)) {
     test.skipIf(target !== "zoon")(
       `a follower of ${peer} ${name} gets a snapshot that is newer than its uncommitted txns`,
-      async () => {
-        await using servers = await createEnsemble(["zoon", "zoon", peer]);
-        await startWithStrayLast(servers);
-        const apache = servers.member(3);
-        await prepare(servers);
-        expect(lastSync(apache, await servers.start(3))).toBe("SNAP");
-        await expectSameCounts(servers);
-        await restart(servers, 3);
-        await expectSameCounts(servers);
+      () =>
+        withEnsemble(["zoon", "zoon", peer], {}, async (servers) => {
+          await startWithStrayLast(servers);
+          const apache = servers.member(3);
+          await prepare(servers);
+          expect(lastSync(apache, await servers.start(3))).toBe("SNAP");
+          await expectSameCounts(servers);
+          await restart(servers, 3);
+          await expectSameCounts(servers);
 
-        // Server 2 lags while Apache's server restarts and leads.
-        await servers.member(2).stop();
-        await servers.settled();
-        await writeSome(apache, 5);
-        await caughtUp(servers);
-        await Promise.all(servers.running.map((member) => member.kill()));
-        expect(await servers.start(2, 3)).toBe(apache);
-        await writeSome(apache, 5);
-        await servers.start(1);
-        // Server 2 may have noticed a wrong digest, and then have asked for a snapshot.
-        expect(stray in await expectSameTrees(servers, { digests: false })).toBe(false);
-      },
+          // Server 2 lags while Apache's server restarts and leads.
+          await servers.member(2).stop();
+          await servers.settled();
+          await writeSome(apache, 5);
+          await caughtUp(servers);
+          await Promise.all(servers.running.map((member) => member.kill()));
+          await startLedBy(servers, 3, [2, 3]);
+          await writeSome(apache, 5);
+          await servers.start(1);
+          // Server 2 may have noticed a wrong digest, and then have asked for a snapshot.
+          expect(stray in await expectSameTrees(servers, { digests: false })).toBe(false);
+        }),
     );
   }
   if (!isLong) continue;
 
   test.skipIf(target !== "zoon")(
     `an observer master of ${peer} gets the answers about sessions in order`,
-    async () => {
-      await using servers = await createEnsemble([peer, "zoon", "zoon", { flavor: peer, isObserver: true }]);
-      servers.configure({ observerMasterPort: String(await freePort()) });
-      await servers.start(2, 3);
-      await servers.start(1);
-      await servers.start(4);
-      const open = await Promise.all(Array.from({ length: 20 }, () => WireSession.open(servers.member(2))));
-      const resume = (sessionId: bigint) =>
-        WireSession.tryOpen(servers.member(4), { sessionId, password: sessionPassword(sessionId) });
-      // Open and unknown sessions alternate.
-      const resumed = await Promise.all(open.flatMap(({ id }) => [resume(id), resume(id + 1000n)]));
-      expect(resumed.map(({ answer }) => answer.timeoutMs > 0)).toEqual(open.flatMap(() => [true, false]));
-    },
+    () =>
+      withEnsemble([peer, "zoon", "zoon", { flavor: peer, isObserver: true }], {}, async (servers) => {
+        servers.configure({ observerMasterPort: String(await freePort()) });
+        await servers.start(2, 3);
+        await servers.start(1);
+        await servers.start(4);
+        const open = await Promise.all(Array.from({ length: 20 }, () => WireSession.open(servers.member(2))));
+        const resume = (sessionId: bigint) =>
+          WireSession.tryOpen(servers.member(4), { sessionId, password: sessionPassword(sessionId) });
+        // Open and unknown sessions alternate.
+        const resumed = await Promise.all(open.flatMap(({ id }) => [resume(id), resume(id + 1000n)]));
+        expect(resumed.map(({ answer }) => answer.timeoutMs > 0)).toEqual(open.flatMap(() => [true, false]));
+      }),
   );
 
   test.skipIf(target !== "zoon")(
     `an observer of ${peer} gets a snapshot that is newer than its uncommitted txns`,
-    async () => {
-      await using servers = await createEnsemble(["zoon", "zoon", { flavor: peer, isObserver: true }]);
-      await startWithStrayLast(servers);
-      expect(lastSync(servers.member(3), await servers.start(3))).toBe("SNAP");
-      await restart(servers, 3);
-      expect(stray in await expectSameTrees(servers)).toBe(false);
-    },
+    () =>
+      withEnsemble(["zoon", "zoon", { flavor: peer, isObserver: true }], {}, async (servers) => {
+        await startWithStrayLast(servers);
+        expect(lastSync(servers.member(3), await servers.start(3))).toBe("SNAP");
+        await restart(servers, 3);
+        expect(stray in await expectSameTrees(servers)).toBe(false);
+      }),
   );
 }

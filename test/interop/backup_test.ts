@@ -2,31 +2,24 @@
  * Backups and Apache's servers: one starts from a restored backup, and backups are saved from it while it
  * runs.
  */
-import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
-import { mkdirSync } from "node:fs";
+import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
-import { freshPath, runZoon } from "../e2e/process.ts";
-import { type RunningServer, startServer } from "../kit/server.ts";
+import { startServer } from "../kit/server.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { runZoon } from "../kit/zoon.ts";
 
-setDefaultTimeout(90_000);
-
-const files = freshPath();
-mkdirSync(files);
-let apache: RunningServer | undefined;
-afterAll(() => apache?.kill());
+const files = makeTempDir();
 
 async function zoon(...words: string[]): Promise<Record<string, unknown>> {
-  const run = runZoon([...words, "--json"]);
-  expect(await run.ended, run.stderr()).toEqual({ code: 0, signal: null });
-  return JSON.parse(run.stdout());
+  return JSON.parse((await runZoon([...words, "--json"], { mustSucceed: true })).out);
 }
 
 test("Apache starts from a restored backup, and its own data can be saved", async () => {
-  const old = freshPath();
+  const old = makeTempPath();
   const server = await startServer({ cfg: null, dataDir: old });
-  const before = await connect(`127.0.0.1:${server.port}`);
+  const before = await connect(server.address);
   const acl = [{ scheme: "digest", id: "bob:hash", perms: 1 }, { scheme: "world", id: "anyone", perms: 31 }];
   await before.create("/app", "one", { acl });
   await before.create("/app/mine", "", { mode: "ephemeral" });
@@ -34,7 +27,7 @@ test("Apache starts from a restored backup, and its own data can be saved", asyn
   await zoon("backup", "save", old, file);
   await before.close();
   await server.stop();
-  const dataDir = freshPath();
+  const dataDir = makeTempPath();
   const restored = await zoon("backup", "restore", file, dataDir);
 
   const adminPort = String(await freePort());
@@ -43,7 +36,7 @@ test("Apache starts from a restored backup, and its own data can be saved", asyn
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": adminPort,
   };
-  apache = await startServer({ flavor: "apache-3.10", dataDir, cfg });
+  await using apache = await startServer({ flavor: "apache-3.10", dataDir, cfg });
   const after = await connect(apache.address);
   expect((await after.getChildren("/app")).children).toEqual([]);
   expect((await after.getAcl("/app")).acl).toEqual(acl);

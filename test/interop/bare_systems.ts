@@ -5,23 +5,20 @@
  * Alpine from a Python package that was built there and carries it. That library needs a musl of 1.2.4 or
  * newer, which Debian has since version 13.
  */
-import { execFile, spawnSync } from "node:child_process";
 import {
   copyFileSync,
   cpSync,
-  existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  renameSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import { unzipSync } from "fflate";
-import { root } from "../../packaging/repository.ts";
+import { runProcess, runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { ensureCached, runApt, runPip, unpackDebianPackages } from "./install.ts";
 
 const debianRelease = "trixie";
 /** Has `libstdc++` and `libgcc_s` of Alpine 3.20. */
@@ -37,7 +34,8 @@ export function makeBareSystem(system: System, directory: string): void {
   }
   const busybox = join(directory, "bin", "busybox");
   copyFileSync(join(packages, "debian/usr/bin/busybox"), busybox);
-  const applets = run(directory, busybox, "--list").split("\n").filter((name) => !/^$|busybox/.test(name));
+  const { out } = runProcessSync([busybox, "--list"], { mustSucceed: true });
+  const applets = out.split("\n").filter((name) => !/^$|busybox/.test(name));
   for (const name of applets) symlinkSync("busybox", join(directory, "bin", name));
   if (system === "Debian") {
     cpSync(join(packages, "debian/usr/lib/x86_64-linux-gnu"), join(directory, "lib/x86_64-linux-gnu"), {
@@ -69,81 +67,59 @@ export function addCppLibrary(directory: string): void {
  * Runs a shell script as root of a system, up to its first failure. Its processes end with it.
  * @returns What it printed.
  */
-export function runOn(directory: string, script: string): Promise<string> {
+export async function runOn(directory: string, script: string): Promise<string> {
   const prepare = `
     mount -t proc proc "$0/proc"
     mount --rbind /dev "$0/dev"
     exec chroot "$0" /bin/sh -ec "$1" 2>&1`;
-  const { promise, resolve } = Promise.withResolvers<string>();
-  execFile(
-    "unshare",
-    ["--mount", "--pid", "--fork", "--kill-child", "sh", "-ec", prepare, directory, script],
-    {
-      timeout: 60_000,
-      // unshare ignores the others while its child runs.
-      killSignal: "SIGKILL",
-      env: { PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/root" },
-    },
-    (error, stdout, stderr) => resolve(`${stdout}${stderr}${error === null ? "" : `\n${error.message}`}`),
-  );
-  return promise;
-}
-
-function run(cwd: string, command: string, ...args: string[]): string {
-  const { status, stdout, stderr, error } = spawnSync(command, args, { cwd, encoding: "utf8" });
-  if (status !== 0) throw new Error(`${command} ${args.join(" ")} failed: ${error?.message ?? stderr}`);
-  return stdout;
+  const unshare = ["unshare", "--mount", "--pid", "--fork", "--kill-child"];
+  const { code, out, err } = await runProcess([...unshare, "sh", "-ec", prepare, directory, script], {
+    env: { PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/root" },
+    replacesEnv: true,
+    timeoutMs: 300_000,
+  });
+  return `${out}${err}${code === 0 ? "" : `\nThe script ended with code ${code}`}`;
 }
 
 /** @returns A directory with the files of the packages, kept in .cache. */
 function ensurePackages(): string {
-  const home = join(root, ".cache", "bare-systems");
-  if (existsSync(home)) return home;
-  mkdirSync(dirname(home), { recursive: true });
-  const partial = mkdtempSync(`${home}.part-`);
-  try {
-    downloadDebian(partial, ["busybox-static", "libc6", "musl"]);
-    downloadAlpine(partial);
-    renameSync(partial, home);
-  } finally {
-    rmSync(partial, { recursive: true, force: true });
-  }
-  return home;
+  return ensureCached("bare-systems", (directory) => {
+    for (const name of ["debian", "alpine"]) mkdirSync(join(directory, name));
+    downloadDebian(join(directory, "debian"), ["busybox-static", "libc6", "musl"]);
+    downloadAlpine(join(directory, "alpine"));
+  });
 }
 
 /** Uses lists of its own, so that the packages of this machine stay as they are. */
 function downloadDebian(directory: string, packages: readonly string[]): void {
-  const mirrors = run(directory, "apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian");
-  const lists = join(directory, "lists");
+  const mirrors = runApt(["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
+  const scratch = makeTempDir();
+  const lists = join(scratch, "lists");
   mkdirSync(join(lists, "partial"), { recursive: true });
-  const sources = join(directory, "sources.list");
+  const sources = join(scratch, "sources.list");
   const key = "/usr/share/keyrings/debian-archive-keyring.gpg";
   writeFileSync(sources, `deb [signed-by=${key}] ${mirrors.split("\n")[0]} ${debianRelease} main\n`);
   const options = [
     `Dir::Etc::SourceList=${sources}`,
     "Dir::Etc::SourceParts=-",
     `Dir::State::Lists=${lists}`,
-    `Dir::Cache=${directory}`,
+    `Dir::Cache=${scratch}`,
     "APT::Sandbox::User=root",
     "Acquire::Languages=none",
   ].flatMap((option) => ["-o", option]);
-  run(directory, "apt-get", ...options, "update");
-  run(directory, "apt-get", ...options, "download", ...packages);
-  for (const file of readdirSync(directory).filter((name) => name.endsWith(".deb"))) {
-    run(directory, "dpkg-deb", "--extract", file, "debian");
-  }
-  rmSync(lists, { recursive: true });
+  runApt([...options, "update"]);
+  unpackDebianPackages(packages, directory, options);
 }
 
 function downloadAlpine(directory: string): void {
   const { name, version, platform, python } = wheel;
   const kind = ["--only-binary=:all:", "--platform", platform, "--python-version", python];
-  run(directory, "python3", "-m", "pip", "download", "--no-deps", ...kind, `${name}==${version}`);
-  const file = readdirSync(directory).find((each) => each.endsWith(".whl"))!;
-  mkdirSync(join(directory, "alpine"));
-  for (const [path, bytes] of Object.entries(unzipSync(readFileSync(join(directory, file))))) {
+  const scratch = makeTempDir();
+  runPip("download", "--no-deps", "--dest", scratch, ...kind, `${name}==${version}`);
+  const [file] = readdirSync(scratch);
+  for (const [path, bytes] of Object.entries(unzipSync(readFileSync(join(scratch, file))))) {
     // The packer has put a hash into the names of both. Only the C++ library is found by its usual one.
     const library = basename(path).replace(/^libstdc\+\+.*/, "libstdc++.so.6");
-    if (/^lib.*\.so/.test(library)) writeFileSync(join(directory, "alpine", library), bytes);
+    if (/^lib.*\.so/.test(library)) writeFileSync(join(directory, library), bytes);
   }
 }

@@ -2,16 +2,16 @@
  * A release is installed by its script on bare systems, from a server on this machine, and serves clients
  * there.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { archive, writeInstallers } from "../../packaging/release/build.ts";
 import { buildFor, platformNames } from "../../packaging/executable/build.ts";
 import { serveFiles } from "../kit/file_server.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { addCppLibrary, makeBareSystem, runOn, type System } from "./bare_systems.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-bare-"));
+const directory = makeTempDir();
 const release = join(directory, "release");
 const server = serveFiles(release);
 const url = `http://127.0.0.1:${server.port}`;
@@ -28,10 +28,7 @@ beforeAll(async () => {
   writeInstallers(release, url);
 });
 
-afterAll(async () => {
-  await server.stop(true);
-  rmSync(directory, { recursive: true });
-});
+afterAll(() => server.stop(true));
 
 const install = `wget -q -O - ${url}/install.sh | sh`;
 const use = `
@@ -52,7 +49,7 @@ test("on Debian", async () => {
   const output = await runOn(systemOf("Debian"), `${install}\n${use}`);
   expect(output).toContain("Installed /usr/local/bin/zoon");
   expect(output).toEndWith("Created /greeting\nhello\n");
-}, 300_000);
+});
 
 test("on Alpine, where it first asks for libstdc++", async () => {
   const root = systemOf("Alpine");
@@ -61,4 +58,4 @@ test("on Alpine, where it first asks for libstdc++", async () => {
   const output = await runOn(root, `${install}\n${use}`);
   expect(output).toContain("Installed /usr/local/bin/zoon");
   expect(output).toEndWith("Created /greeting\nhello\n");
-}, 300_000);
+});

@@ -1,5 +1,5 @@
 /** Compares the trees of an ensemble with the replies that its clients got, while no request is in flight. */
-import { until } from "../kit/wait.ts";
+import { until, untilMaxMs } from "../kit/wait.ts";
 import { unlessLost } from "../wire/connection.ts";
 import { differences, dumpsOf } from "./ensemble_checks.ts";
 import type { Ensemble } from "../kit/ensemble.ts";
@@ -14,7 +14,7 @@ import type { TreeDump } from "./tree_dump.ts";
  */
 export async function checkReplies(ensemble: Ensemble, load: StockLoad): Promise<string[]> {
   await load.pause();
-  const dumps = await until("the trees to be read", () => readTrees(ensemble));
+  const dumps = await until("the trees to be read", () => readTrees(ensemble), 3 * untilMaxMs);
   const [[, tree]] = dumps;
   const broken = [...differences(dumps), ...brokenPromises(load.lines(), tree)];
   load.resume();

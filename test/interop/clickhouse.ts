@@ -1,12 +1,13 @@
 /** ClickHouse servers that keep their metadata in a ZooKeeper ensemble. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { type RunningProcess, startProcess } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
+
+const queryMaxMs = 180_000;
 
 /**
  * @returns The section of ClickHouse's configuration that names the ensemble.
@@ -17,13 +18,15 @@ function zookeeperSection(connectString: string, more = ""): string {
     const [host, port] = address.split(":");
     return `<node><host>${host}</host><port>${port}</port></node>`;
   });
-  return `<zookeeper>${nodes.join("")}${more}</zookeeper>`;
+  const timeouts =
+    "<session_timeout_ms>60000</session_timeout_ms><operation_timeout_ms>30000</operation_timeout_ms>";
+  return `<zookeeper>${nodes.join("")}${timeouts}${more}</zookeeper>`;
 }
 
 /** A directory of its own, and a process in it. */
 abstract class ClickHouse {
-  protected readonly directory = mkdtempSync(join(tmpdir(), "zoon-clickhouse-"));
-  protected child: ChildProcess | undefined;
+  protected readonly directory = makeTempDir();
+  protected process: RunningProcess | undefined;
 
   /** @returns The rows, with tabs between their values. @throws {Error} ClickHouse's message. */
   abstract query(sql: string): Promise<string>;
@@ -34,13 +37,7 @@ abstract class ClickHouse {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const { child } = this;
-    if (child !== undefined && child.exitCode === null && child.signalCode === null) {
-      const ended = new Promise((resolve) => child.once("exit", resolve));
-      child.kill("SIGKILL");
-      await ended;
-    }
-    rmSync(this.directory, { recursive: true, force: true });
+    await this.process?.kill();
   }
 }
 
@@ -48,8 +45,7 @@ abstract class ClickHouse {
  * ClickHouse 26.11 inside a Python process. It has the client of its time for ZooKeeper, but no replication.
  */
 export class EmbeddedClickHouse extends ClickHouse {
-  #answers: AsyncIterator<string>;
-  #printed = "";
+  #queries = 0;
 
   /** @param settings Further settings of the section `zookeeper`. */
   constructor(connectString: string, settings = "") {
@@ -64,26 +60,25 @@ export class EmbeddedClickHouse extends ClickHouse {
         <logger><level>trace</level><log>${join(this.directory, "log")}</log></logger></clickhouse>`,
     );
     const program = join(import.meta.dir, "python", "clickhouse.py");
-    const child = spawn("python3", [program, config, join(this.directory, "data")], {
-      stdio: ["pipe", "pipe", "pipe"],
-      env: { ...process.env, PYTHONPATH: ensureEmbeddedClickHouse() },
+    this.process = startProcess(["python3", program, config, join(this.directory, "data")], {
+      env: { PYTHONPATH: ensureEmbeddedClickHouse() },
+      keepsInputOpen: true,
     });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => this.#printed += text);
-    this.#answers = createInterface(child.stdout)[Symbol.asyncIterator]();
-    this.child = child;
   }
 
   async query(sql: string): Promise<string> {
-    this.child!.stdin!.write(`${JSON.stringify(sql)}\n`);
-    for (;;) {
-      const { value, done } = await this.#answers.next();
-      if (done === true) throw new Error(`ClickHouse has ended:\n${this.#printed}`);
-      // It also tells where it logs.
-      if (!value.startsWith("{")) continue;
-      const { rows, error } = JSON.parse(value) as { rows?: string; error?: string };
-      if (error !== undefined) throw new Error(error);
-      return rows!;
-    }
+    const python = this.process!;
+    const index = this.#queries++;
+    python.child.stdin!.write(`${JSON.stringify(sql)}\n`);
+    // Other lines tell where it logs.
+    const answer = await python.until(
+      `the result of ${sql}`,
+      () => python.out.match(/^\{.*\n/gm)?.[index],
+      queryMaxMs,
+    );
+    const { rows, error } = JSON.parse(answer) as { rows?: string; error?: string };
+    if (error !== undefined) throw new Error(error);
+    return rows!;
   }
 }
 
@@ -147,12 +142,12 @@ export class ClickHouseServer extends ClickHouse {
     );
     const files = ensureClickHouseServer();
     const libraries = ["usr/lib", "lib"].map((name) => join(files, name, "x86_64-linux-gnu"));
-    this.child = spawn(join(files, "usr/sbin/clickhouse-server"), [`--config-file=${at("config.xml")}`], {
+    const command = [join(files, "usr/sbin/clickhouse-server"), `--config-file=${at("config.xml")}`];
+    this.process = startProcess(command, {
       cwd: this.directory,
-      stdio: "ignore",
-      env: { ...process.env, LD_LIBRARY_PATH: libraries.join(":") },
+      env: { LD_LIBRARY_PATH: libraries.join(":") },
     });
-    await until("ClickHouse to answer", () => this.query("SELECT 1").catch(() => undefined));
+    await this.process.until("ClickHouse to answer", () => this.query("SELECT 1").catch(() => undefined));
     // It answers before its DDL worker has a session. A query `ON CLUSTER` in between crashes it.
     await until(
       "ClickHouse's DDL worker",

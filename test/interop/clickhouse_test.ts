@@ -5,7 +5,7 @@ import { WireSession } from "../wire/session.ts";
 import { ClickHouseServer, EmbeddedClickHouse } from "./clickhouse.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
 import { expectFailure } from "../kit/failure.ts";
-import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
+import { alike, createEnsemble, type Ensemble, holdingCfg, type Member } from "../kit/ensemble.ts";
 import { brokenPromises, StockLoad } from "./stock_load.ts";
 import { target } from "./target.ts";
 import { dumpTree } from "./tree_dump.ts";
@@ -16,9 +16,9 @@ let leader: Member;
 beforeAll(async () => {
   ensureEmbeddedClickHouse();
   ensureClickHouseServer();
-  ensemble = await createEnsemble(alike(target));
+  ensemble = await createEnsemble(alike(target), { cfg: holdingCfg });
   leader = await ensemble.start();
-}, 600_000);
+});
 
 afterAll(async () => {
   await ensemble?.destroy();
@@ -51,7 +51,7 @@ test("tables of ClickHouse 26.11 outlive a leader, and so does what kazoo writes
   await house.query("DROP TABLE copied SYNC");
   await house.query("DROP TABLE pairs SYNC");
   expect(brokenPromises(await load.finish(), await dumpTree(leader))).toEqual([]);
-}, 180_000);
+});
 
 test(
   "ClickHouse writes the metadata of a replicated table again, from its own disk, to an ensemble that lacks them",
@@ -70,7 +70,6 @@ test(
     expect((await session.getChildren(`${path}/parts`)).body).toEqual({ children: ["all_0_0_0"] });
     await session.close();
   },
-  60_000,
 );
 
 test.if(target === "zoon")(
@@ -111,7 +110,6 @@ test.if(target === "zoon")(
     for (const v of [1, 2]) await house.query(`INSERT INTO newest VALUES (1, ${v})`);
     expect(await house.query("SELECT v FROM newest")).toBe("2\n");
   },
-  60_000,
 );
 
 test(
@@ -133,7 +131,6 @@ test(
     expect(house.log().match(/Connected to ZooKeeper at/g)).toHaveLength(1);
     await house.query("DROP TABLE wide SYNC");
   },
-  120_000,
 );
 
 test(
@@ -165,5 +162,4 @@ test(
       expect((one.log() + other.log()).match(/.*(session has expired|readonly).*/gi)).toBeNull();
     }
   },
-  180_000,
 );

@@ -4,11 +4,13 @@
  * The writer is killed in the middle of a write. Each directory is copied before it is opened. The server
  * that wrote it opens a copy, too, and the others must load the same tree.
  */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { beforeAll, describe, expect, test } from "bun:test";
+import { cpSync, readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { apacheProgram, runProgram } from "./client_programs.ts";
+import { runProcess } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { until, untilMaxMs, within } from "../kit/wait.ts";
+import { apacheProgram } from "./client_programs.ts";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { type Flavor, type RunningServer, startServer } from "../kit/server.ts";
 import { type ApacheVersion, apacheVersions } from "./apache_install.ts";
@@ -18,22 +20,23 @@ import { dumpTree, superCfg, type TreeDump } from "./tree_dump.ts";
 import { type LeftSession, runWorkload, workloadCfg, writeUntilCut } from "./tree_workload.ts";
 import { WireSession } from "../wire/session.ts";
 
-const scratch = mkdtempSync(join(tmpdir(), "zoon-swap-"));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
-
+const logHeaderBytes = 16;
 const apaches: Flavor[] = ["apache-3.8", ...isLong ? ["apache-3.9" as const] : [], "apache-3.10"];
 /** The server under test and both of Apache's, each once. */
 const everyone: Flavor[] = [target, ...apaches.filter((flavor) => flavor !== target)];
 
-let directories = 0;
-function freshDirectory(): string {
-  return join(scratch, String(++directories));
-}
-
 function copyOf(directory: string): string {
-  const copy = freshDirectory();
+  const copy = makeTempDir();
   cpSync(directory, copy, { recursive: true });
   return copy;
+}
+
+/** @returns The paths of a directory's logs or snapshots, oldest first. */
+function listFiles(directory: string, prefix: "log." | "snapshot."): string[] {
+  const versionDir = join(directory, "version-2");
+  return readdirSync(versionDir).filter((name) => name.startsWith(prefix))
+    .sort((a, b) => parseInt(a.split(".")[1], 16) - parseInt(b.split(".")[1], 16))
+    .map((name) => join(versionDir, name));
 }
 
 /** Starts a server on a directory. Apache takes the compression as a property, as all in Table B. */
@@ -65,7 +68,7 @@ async function openAndRead(flavor: Flavor, dataDir: string, left: LeftSession): 
 async function digestMismatches(server: RunningServer): Promise<number | undefined> {
   expect(server.log()).not.toContain("igest mismatch");
   expect(server.log()).not.toContain("Digests are not matching");
-  const line = /^zk_digest_mismatches_count\t(\d+)$/m.exec(await fourLetterWord(server, "mntr"));
+  const line = /^zk_digest_mismatches_count\t(\d+)$/m.exec(await fourLetterWord(server, "mntr", untilMaxMs));
   return line === null ? undefined : Number(line[1]);
 }
 
@@ -76,13 +79,18 @@ interface Written {
 }
 
 /** Lets a server write, kills it during further writes, and returns the acknowledged ones. */
-async function write(flavor: Flavor, cfg: Record<string, string>): Promise<Written> {
-  const directory = freshDirectory();
-  const server = await open(flavor, directory, cfg);
+async function write(flavor: Flavor, compression = ""): Promise<Written> {
+  const directory = makeTempDir();
+  const server = await open(flavor, directory, { "snapshot.compression.method": compression });
   const left = await runWorkload(server, "swap");
   const cut = Promise.withResolvers<void>();
   const writing = writeUntilCut(server, "/swap", cut.resolve);
-  await cut.promise;
+  await within("the first writes", cut.promise);
+  await until("three logs and two snapshots", () => {
+    const snapshotName = new RegExp(`^snapshot\\.[0-9a-f]+${compression && `\\.${compression}`}$`);
+    const snapshots = readdirSync(join(directory, "version-2")).filter((name) => snapshotName.test(name));
+    return listFiles(directory, "log.").length >= 3 && snapshots.length >= 2;
+  });
   await server.kill();
   return { directory, left, acknowledged: await writing };
 }
@@ -101,17 +109,7 @@ for (const { flavor: writer, compression } of writers) {
     .filter((flavor) => writer === target || flavor === writer || flavor === target);
 
   test(`what ${writer} wrote with ${kind} snapshots and a kill -9, ${readers.slice(1).join(" and ")} opens`, async () => {
-    const cfg: Record<string, string> = compression === ""
-      ? {}
-      : { "snapshot.compression.method": compression };
-    const { directory, left, acknowledged } = await write(writer, cfg);
-    const files = readdirSync(join(directory, "version-2"));
-    expect(files.filter((name) => name.startsWith("log.")).length).toBeGreaterThan(2);
-    const suffix = compression === ""
-      ? /^snapshot\.[0-9a-f]+$/
-      : new RegExp(`^snapshot\\..*\\.${compression}$`);
-    expect(files.filter((name) => suffix.test(name)).length).toBeGreaterThan(1);
-
+    const { directory, left, acknowledged } = await write(writer, compression);
     const own = await openAndRead(writer, copyOf(directory), left);
     expect(Object.keys(own.tree)).toEqual(expect.arrayContaining(acknowledged));
     expect(own.ephemerals).toEqual(left.ephemerals);
@@ -125,16 +123,15 @@ for (const { flavor: writer, compression } of writers) {
 
 test("every server drops an incomplete last record", async () => {
   const writer = target;
-  const { directory, left } = await write(writer, {});
-  const versionDir = join(directory, "version-2");
-  const log = readdirSync(versionDir).filter((name) => name.startsWith("log."))
-    .sort((a, b) => parseInt(a.slice(4), 16) - parseInt(b.slice(4), 16)).at(-1)!;
-  const bytes = readFileSync(join(versionDir, log));
-  let end = bytes.length;
-  while (bytes[end - 1] === 0) end--;
-  expect(bytes[end - 1]).toBe(0x42);
+  const { directory, left } = await write(writer);
+  const logs = listFiles(directory, "log.");
+  const measureRecords = (log: string) => readFileSync(log).findLastIndex((byte) => byte !== 0) + 1;
+  // The server may have been killed before the first record of a new log.
+  if (measureRecords(logs.at(-1)!) <= logHeaderBytes) rmSync(logs.pop()!);
+  const log = logs.at(-1)!;
+  const end = measureRecords(log);
   for (const lost of [1, 20]) {
-    truncateSync(join(versionDir, log), end - lost);
+    truncateSync(log, end - lost);
     const own = await openAndRead(writer, copyOf(directory), left);
     for (const reader of everyone.slice(1)) {
       expect(await openAndRead(reader, copyOf(directory), left)).toEqual(own);
@@ -151,7 +148,7 @@ test("the servers open one directory in turn, and each continues to write", asyn
     { flavor: "apache-3.8", leave: "stop" },
     { flavor: target, leave: "kill" },
   ];
-  const directory = freshDirectory();
+  const directory = makeTempDir();
   let before: TreeDump | undefined;
   for (const [stage, { flavor, leave }] of round.entries()) {
     const server = await open(flavor, directory);
@@ -169,30 +166,24 @@ describe("Apache's offline tools read what was written", () => {
   let written: Written;
   let tree: TreeDump;
   beforeAll(async () => {
-    written = await write(target, {});
+    written = await write(target);
     const server = await open(target, copyOf(written.directory));
     tree = await dumpTree(server);
     await server.kill();
   });
-  const filesOf = (prefix: string) => {
-    const versionDir = join(written.directory, "version-2");
-    return readdirSync(versionDir).filter((name) => name.startsWith(prefix))
-      .sort((a, b) => parseInt(a.split(".")[1], 16) - parseInt(b.split(".")[1], 16))
-      .map((name) => join(versionDir, name));
-  };
   const versions: ApacheVersion[] = isLong ? [...apacheVersions] : ["3.8", "3.10"];
 
   for (const version of versions) {
     test(`TxnLogToolkit ${version} lists every txn`, async () => {
       const listed: string[] = [];
-      for (const log of filesOf("log.")) {
-        const { stdout, stderr, code } = await runProgram(
+      for (const log of listFiles(written.directory, "log.")) {
+        const { out, err, code } = await runProcess(
           apacheProgram(version, "org.apache.zookeeper.server.persistence.TxnLogToolkit", "-d", log),
         );
-        expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-        expect(stdout).not.toContain("CRC ERROR");
-        const lines = stdout.split("\n").filter((line) => / zxid 0x[0-9a-f]+ /.test(line));
-        expect(stdout).toContain(`EOF reached after ${lines.length} txns.`);
+        expect({ code, err }).toEqual({ code: 0, err: "" });
+        expect(out).not.toContain("CRC ERROR");
+        const lines = out.split("\n").filter((line) => / zxid 0x[0-9a-f]+ /.test(line));
+        expect(out).toContain(`EOF reached after ${lines.length} txns.`);
         listed.push(...lines);
       }
       const zxids = listed.map((line) => parseInt(/ zxid 0x([0-9a-f]+) /.exec(line)![1], 16));
@@ -203,13 +194,13 @@ describe("Apache's offline tools read what was written", () => {
     });
 
     test(`SnapshotFormatter ${version} reads every snapshot`, async () => {
-      for (const snapshot of filesOf("snapshot.")) {
-        const { stdout, code } = await runProgram(
+      for (const snapshot of listFiles(written.directory, "snapshot.")) {
+        const { out, code } = await runProcess(
           apacheProgram(version, "org.apache.zookeeper.server.SnapshotFormatter", snapshot),
         );
         expect({ snapshot, code }).toEqual({ snapshot, code: 0 });
-        const count = Number(/^ZNode Details \(count=(\d+)\):$/m.exec(stdout)?.[1]);
-        const paths = [...stdout.matchAll(/^----\n(\/.*)$/gm)].map((match) => match[1]);
+        const count = Number(/^ZNode Details \(count=(\d+)\):$/m.exec(out)?.[1]);
+        const paths = [...out.matchAll(/^----\n(\/.*)$/gm)].map((match) => match[1]);
         // The tool counts the root twice.
         expect(count).toBe(new Set(paths).size + 1);
         // A fuzzy snapshot may hold what was deleted later.

@@ -1,7 +1,7 @@
 /** Today's build and an earlier release open each other's data, and can share an ensemble. */
 import { expect, test } from "bun:test";
 import { buildRelease } from "../../packaging/executable/earlier_release.ts";
-import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
+import { alike, type Member, withEnsemble } from "../kit/ensemble.ts";
 import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
@@ -14,17 +14,16 @@ test(
   async () => {
     const earlier = buildRelease(release, console.log);
     const deaths: string[] = [];
-    await using ensemble = await createEnsemble(alike("zoon"), {
+    await withEnsemble(alike("zoon"), {
       binary: earlier,
       // Each build must read the other's snapshots, and not only its logs.
       cfg: { snapCount: "100" },
       onDeath: (what) => deaths.push(what),
-    });
-    await ensemble.start();
-    using load = await StockLoad.start(ensemble.connectString);
-    await load.progress(200);
-    const versionOf = async (member: Member) => (await member.word("srvr")).split("\n")[0];
-    try {
+    }, async (ensemble) => {
+      await ensemble.start();
+      using load = await StockLoad.start(ensemble.connectString);
+      await load.progress(200);
+      const versionOf = async (member: Member) => (await member.word("srvr")).split("\n")[0];
       for (const binary of [zoonBinary, earlier]) {
         // The leader comes last, so each build leads followers of the other.
         const leader = await ensemble.settled();
@@ -45,10 +44,6 @@ test(
       }
       expect((await load.finish()).filter(({ kind }) => kind === "violation")).toEqual([]);
       expect(deaths).toEqual([]);
-    } catch (error) {
-      console.error(await ensemble.describe());
-      throw error;
-    }
+    });
   },
-  600_000,
 );

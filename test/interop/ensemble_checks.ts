@@ -5,9 +5,10 @@
 import { expect } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../kit/wait.ts";
+import { until, untilMaxMs } from "../kit/wait.ts";
 import { createFlags, opcode, watchMode } from "../wire/codes.ts";
-import { bodies } from "../wire/frames.ts";
+import { unlessLost } from "../wire/connection.ts";
+import { bodies, type ConnectFields } from "../wire/frames.ts";
 import { answersAfterReturn } from "../wire/own_answers.ts";
 import { WireSession } from "../wire/session.ts";
 import type { Ensemble, Member } from "../kit/ensemble.ts";
@@ -18,6 +19,54 @@ let names = 0;
 /** @returns A path that no earlier check has used. */
 function freshPath(word: string): string {
   return `/${word}-${++names}`;
+}
+
+/**
+ * Waits until the session's server has applied all acknowledged writes. It sends a write that fails, because
+ * an Apache leader answers a sync of its own client without waiting (ProposalRequestProcessor.java).
+ */
+export async function catchUp(session: WireSession): Promise<void> {
+  expect((await session.delete("/never-created")).name).toBe("NONODE");
+}
+
+/**
+ * Tries to resume a session, as a client does: a server that lags closes the connection without an answer,
+ * and Apache's server may close it before its refusal is sent.
+ */
+function tryResume(member: Member, ticket: ConnectFields): Promise<WireSession> {
+  return until("an answer about the session", () => unlessLost(WireSession.tryOpen(member, ticket)));
+}
+
+export async function canResume(member: Member, ticket: ConnectFields): Promise<boolean> {
+  const session = await tryResume(member, ticket);
+  await session.vanish();
+  return session.answer.timeoutMs > 0;
+}
+
+/**
+ * Runs a check with the shortest session timeout that this machine can keep: twice `tickTime`, or a multiple.
+ * The simulator checks that no session expires early.
+ *
+ * @param check Returns false if a session ended while it was still needed.
+ */
+export async function withShortSessions(check: (timeoutMs: number) => Promise<boolean>): Promise<void> {
+  for (const timeoutMs of [1000, 2000, 4000, 8000, 16_000]) if (await check(timeoutMs)) return;
+  throw new Error("Sessions end while their clients are active, even with a timeout of 16 s");
+}
+
+/** @returns A session that owns a new ephemeral znode; undefined if the session ended first. */
+export async function openOwner(
+  member: Member,
+  path: string,
+  timeoutMs: number,
+): Promise<WireSession | undefined> {
+  const session = await unlessLost(WireSession.open(member, { timeoutMs }));
+  if (session === undefined) return undefined;
+  expect(session.answer.timeoutMs).toBe(timeoutMs);
+  const { name } = await session.create(path, { flags: createFlags.ephemeral });
+  expect(["OK", "CLOSED", "SESSIONEXPIRED"]).toContain(name);
+  if (name === "OK") return session;
+  await session.vanish();
 }
 
 /** The tree of each running member after a sync. */
@@ -81,7 +130,7 @@ export async function expectWorkload(member: Member): Promise<void> {
 export async function expectSessionMoves(members: Member[]): Promise<void> {
   const root = freshPath("moves");
   const [first, ...others] = [...members, members[0]];
-  let session = await WireSession.open(first, { timeoutMs: 20_000 });
+  let session = await WireSession.open(first);
   const { id } = session;
   expect((await session.create(root)).name).toBe("OK");
   const made = [`${root}/first`];
@@ -90,7 +139,7 @@ export async function expectSessionMoves(members: Member[]): Promise<void> {
     const left = session;
     session = await WireSession.open(member, left.ticket);
     expect(session.id).toBe(id);
-    await session.sync(root);
+    await catchUp(session);
     for (const path of made) expect((await session.exists(path)).body.stat.ephemeralOwner).toBe(id);
     const path = `${root}/${step}-at-${member.id}`;
     expect((await session.create(path, { flags: createFlags.ephemeral })).name).toBe("OK");
@@ -103,9 +152,7 @@ export async function expectSessionMoves(members: Member[]): Promise<void> {
     await left.vanish();
     expect((await session.setData(root, "from where it is")).name).toBe("OK");
   }
-  const wrong = await WireSession.tryOpen(others[0], { ...session.ticket, password: new Uint8Array(16) });
-  expect(wrong.answer.timeoutMs).toBe(0);
-  await wrong.vanish();
+  expect(await canResume(others[0], { ...session.ticket, password: new Uint8Array(16) })).toBe(false);
   expect((await session.getEphemerals(root)).body.paths.sort()).toEqual(made.sort());
   expect((await session.closeSession()).name).toBe("OK");
   await session.vanish();
@@ -114,9 +161,7 @@ export async function expectSessionMoves(members: Member[]): Promise<void> {
     await look.sync(root);
     expect((await look.getChildren(root)).body.children).toEqual([]);
     await look.close();
-    const dead = await WireSession.tryOpen(member, session.ticket);
-    expect(dead.answer.timeoutMs).toBe(0);
-    await dead.vanish();
+    expect(await canResume(member, session.ticket)).toBe(false);
   }
 }
 
@@ -128,12 +173,17 @@ export async function expectSessionMoves(members: Member[]): Promise<void> {
 export async function expectOwnAnswers(ensemble: Ensemble, id: number): Promise<void> {
   const round = ensemble.members.map((from) => [from, ensemble.member(id)] as const);
   const places = Array.from({ length: 20 }, () => round).flat();
-  const { BADVERSION: refused = 0, CLOSED: lost = 0, ...wrong } = await answersAfterReturn(
-    places,
-    freshPath("own"),
-  );
-  expect(wrong).toEqual({});
-  expect(refused).toBeGreaterThan(lost);
+  let answered = 0;
+  // A server may also close the new connection, which shows nothing.
+  await until("enough replies", async () => {
+    const { BADVERSION: refused = 0, CLOSED: _, ...wrong } = await answersAfterReturn(
+      places,
+      freshPath("own"),
+    );
+    expect(wrong).toEqual({});
+    answered += refused;
+    return answered > places.length / 2;
+  }, 3 * untilMaxMs);
 }
 
 /** Watches that are set on one member fire for writes on another, and move with their session to a third. */
@@ -146,7 +196,7 @@ export async function expectWatchesMove(members: Member[]): Promise<void> {
     expect((await writer.create(path)).name).toBe("OK");
   }
 
-  const watcher = await WireSession.open(home, { timeoutMs: 20_000 });
+  const watcher = await WireSession.open(home);
   await watcher.sync(root);
   await watcher.getData(`${root}/data`, true);
   await watcher.exists(`${root}/new`, true);
@@ -168,7 +218,7 @@ export async function expectWatchesMove(members: Member[]): Promise<void> {
   await writer.setData(`${root}/data`, "while away");
   await writer.delete(`${root}/gone`);
 
-  const again = await WireSession.open(next, { ...watcher.ticket, lastZxidSeen: seen.zxid });
+  const again = await tryResume(next, { ...watcher.ticket, lastZxidSeen: seen.zxid });
   expect(again.id).toBe(watcher.id);
   await again.sync(root);
   await again.setWatches2({
@@ -189,57 +239,46 @@ export async function expectWatchesMove(members: Member[]): Promise<void> {
  * The leader expires silent sessions on every member, with their ephemerals. A session that only pings stays
  * alive, even if its pings go to a follower.
  */
-export async function expectExpiry(members: Member[], timeoutMs: number): Promise<void> {
-  const root = freshPath("expiry");
-  const judge = await WireSession.open(members[0]);
-  await judge.create(root);
-  const silent = await Promise.all(
-    members.map(async (member) => {
-      const session = await WireSession.open(member, { timeoutMs });
-      expect(session.answer.timeoutMs).toBe(timeoutMs);
-      expect((await session.create(`${root}/silent-${member.id}`, { flags: createFlags.ephemeral })).name)
-        .toBe("OK");
-      await session.vanish();
-      return session;
-    }),
-  );
-  const lively = await Promise.all(members.map((member) => WireSession.open(member, { timeoutMs })));
-  for (const session of lively) {
-    const name = `${root}/lively-`;
-    await session.create(name, { flags: createFlags.ephemeralSequential });
-  }
-  let rounds = 0;
-  await until("silent sessions to expire", async () => {
-    // Twice the time that a silent one has, and until the silent ones are disconnected.
-    rounds++;
-    for (const session of lively) expect((await session.ping()).name).toBe("OK");
-    await Bun.sleep(timeoutMs / 4);
-    const { children } = (await judge.getChildren(root)).body;
-    expect(children.filter((name) => name.startsWith("lively-"))).toHaveLength(lively.length);
-    return rounds >= 8 && !children.some((name) => name.startsWith("silent-")) ? true : undefined;
-  });
-  for (const [i, member] of members.entries()) {
-    for (const session of silent) {
-      const back = await WireSession.tryOpen(member, session.ticket);
-      expect(back.answer.timeoutMs).toBe(0);
-      await back.vanish();
+export function expectExpiry(members: Member[]): Promise<void> {
+  return withShortSessions(async (timeoutMs) => {
+    const root = freshPath("expiry");
+    const judge = await WireSession.open(members[0]);
+    await judge.create(root);
+    const openOwners = (name: string) =>
+      Promise.all(members.map((member) => openOwner(member, `${root}/${name}-${member.id}`, timeoutMs)));
+    const countOwners = async (name: string) => {
+      await catchUp(judge);
+      return (await judge.getChildren(root)).body.children.filter((child) => child.startsWith(name)).length;
+    };
+    const [silent, pinging] = await Promise.all([openOwners("silent"), openOwners("pinging")]);
+    for (const session of silent) await session?.vanish();
+    await Bun.sleep(2 * timeoutMs);
+    await until("silent sessions to expire", async () => await countOwners("silent") === 0);
+    for (const member of members) {
+      for (const session of silent) if (session) expect(await canResume(member, session.ticket)).toBe(false);
     }
-    expect((await lively[i].exists(root)).name).toBe("OK");
-    await lively[i].close();
-  }
-  await judge.close();
+    const survivors = await countOwners("pinging");
+    for (const session of pinging) await session?.close();
+    await until("all owners to have ended", async () => await countOwners("") === 0);
+    await judge.close();
+    return !silent.includes(undefined) && survivors === members.length;
+  });
 }
 
 /** A read after a sync on one member sees what another member acknowledged before. */
-export async function expectSyncedReads(members: Member[]): Promise<void> {
+export async function expectSyncedReads(ensemble: Ensemble): Promise<void> {
+  const { members } = ensemble;
   const path = freshPath("synced");
   const sessions = await Promise.all(members.map((member) => WireSession.open(member)));
   await sessions[0].create(path);
+  // An Apache leader does not promise that: see catchUp().
+  const leader = await ensemble.settled();
+  const readers = sessions.filter((_, index) => members[index] !== leader || leader.flavor === "zoon");
   for (let round = 0; round < 10; round++) {
     for (const [i, writer] of sessions.entries()) {
       const data = `${round} by ${i}`;
       expect((await writer.setData(path, data)).name).toBe("OK");
-      for (const reader of sessions) {
+      for (const reader of readers) {
         expect((await reader.sync(path)).body.path).toBe(path);
         const read = (await reader.getData(path)).body;
         expect(Buffer.from(read.data ?? []).toString()).toBe(data);

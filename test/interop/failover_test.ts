@@ -3,13 +3,13 @@
  * fault.
  */
 import { expect, test } from "bun:test";
-import { alike, createEnsemble, sampleCfg, startLedByLast } from "../kit/ensemble.ts";
+import { alike, holdingCfg, startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { depose, type LeaderFault, noticedOn, othersThan } from "../kit/leader_faults.ts";
+import { startProcess } from "../kit/process.ts";
 import type { Flavor } from "../kit/server.ts";
-import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
-import { goProgram, javaProgram, type Program, runProgram } from "./client_programs.ts";
+import { goProgram, javaProgram } from "./client_programs.ts";
 import { caughtUp } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
 import { ensureCurator59 } from "./recipe_clients.ts";
@@ -21,58 +21,62 @@ const faults: LeaderFault[] = isLong ? ["is stopped", "is killed", "is frozen", 
 const apaches: Flavor[] = isLong ? ["apache-3.8", "apache-3.9"] : ["apache-3.9"];
 
 /** Starts a program that holds a lock and writes. @returns What ends it, and tells what it has printed. */
-async function hold(program: Program, address: string, path: string): Promise<() => Promise<string>> {
-  const end = Promise.withResolvers<void>();
-  let printed = "";
-  const ended = runProgram(program, [address, path], {
-    inputEnd: end.promise,
-    onOutput: (all) => printed = all,
-  });
-  await Promise.race([ended, until(`the lock ${path}`, () => printed.includes("holds") || undefined)]);
-  return () => {
-    end.resolve();
-    return ended.then(({ stdout, stderr, code }) => code === 0 ? stdout : stdout + stderr);
+async function hold(
+  program: readonly string[],
+  address: string,
+  path: string,
+): Promise<() => Promise<string>> {
+  const holder = startProcess([...program, address, path], { keepsInputOpen: true });
+  await holder.printed("holds");
+  return async () => {
+    holder.child.stdin!.end("\n");
+    const { code, out, err } = await holder.ended;
+    return code === 0 ? out : out + err;
   };
 }
 
 for (const fault of target === "zoon" ? faults : []) {
   test(`Curator's LeaderLatch, kazoo and the Go client notice nothing when the leader ${fault}`, async () => {
     const programs = [javaProgram("LatchHolder", ensureCurator59()), goProgram()];
-    await using ensemble = await createEnsemble(alike("zoon"));
-    ensemble.configure({ silentLeaderMs: fault === "is frozen" ? undefined : "0" });
-    const leader = await ensemble.start();
-    const followers = othersThan(ensemble, leader).map(({ address }) => address);
-    const holders = await Promise.all(
-      programs.map((one, index) => hold(one, followers[index], `/lock-${index}`)),
-    );
-    using load = await StockLoad.start(followers.join(","));
-    const next = await depose(ensemble, leader, fault);
-    await load.progress(100);
-    for (const end of holders) expect(await end()).toBe("holds\ndone\n");
-    await load.pause();
-    expect(figuresOf(load.lines())).toMatchObject({ reconnects: 0, unknown: 0 });
-    expect(brokenPromises(load.lines(), await dumpTree(next))).toEqual([]);
-    load.resume();
-    expect((await load.finish()).filter(({ kind }) => kind === "violation")).toEqual([]);
+    await withEnsemble(alike("zoon"), { cfg: holdingCfg }, async (ensemble) => {
+      if (fault === "is frozen") ensemble.configure({ silentLeaderMs: undefined });
+      const leader = await ensemble.start();
+      const followers = othersThan(ensemble, leader).map(({ address }) => address);
+      const holders = await Promise.all(
+        programs.map((one, index) => hold(one, followers[index], `/lock-${index}`)),
+      );
+      using load = await StockLoad.start(followers.join(","));
+      const next = await depose(ensemble, leader, fault);
+      await load.progress(100);
+      for (const end of holders) expect(await end()).toBe("holds\ndone\n");
+      await load.pause();
+      expect(figuresOf(load.lines())).toMatchObject({ reconnects: 0, unknown: 0 });
+      expect(brokenPromises(load.lines(), await dumpTree(next))).toEqual([]);
+      load.resume();
+      expect((await load.finish()).filter(({ kind }) => kind === "violation")).toEqual([]);
+    });
   });
 }
 
 for (const apache of target === "zoon" ? apaches : []) {
   test(`clients stay if ${apache} is the next leader, and are disconnected if it was the last`, async () => {
-    await using ensemble = await createEnsemble(["zoon", apache, "zoon"], { base: sampleCfg() });
-    const [follower, peer] = ensemble.members;
-    const first = await startLedByLast(ensemble);
-    // Without writes in flight, the higher id wins.
-    const session = await WireSession.open({ host: follower.host, port: follower.port }, {
-      timeoutMs: 40_000,
-    });
-    await session.create("/lock", { flags: createFlags.ephemeral });
-    await caughtUp(ensemble);
-    expect((await depose(ensemble, first, "is killed")).label).toBe(peer.label);
-    expect((await session.setData("/lock", "kept")).name).toBe("OK");
-    await session.close();
+    await withEnsemble(["zoon", apache, "zoon"], { cfg: holdingCfg }, async (ensemble) => {
+      const [follower, peer] = ensemble.members;
+      const first = await startLedBy(ensemble, 3);
+      const session = await WireSession.open({ host: follower.host, port: follower.port }, {
+        timeoutMs: 100_000,
+      });
+      await session.create("/lock", { flags: createFlags.ephemeral });
+      await caughtUp(ensemble);
+      // Both have the same txns and need each other's vote, so the higher id wins at any speed.
+      expect((await depose(ensemble, first, "is killed")).label).toBe(peer.label);
+      expect((await session.setData("/lock", "kept")).name).toBe("OK");
+      await session.close();
 
-    await ensemble.start();
-    expect(await noticedOn([follower], () => depose(ensemble, peer, "is killed"))).toEqual(["disconnected"]);
+      await ensemble.start();
+      expect(await noticedOn([follower], () => depose(ensemble, peer, "is killed"))).toEqual([
+        "disconnected",
+      ]);
+    });
   });
 }

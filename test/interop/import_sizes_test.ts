@@ -1,9 +1,9 @@
 /** An `auth` entry of an ACL grows in the txn. Apache must be able to read its log afterwards. */
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
-import { freshPath } from "../e2e/process.ts";
 import { runShell } from "../e2e/shell_harness.ts";
 import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 
 const count = 20_000;
 const auth = `${"u".repeat(200)}:secret`;
@@ -15,7 +15,7 @@ test(
     // The least that any version reads back.
     const options = {
       flavor: "apache-3.8",
-      dataDir: freshPath(),
+      dataDir: makeTempPath(),
       properties: { "zookeeper.jute.maxbuffer.extrasize": "1024" },
     } as const;
     let apache = await startServer(options);
@@ -36,5 +36,4 @@ test(
       await apache.stop();
     }
   },
-  120_000,
 );

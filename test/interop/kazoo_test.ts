@@ -1,8 +1,4 @@
 /** kazoo drives the server: test/interop/python/kazoo_client.py says what it tries. */
-import { join } from "node:path";
-import { ensureKazoo, testsOfProgram } from "./client_programs.ts";
+import { pythonProgram, testsOfProgram } from "./client_programs.ts";
 
-await testsOfProgram({
-  command: ensureKazoo(),
-  args: [join(import.meta.dir, "python", "kazoo_client.py")],
-});
+await testsOfProgram(pythonProgram("kazoo_client.py"));

@@ -1,17 +1,13 @@
 /**
  * A KDC of MIT's Kerberos for tests: on a port of its own, with all of its files in one directory.
- *
- * Its programs come from Debian's packages. They are unpacked into `.cache/krb5`, which git ignores, and not
- * installed, so that no service starts.
  */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { until } from "../kit/wait.ts";
+import { runProcess, startProcess } from "../kit/process.ts";
+import { ensureCached, unpackDebianPackages } from "./install.ts";
 
 const realm = "ZOON.TEST";
-const cache = resolve(import.meta.dir, "../../.cache/krb5");
 const packages = [
   ["krb5-kdc", "krb5-admin-server", "libkadm5srv-mit12", "libkadm5clnt-mit12", "libkdb5-10", "libgssrpc4"],
   [
@@ -26,47 +22,17 @@ const packages = [
 ].flat();
 
 /** A KDC that runs. */
-export interface Kdc {
+export interface Kdc extends AsyncDisposable {
   /** Its `krb5.conf`, for Java; the variables name it to everybody else. */
   readonly configFile: string;
   readonly env: Readonly<Record<string, string>>;
   /** A keytab with the keys of all principals. */
   readonly keyTab: string;
-  stop(): void;
-}
-
-/** @throws {Error} The packages cannot be had, or a program fails; the message has its output. */
-function run(
-  command: string,
-  args: string[],
-  options: { cwd?: string; env?: Record<string, string> } = {},
-): void {
-  const { status, stdout, stderr, error } = spawnSync(command, args, {
-    cwd: options.cwd,
-    env: { ...process.env, ...options.env },
-    encoding: "utf8",
-  });
-  if (status !== 0) throw new Error(`${command} ${args[0]} failed: ${error?.message ?? stdout + stderr}`);
-}
-
-function ensurePrograms(): void {
-  if (existsSync(cache)) return;
-  const fresh = `${cache}.${process.pid}`;
-  mkdirSync(fresh, { recursive: true });
-  run("apt-get", ["download", ...packages], { cwd: fresh });
-  for (const name of readdirSync(fresh)) {
-    run("dpkg", ["-x", join(fresh, name), fresh]);
-    rmSync(join(fresh, name));
-  }
-  // Another suite may have fetched them meanwhile.
-  if (existsSync(cache)) rmSync(fresh, { recursive: true });
-  else renameSync(fresh, cache);
 }
 
 /** Starts a KDC that knows these principals, such as `ada`. Their realm is ZOON.TEST. */
 export async function startKdc(directory: string, principals: readonly string[]): Promise<Kdc> {
-  ensurePrograms();
-  mkdirSync(directory, { recursive: true });
+  const cache = ensureCached("krb5", (folder) => unpackDebianPackages(packages, folder));
   const address = `127.0.0.1:${await freePort()}`;
   const file = (name: string) => join(directory, name);
   const [libraries] = readdirSync(join(cache, "usr/lib")).filter((name) => name.includes("-linux-"));
@@ -101,16 +67,14 @@ db_module_dir = ${join(libraryPath, "krb5/plugins/kdb")}
   const env = { KRB5_CONFIG: file("krb5.conf") };
   const ownEnv = { ...env, KRB5_KDC_PROFILE: file("kdc.conf"), LD_LIBRARY_PATH: libraryPath };
   const program = (name: string) => join(cache, "usr/sbin", name);
-  run(program("kdb5_util"), ["create", "-s", "-r", realm, "-P", "master"], { env: ownEnv });
+  const run = (name: string, ...args: string[]) =>
+    runProcess([program(name), ...args], { env: ownEnv, mustSucceed: true });
+  await run("kdb5_util", "create", "-s", "-r", realm, "-P", "master");
   for (const principal of principals) {
-    run(program("kadmin.local"), ["-q", `addprinc -randkey ${principal}`], { env: ownEnv });
-    run(program("kadmin.local"), ["-q", `ktadd -k ${file("keytab")} ${principal}`], { env: ownEnv });
+    await run("kadmin.local", "-q", `addprinc -randkey ${principal}`);
+    await run("kadmin.local", "-q", `ktadd -k ${file("keytab")} ${principal}`);
   }
-  const child: ChildProcess = spawn(program("krb5kdc"), ["-n", "-r", realm], {
-    env: { ...process.env, ...ownEnv },
-  });
-  let output = "";
-  for (const stream of [child.stdout!, child.stderr!]) stream.on("data", (bytes) => output += String(bytes));
-  await until("the KDC to start", () => output.includes("starting") || undefined);
-  return { configFile: env.KRB5_CONFIG, env, keyTab: file("keytab"), stop: () => void child.kill("SIGKILL") };
+  const kdc = startProcess([program("krb5kdc"), "-n", "-r", realm], { env: ownEnv });
+  await kdc.until("the KDC to start", () => (kdc.out + kdc.err).includes("starting"));
+  return Object.assign(kdc, { configFile: env.KRB5_CONFIG, env, keyTab: file("keytab") });
 }

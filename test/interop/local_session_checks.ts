@@ -5,10 +5,9 @@
 import { expect } from "bun:test";
 import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
-import { unlessLost } from "../wire/connection.ts";
 import { subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
-import { caughtUp } from "./ensemble_checks.ts";
+import { canResume, catchUp, caughtUp, openOwner, withShortSessions } from "./ensemble_checks.ts";
 import type { Ensemble, Member } from "../kit/ensemble.ts";
 
 /** Lines of zoo.cfg. */
@@ -36,18 +35,8 @@ function multiWithEphemeral(session: WireSession, beside: string, path: string) 
   ]);
 }
 
-async function isAlive(member: Member, session: WireSession): Promise<boolean> {
-  // Apache's server may close a connection before its refusal is on the way. Clients ask again, too.
-  const again = await until(
-    "a reply about the session",
-    () => unlessLost(WireSession.tryOpen(member, session.ticket)),
-  );
-  await again.vanish();
-  return again.answer.timeoutMs > 0;
-}
-
 /** Local sessions on every member. */
-export async function expectLocalSessions(ensemble: Ensemble, shortSessionMs: number): Promise<void> {
+export async function expectLocalSessions(ensemble: Ensemble): Promise<void> {
   const { members } = ensemble;
   const setUp = await WireSession.open(members[0]);
   expect((await setUp.create("/local")).name).toBe("OK");
@@ -58,7 +47,7 @@ export async function expectLocalSessions(ensemble: Ensemble, shortSessionMs: nu
     await caughtUp(ensemble);
     const before = await zxidAt(home);
     const localBefore = await localSessionsAt(home);
-    const session = await WireSession.open(home, { timeoutMs: 20_000 });
+    const session = await WireSession.open(home);
     // No other server knows the session: opening it was no txn.
     expect(await zxidAt(home)).toBe(before);
     expect(await localSessionsAt(home)).toBe(localBefore + 1);
@@ -66,7 +55,7 @@ export async function expectLocalSessions(ensemble: Ensemble, shortSessionMs: nu
     expect((await session.setData(root, "from a local session")).name).toBe("OK");
     expect((await session.multi([subOps.create(`${root}/multi`), subOps.check(root, 1)])).name).toBe("OK");
     await session.vanish();
-    expect(await isAlive(elsewhere, session)).toBe(false);
+    expect(await canResume(elsewhere, session.ticket)).toBe(false);
     const back = await WireSession.open(home, session.ticket);
     expect(back.id).toBe(session.id);
 
@@ -82,33 +71,37 @@ export async function expectLocalSessions(ensemble: Ensemble, shortSessionMs: nu
     expect(listed.body.paths.toSorted()).toEqual([path, `${path}-1`]);
     expect(await localSessionsAt(home)).toBe(localBefore);
     const look = await WireSession.open(elsewhere);
-    await look.sync(path);
+    await catchUp(look);
     expect((await look.exists(path)).body.stat.ephemeralOwner).toBe(session.id);
     await back.vanish();
     const moved = await WireSession.open(elsewhere, session.ticket);
     expect(moved.id).toBe(session.id);
     expect((await moved.create(`${path}-2`, ephemeral)).name).toBe("OK");
     await moved.close();
-    await look.sync(path);
+    await catchUp(look);
     expect((await look.exists(path)).name).toBe("NONODE");
-    expect(await isAlive(home, session)).toBe(false);
+    expect(await canResume(home, session.ticket)).toBe(false);
 
     // Its own server ends a local one that falls silent, the leader one that is global.
     const others = await localSessionsAt(home);
-    const silent = await WireSession.open(home, { timeoutMs: shortSessionMs });
-    const global = await WireSession.open(home, { timeoutMs: shortSessionMs });
-    expect((await global.create(path, ephemeral)).name).toBe("OK");
+    const silent = await WireSession.open(home, { timeoutMs: 1000 });
     await silent.vanish();
-    await global.vanish();
-    await until("the ephemeral to be deleted with its session", async () => {
-      return (await look.exists(path)).name === "NONODE" ? true : undefined;
+    await withShortSessions(async (timeoutMs) => {
+      const global = await openOwner(home, path, timeoutMs);
+      await global?.vanish();
+      await catchUp(look);
+      await until(
+        "the ephemeral to end with its session",
+        async () => (await look.exists(path)).name === "NONODE",
+      );
+      return global !== undefined;
     });
     // Resuming it to check would renew it, so its server is asked for the number of sessions.
     await until(
       "the silent session to expire",
       async () => await localSessionsAt(home) <= others || undefined,
     );
-    expect(await isAlive(home, silent)).toBe(false);
+    expect(await canResume(home, silent.ticket)).toBe(false);
     await look.close();
   }
 }

@@ -2,105 +2,71 @@
  * Zoon's locks, Curator 5.9 and kazoo 2.11 compete for one path: each gets the lock, and never two at once.
  */
 import { expect, test } from "bun:test";
-import { join } from "node:path";
-import { connect, NodeExistsError } from "../../mod.ts";
+import { connect } from "../../mod.ts";
 import { Mutex } from "../../src/recipes/mutex.ts";
 import { ReadWriteLock } from "../../src/recipes/read_write_lock.ts";
 import { Semaphore } from "../../src/recipes/semaphore.ts";
 import type { Lockable } from "../../src/recipes/lock.ts";
 import type { ZooKeeper } from "../../src/client/zookeeper.ts";
-import { javaProgram, type Program, runProgram } from "./client_programs.ts";
+import { startProcess } from "../kit/process.ts";
+import { untilMaxMs } from "../kit/wait.ts";
+import { javaProgram, pythonProgram } from "./client_programs.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";
 import { startTarget } from "./target.ts";
 
-/** How often Zoon takes the lock in a round, once all compete. */
-const turns = 100;
+/** Zoon takes the lock at least this often. It goes on until each other program has printed "enough". */
+const turnsMin = 100;
 
-const contender = javaProgram("LockContender", ensureCurator59());
-const kazooPath = ensureKazoo211();
-
-function curator(kind: string, path: string): Program {
-  return { ...contender, args: [...contender.args, kind, path] };
+function curator(kind: string, path: string): string[] {
+  return [...javaProgram("LockContender", ensureCurator59()), kind, path];
 }
 
-function kazoo(kind: string, path: string): Program {
-  return { command: "python3", args: [join(import.meta.dir, "python/lock_contender.py"), kind, path] };
+function kazoo(kind: string, path: string): string[] {
+  return [...pythonProgram("lock_contender.py"), kind, path];
 }
 
-/** Lets programs and Zoon contend. @returns Per contender `[holds, overlaps]`, Zoon's first. */
-async function contend(
+/** Lets Zoon and programs compete. Each holder creates /in for a moment, which fails if there are two. */
+async function expectTurns(
   lockOf: (zk: ZooKeeper) => Pick<Lockable, "run">,
-  programs: Program[],
-): Promise<number[][]> {
-  const server = await startTarget();
-  const zk = await connect(server.address);
-  try {
-    let readyCount = 0;
-    const { promise: round, resolve: begin } = Promise.withResolvers<void>();
-    const { promise: over, resolve: end } = Promise.withResolvers<void>();
-    const outputs = programs.map((program) => {
-      let isReady = false;
-      return runProgram(program, [server.address], {
-        env: { PYTHONPATH: kazooPath },
-        limitMs: 60_000,
-        inputEnd: over,
-        onOutput: (stdout) => {
-          if (isReady || !stdout.includes("ready")) return;
-          isReady = true;
-          if (++readyCount === programs.length) begin();
-        },
-      });
-    });
-    await round;
-    const own = [0, 0];
-    for (let turn = 0; turn < turns; turn++) {
-      await lockOf(zk).run(async () => {
-        try {
-          await zk.create("/in", null, { mode: "ephemeral" });
-          await new Promise((resolve) => setTimeout(resolve, 2));
-          await zk.delete("/in");
-          own[0]++;
-        } catch (error) {
-          if (!(error instanceof NodeExistsError)) throw error;
-          own[1]++;
-        }
-      }, { timeoutMs: 30_000 });
+  programs: readonly string[][],
+): Promise<void> {
+  const options = { env: { PYTHONPATH: ensureKazoo211() }, keepsInputOpen: true };
+  await using server = await startTarget();
+  await using zk = await connect(server.address);
+  const rivals = programs.map((program) => startProcess([...program, server.address], options));
+  const hold = async () => {
+    await zk.create("/in", null, { mode: "ephemeral" });
+    await Bun.sleep(2);
+    await zk.delete("/in");
+  };
+  let haveHadEnough = false;
+  const takeTurns = async () => {
+    for (let turn = 0; turn < turnsMin || !haveHadEnough; turn++) {
+      await lockOf(zk).run(hold, { timeoutMs: untilMaxMs });
     }
-    end();
-    const ends = await Promise.all(outputs);
-    return [
-      own,
-      ...ends.map(({ stdout, stderr }) => {
-        const counts = /^(\d+) (\d+)$/m.exec(stdout);
-        if (counts === null) throw new Error(`a contender failed:\n${stdout}${stderr}`);
-        return [Number(counts[1]), Number(counts[2])];
-      }),
-    ];
-  } finally {
-    await zk.close();
-    await server.stop();
+  };
+  const enough = Promise.all(rivals.map((rival) => rival.printed("enough")));
+  await Promise.all([takeTurns(), enough.finally(() => haveHadEnough = true)]);
+  for (const rival of rivals) rival.child.stdin!.end("\n");
+  for (const rival of rivals) {
+    const { out, err } = await rival.ended;
+    expect(out, err).toBe("enough\n0 overlaps\n");
   }
-}
-
-/** Every program had the lock several times, and never two at once. */
-function expectTurns(counts: number[][]): void {
-  for (const [holds] of counts) expect(holds).toBeGreaterThan(turns / 10);
-  expect(counts.map(([, overlaps]) => overlaps)).toEqual(counts.map(() => 0));
 }
 
 test("Zoon, Curator and kazoo hold a mutex one after the other", async () => {
   const path = "/locks/all";
-  expectTurns(await contend((zk) => new Mutex(zk, path), [curator("mutex", path), kazoo("curator", path)]));
+  await expectTurns((zk) => new Mutex(zk, path), [curator("mutex", path), kazoo("curator", path)]);
 });
 
 test("Zoon and unchanged kazoo hold a mutex one after the other", async () => {
   const path = "/locks/kazoo";
-  expectTurns(await contend((zk) => new Mutex(zk, path, { layout: "kazoo" }), [kazoo("stock", path)]));
+  await expectTurns((zk) => new Mutex(zk, path, { layout: "kazoo" }), [kazoo("stock", path)]);
 });
 
 test("Zoon and Curator hold a write lock one after the other", async () => {
   const path = "/locks/write";
-  expectTurns(await contend((zk) => new ReadWriteLock(zk, path).write, [curator("write", path)]));
+  await expectTurns((zk) => new ReadWriteLock(zk, path).write, [curator("write", path)]);
 });
 
 test("a write lock that becomes a read lock keeps Curator's writers out", async () => {
@@ -115,10 +81,10 @@ test("a write lock that becomes a read lock keeps Curator's writers out", async 
       },
     };
   };
-  expectTurns(await contend(lockOf, [curator("write", path)]));
+  await expectTurns(lockOf, [curator("write", path)]);
 });
 
 test("Zoon and Curator hold a semaphore of one permit one after the other", async () => {
   const path = "/locks/semaphore";
-  expectTurns(await contend((zk) => new Semaphore(zk, path, 1), [curator("semaphore", path)]));
+  await expectTurns((zk) => new Semaphore(zk, path, 1), [curator("semaphore", path)]);
 });

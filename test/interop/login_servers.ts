@@ -2,7 +2,7 @@
  * Two servers for tests of logins, Zoon's or Apache's. One accepts all clients, and users and certificates;
  * the other requires Kerberos.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { type Kdc, startKdc } from "./kerberos_kdc.ts";
@@ -63,7 +63,6 @@ const javaProperties: Record<Way, Record<string, string>> = {
 
 /** Writes the files into a directory and starts the KDC. */
 export async function writeLoginFiles(directory: string): Promise<LoginFiles> {
-  mkdirSync(directory, { recursive: true });
   const kdc = await startKdc(directory, ["zookeeper/localhost", "ada"]);
   const file = (name: string, text: string) => {
     writeFileSync(join(directory, name), text);
@@ -132,12 +131,7 @@ export async function startLoginServers(
       kerberosJaas,
     ),
   ];
-  const servers = await Promise.all(starts).catch(async (error) => {
-    for (const other of await Promise.allSettled(starts)) {
-      if (other.status === "fulfilled") await other.value.stop();
-    }
-    throw error;
-  });
+  const servers = await Promise.all(starts);
   const [passwords, kerberos] = servers.map(({ port }) => `localhost:${port}`);
   return {
     passwords,

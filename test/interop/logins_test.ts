@@ -5,17 +5,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { freshPath, runZoon } from "../e2e/process.ts";
 import { AuthFailedError, type ClientOptions, connect, Perms } from "../../mod.ts";
+import { type Finished, runProcess } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
+import { runZoon } from "../kit/zoon.ts";
 import { ensureApache } from "./apache_install.ts";
-import {
-  ensureKazoo,
-  goProgram,
-  javaProgram,
-  type Output,
-  type Program,
-  runProgram,
-} from "./client_programs.ts";
+import { goProgram, javaProgram, pythonProgram } from "./client_programs.ts";
 import {
   type LoginFiles,
   type LoginServers,
@@ -40,7 +36,7 @@ const idsOf: Record<Way, readonly string[] | "refused"> = {
 };
 const allWays = Object.keys(idsOf) as Way[];
 
-const directory = freshPath();
+const directory = makeTempDir();
 const pem = (name: string) => readFileSync(store(name), "utf8");
 let files: LoginFiles;
 let zoon: LoginServers;
@@ -48,13 +44,11 @@ let apache: LoginServers;
 
 beforeAll(async () => {
   files = await writeLoginFiles(directory);
-  // One after the other, so that the first ones are stopped if the others do not start.
-  zoon = await startLoginServers("Zoon", files);
-  apache = await startLoginServers("Apache", files);
-}, 120_000);
+  [zoon, apache] = await Promise.all([startLoginServers("Zoon", files), startLoginServers("Apache", files)]);
+});
 afterAll(async () => {
   await Promise.all([zoon?.stop(), apache?.stop()]);
-  files?.kdc.stop();
+  await files?.kdc[Symbol.asyncDispose]();
 });
 
 const addressFor = (way: Way) => way === "kerberos" ? zoon.kerberos : zoon.passwords;
@@ -63,27 +57,19 @@ const addressFor = (way: Way) => way === "kerberos" ? zoon.kerberos : zoon.passw
  * Checks what a program printed: lines "WAY ID…" and "WAY failed: why", with the client's name in front if
  * there are several.
  */
-function expectIds({ stdout, stderr }: Output, expected: Partial<typeof idsOf>, client = ""): void {
-  const lines = stdout.split("\n").filter((line) => line !== "" && line.startsWith(client));
+function expectIds({ out, err }: Finished, expected: Partial<typeof idsOf>, client = ""): void {
+  const lines = out.split("\n").filter((line) => line !== "" && line.startsWith(client));
   const known = lines.map((line) => {
     const [way, ...ids] = line.slice(client.length).trim().split(" ");
     const proved = ids.filter((id) => id !== "" && id !== "nobody" && !id.startsWith("ip:"));
     return [way, ids[0] === "failed:" ? "refused" : proved.sort()];
   });
-  if (!Bun.deepEquals(Object.fromEntries(known), expected)) console.error(stdout + stderr);
-  expect(Object.fromEntries(known)).toEqual(expected);
+  expect(Object.fromEntries(known), out + err).toEqual(expected);
 }
 
 describe("at Zoon", () => {
-  const logins = javaProgram("Logins", ensureCurator59());
-  /** Runs with other jars than those it was compiled with. */
-  const withJars = (classpath: string): Program => ({
-    ...logins,
-    args: logins.args.map((arg, i) =>
-      logins.args[i - 1] === "-cp" ? `${arg.split(":")[0]}:${classpath}` : arg
-    ),
-  });
-  const runJava = async (program: Program, clients: readonly string[]) => {
+  const runJava = async (runsWith: string, clients: readonly string[]) => {
+    const [java, ...words] = javaProgram("Logins", ensureCurator59(), { runsWith });
     const flags = [
       `-Djava.security.auth.login.config=${files.kerberosJaas}`,
       `-Djava.security.krb5.conf=${files.kdc.configFile}`,
@@ -93,21 +79,19 @@ describe("at Zoon", () => {
     const args = clients.flatMap((client) =>
       allWays.flatMap((way) => [client, addressFor(way), files.properties(way)])
     );
-    const output = await runProgram({ ...program, args: [...flags, ...program.args] }, args);
+    const output = await runProcess([java, ...flags, ...words, ...args]);
     for (const client of clients) expectIds(output, idsOf, client);
   };
 
   test(
     "Apache's client 3.10 and its shell",
-    () => runJava(withJars(ensureApache("3.10").classpath), ["client", "shell"]),
-    120_000,
+    () => runJava(ensureApache("3.10").classpath, ["client", "shell"]),
   );
   test(
     "Apache's client 3.8",
-    () => runJava(withJars(ensureApache("3.8").classpath), ["client"]),
-    120_000,
+    () => runJava(ensureApache("3.8").classpath, ["client"]),
   );
-  test("Curator 5.9", () => runJava(logins, ["curator"]), 120_000);
+  test("Curator 5.9", () => runJava(ensureCurator59(), ["curator"]));
 
   test("kazoo 2.11", async () => {
     const tls = { use_ssl: true, ca: store("ca.pem") };
@@ -126,20 +110,18 @@ describe("at Zoon", () => {
     };
     const ways = Object.fromEntries(allWays.map((way) => [way, { hosts: addressFor(way), ...options[way] }]));
     const env = { ...files.kdc.env, PYTHONPATH: ensureKazoo211(), KRB5_CLIENT_KTNAME: files.kdc.keyTab };
-    const program = { command: ensureKazoo(), args: [join(import.meta.dir, "python/logins.py")] };
-    const output = await runProgram(program, [JSON.stringify(ways)], {
+    const output = await runProcess([...pythonProgram("logins.py"), JSON.stringify(ways)], {
       env: { ...env, KRB5CCNAME: "MEMORY:ada" },
     });
     expectIds(output, idsOf);
     expect(zoon.log()).toContain("user bob: wrong password");
-  }, 60_000);
+  });
 
   test("the Go client, which has no SASL", async () => {
-    const program = goProgram();
     const args = [zoon.passwords, store("ca.pem"), store("client.pem")];
     const { plain, tls, certificate } = idsOf;
-    expectIds(await runProgram(program, args), { plain, tls, certificate });
-  }, 240_000);
+    expectIds(await runProcess([...goProgram(), ...args]), { plain, tls, certificate });
+  });
 });
 
 const bob = { username: "bob", password: "bob secret" };
@@ -177,20 +159,19 @@ describe.each([["Zoon", () => zoon], ["Apache", () => apache]])("Zoon's client a
     const failed = connect(servers().passwords, { sasl: { ...bob, password: "wrong" } });
     expect(await failure(failed)).toBeInstanceOf(AuthFailedError);
     await expectFailure(failed, /refused the login \(DIGEST-MD5, user "bob"/);
-    const foreign = connect(servers().passwords, {
-      tls: { ca: pem("foreign.pem") },
-      connectTimeoutMs: 1_000,
+    // On a busy machine, the time may be over before the first handshake is.
+    await until("the certificate to be refused", async () => {
+      const foreign = { tls: { ca: pem("foreign.pem") }, connectTimeoutMs: 1_000 };
+      return (await failure(connect(servers().passwords, foreign))).message.includes("not trusted");
     });
-    await expectFailure(foreign, "not trusted");
   });
 
   test("the shell and the bench, with the JAAS file of Apache's clients", async () => {
     const { passwords, kerberos } = servers();
     const env = files.kdc.env;
     const output = async (args: string[], more: Record<string, string> = {}) => {
-      const run = runZoon(args, { env: { ...env, ...more } });
-      const { code } = await run.ended;
-      return `${code} ${run.stdout()}${run.stderr()}`;
+      const { code, out, err } = await runZoon(args, { env: { ...env, ...more } });
+      return `${code} ${out}${err}`;
     };
     const whoAmI = (address: string, ...flags: string[]) => ["shell", "-s", address, ...flags, "whoami"];
     const bench = ["--duration", "200ms", "--warmup", "1ms", "--connections", "3", "--json"];
@@ -206,15 +187,15 @@ describe.each([["Zoon", () => zoon], ["Apache", () => apache]])("Zoon's client a
     expect(byJaas).toMatch(/^0 [^]*sasl: bob\n/);
     expect(byBench).toMatch(/^0 [^]*"errors":(0|\{\})/);
     expect(anonymous).toMatch(/^1 /);
-  }, 60_000);
+  });
 });
 
 test("if Kerberos fails, the client and the server's start give the reason", async () => {
   const { env, keyTab } = files.kdc;
   const shell = async (...flags: string[]) => {
-    const run = runZoon(["shell", ...flags, "whoami"], { env });
-    expect((await run.ended).code).toBe(1);
-    return run.stderr();
+    const { code, err } = await runZoon(["shell", ...flags, "whoami"], { env });
+    expect(code).toBe(1);
+    return err;
   };
   const byAddress = zoon.kerberos.replace("localhost", "127.0.0.1");
   expect(await shell("-s", byAddress, "--jaas", files.kerberosJaas)).toContain(
@@ -232,7 +213,7 @@ test("if Kerberos fails, the client and the server's start give the reason", asy
     config,
     `dataDir=${directory}/other\nclientPort=0\njava.security.auth.login.config=${jaas}\n`,
   );
-  const run = runZoon(["server", config], { env });
-  expect((await run.ended).code).toBe(1);
-  expect(run.stderr()).toContain("cannot offer logins by Kerberos: principal zookeeper/other in ");
+  const { code, err } = await runZoon(["server", config], { env });
+  expect(code).toBe(1);
+  expect(err).toContain("cannot offer logins by Kerberos: principal zookeeper/other in ");
 });

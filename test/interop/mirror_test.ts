@@ -7,13 +7,14 @@ import { cpSync, writeFileSync } from "node:fs";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { openClient, type ZooKeeper } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { freshPath, type Run, runZoon } from "../e2e/process.ts";
 import { type Flavor, formatZooCfg, startServer } from "../kit/server.ts";
-import { until } from "../kit/wait.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { until, untilMaxMs } from "../kit/wait.ts";
+import { runZoon, startZoon } from "../kit/zoon.ts";
 import type { Target } from "../wire/connection.ts";
 import { writeSome } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
-import { alike, createEnsemble } from "../kit/ensemble.ts";
+import { alike, withEnsemble } from "../kit/ensemble.ts";
 import { securedEnsemble } from "./secured_ensemble.ts";
 import { dumpTree, superCfg } from "./tree_dump.ts";
 
@@ -79,14 +80,21 @@ async function expectSameDigest(source: Target, copy: Target, after = "0"): Prom
 async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void> {
   const secured = isSecured ? securedEnsemble() : undefined;
   const cfg = secured && { ...secured.cfg, secureClientPortAddress: undefined };
-  await using ensemble = await createEnsemble(alike(flavor), { cfg });
-  const directory = freshPath();
-  const keys = freshPath();
-  writeFileSync(keys, formatZooCfg({ ...secured?.cfg }));
-  const copy = { host: "127.0.0.1", port: await freePort() };
-  const mirror = (): Run =>
-    runZoon(["mirror", "--client-port", `${copy.port}`, "--config", keys, ensemble.connectString, directory]);
-  try {
+  await withEnsemble(alike(flavor), { cfg }, async (ensemble) => {
+    const directory = makeTempPath();
+    const keys = makeTempPath();
+    writeFileSync(keys, formatZooCfg({ ...secured?.cfg }));
+    const copy = { host: "127.0.0.1", port: await freePort() };
+    const mirror = () =>
+      startZoon([
+        "mirror",
+        "--client-port",
+        `${copy.port}`,
+        "--config",
+        keys,
+        ensemble.connectString,
+        directory,
+      ]);
     await writeSome(await ensemble.start(), 100);
     const setup = openClient(ensemble.connectString);
     await setup.create("/written");
@@ -105,10 +113,9 @@ async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void>
     const after = await expectSameDigest(leader, copy, before);
 
     // The others go on without a copy that hangs, or is killed.
-    first.child.kill("SIGSTOP");
+    first.signal("SIGSTOP");
     await writer.progress();
-    first.child.kill("SIGKILL");
-    await first.ended;
+    await first.kill();
     await writer.progress();
     expect((await ensemble.settled()).id).toBe(leader.id);
 
@@ -120,15 +127,14 @@ async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void>
     // The leader may apply the last txn later than the writer's server, so it is asked each time.
     await until("the copy to have all", async () => {
       const newest = /^Zxid: 0x.*$/m.exec(await leader.word("srvr"))![0];
-      return (await fourLetterWord(copy, "srvr")).includes(newest) || undefined;
+      return (await fourLetterWord(copy, "srvr", untilMaxMs)).includes(newest) || undefined;
     });
     expect((await second.stop()).code).toBe(0);
-    const promoted = runZoon(["mirror", "--promote", directory]);
-    expect((await promoted.ended).code).toBe(0);
+    await runZoon(["mirror", "--promote", directory], { mustSucceed: true });
 
     const source = await dumpTree(leader);
     for (const next of [flavor, "zoon"] as const) {
-      const dataDir = freshPath();
+      const dataDir = makeTempPath();
       cpSync(directory, dataDir, { recursive: true });
       const server = await startServer({ flavor: next, dataDir, cfg: superCfg });
       const tree = await dumpTree(server);
@@ -140,16 +146,12 @@ async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void>
       await client.close();
       await server.stop();
     }
-  } catch (error) {
-    console.error(await ensemble.describe());
-    throw error;
-  }
+  });
 }
 
 test(
   "a copy of Apache 3.9 with TLS and logins between its servers",
   () => copyAndPromote("apache-3.9", true),
-  240_000,
 );
-test("a copy of Zoon with TLS and logins between its servers", () => copyAndPromote("zoon", true), 240_000);
-test.if(isLong)("a copy of Apache 3.8", () => copyAndPromote("apache-3.8", false), 240_000);
+test("a copy of Zoon with TLS and logins between its servers", () => copyAndPromote("zoon", true));
+test.if(isLong)("a copy of Apache 3.8", () => copyAndPromote("apache-3.8", false));

@@ -2,13 +2,13 @@
  * Runs the conformance suite against a follower of a mixed ensemble, whose leader is the other
  * implementation. Long form only.
  */
+import { runProcess } from "../kit/process.ts";
 import type { Flavor } from "../kit/server.ts";
-import { afterEach, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { environment, suiteCfg, suiteJvmProps } from "../conformance/settings.ts";
-import { runProgram } from "./client_programs.ts";
 import { isLong } from "./long.ts";
-import { createEnsemble, type Ensemble, startLedByLast } from "../kit/ensemble.ts";
+import { startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 /** Tests that hold for a standalone server only: of its mode, its configuration and its own sessions. */
@@ -56,41 +56,40 @@ function leftOut(leader: Flavor): string[] {
   ];
 }
 
-let ensemble: Ensemble | undefined;
-afterEach(async () => {
-  await ensemble?.destroy();
-  ensemble = undefined;
-});
-
 const apaches: Flavor[] = ["apache-3.10", "apache-3.9", "apache-3.8"];
 const pairs = apaches.flatMap((
   apache,
 ) => [{ judged: target, leader: apache }, { judged: apache, leader: target }]);
 
 for (const { judged, leader } of pairs) {
-  test.skipIf(!isLong)(`${judged} conforms as a follower of ${leader}, in the long form`, async () => {
-    ensemble = await createEnsemble([judged, judged, leader], {
-      cfg: { ...suiteCfg, ...suiteJvmProps, syncLimit: "15" },
-    });
-    await startLedByLast(ensemble);
-    const member = ensemble.member(1);
-    const output = await runProgram(
-      {
-        command: process.execPath,
-        args: ["test", "--only-failures", resolve(import.meta.dir, "../conformance")],
-      },
-      ["-t", `^(?!.*(${leftOut(leader).join("|")}))`],
-      {
-        limitMs: 900_000,
-        env: {
-          [environment.server]: `${member.host}:${member.port}`,
-          [environment.flavor]: judged,
-          [environment.prepared]: "1",
-          NO_COLOR: "1",
-        },
-      },
-    );
-    if (output.code !== 0) console.error(output.stderr, await ensemble.describe());
-    expect(output.code).toBe(0);
-  });
+  test.skipIf(!isLong)(
+    `${judged} conforms as a follower of ${leader}, in the long form`,
+    () =>
+      withEnsemble([judged, judged, leader], {
+        cfg: { ...suiteCfg, ...suiteJvmProps },
+      }, async (ensemble) => {
+        await startLedBy(ensemble, 3);
+        const member = ensemble.member(1);
+        const output = await runProcess(
+          [
+            process.execPath,
+            "test",
+            "--only-failures",
+            resolve(import.meta.dir, "../conformance"),
+            "-t",
+            `^(?!.*(${leftOut(leader).join("|")}))`,
+          ],
+          {
+            timeoutMs: 900_000,
+            env: {
+              [environment.server]: `${member.host}:${member.port}`,
+              [environment.flavor]: judged,
+              [environment.prepared]: "1",
+              NO_COLOR: "1",
+            },
+          },
+        );
+        expect(output.code, output.err).toBe(0);
+      }),
+  );
 }

@@ -5,11 +5,10 @@
  * With Apache as the server under test (`--target`), the suite checks itself on ensembles of Apache's two
  * releases.
  */
-import { afterEach, expect, test } from "bun:test";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { expect, test } from "bun:test";
+import { cpSync } from "node:fs";
 import { type Flavor, startServer } from "../kit/server.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import {
   caughtUp,
   expectExpiry,
@@ -29,221 +28,191 @@ import {
   expectLocalSessionsOwnNothing,
   localSessionsCfg,
 } from "./local_session_checks.ts";
-import {
-  createEnsemble,
-  type Ensemble,
-  type EnsembleOptions,
-  isLooking,
-  type MemberSpec,
-  startLedByLast,
-} from "../kit/ensemble.ts";
+import { type Ensemble, startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { brokenPromises, figuresOf, StockLoad } from "./stock_load.ts";
 import { target } from "./target.ts";
 import { dumpTree, superCfg, type TreeDump } from "./tree_dump.ts";
 import { workloadCfg } from "./tree_workload.ts";
 
-/** Twice `tickTime`: the shortest session there is. */
-const shortSessionMs = 1000;
-
 /** Registers the tests of ensembles with one release of Apache ZooKeeper. */
 export function testMixedEnsembles(peer: Flavor): void {
-  let ensemble: Ensemble | undefined;
-  const create = async (specs: MemberSpec[], options: EnsembleOptions = {}): Promise<Ensemble> => {
-    ensemble = await createEnsemble(specs, options);
-    return ensemble;
-  };
-  afterEach(async () => {
-    await ensemble?.destroy();
-    ensemble = undefined;
-  });
-  /** A test whose failure shows what the members logged. */
-  const ensembleTest = (title: string, body: () => Promise<void>) =>
-    test(title, async () => {
-      try {
-        await body();
-      } catch (error) {
-        console.error(await ensemble?.describe());
-        throw error;
-      }
-    });
-
-  ensembleTest(
+  test(
     `one ${target} follows ${peer}, by SNAP and by DIFF, and serves every request`,
-    async () => {
-      const servers = await create([target, peer, peer]);
-      await servers.start(2, 3);
-      await writeSome(servers.member(2), 600);
-      await expectJoin(servers, 1, "SNAP");
+    () =>
+      withEnsemble([target, peer, peer], {}, async (servers) => {
+        await servers.start(2, 3);
+        await writeSome(servers.member(2), 600);
+        await expectJoin(servers, 1, "SNAP");
+        await expectEverything(servers);
+        if (target === "zoon") await expectOwnAnswers(servers, 1);
+
+        await servers.member(1).stop();
+        await writeSome(servers.member(2), 20);
+        await expectJoin(servers, 1, "DIFF");
+        await servers.member(1).kill();
+        await writeSome(servers.member(3), 20);
+        await expectJoin(servers, 1, "DIFF");
+        await writeSome(servers.member(1), 20);
+        await expectSameTrees(servers);
+      }),
+  );
+
+  test(`${target} leads two ${peer}, which catch up by DIFF and SNAP`, () =>
+    withEnsemble([peer, peer, target], {}, async (servers) => {
+      await startLedBy(servers, 3);
       await expectEverything(servers);
-      if (target === "zoon") await expectOwnAnswers(servers, 1);
+      if (target === "zoon") await expectOwnAnswers(servers, 3);
 
       await servers.member(1).stop();
       await writeSome(servers.member(2), 20);
       await expectJoin(servers, 1, "DIFF");
-      await servers.member(1).kill();
-      await writeSome(servers.member(3), 20);
-      await expectJoin(servers, 1, "DIFF");
+      await servers.member(2).kill();
       await writeSome(servers.member(1), 20);
-      await expectSameTrees(servers);
-    },
-  );
-
-  ensembleTest(`${target} leads two ${peer}, which catch up by DIFF and SNAP`, async () => {
-    const servers = await create([peer, peer, target]);
-    await startLedByLast(servers);
-    await expectEverything(servers);
-    if (target === "zoon") await expectOwnAnswers(servers, 3);
-
-    await servers.member(1).stop();
-    await writeSome(servers.member(2), 20);
-    await expectJoin(servers, 1, "DIFF");
-    await servers.member(2).kill();
-    await writeSome(servers.member(1), 20);
-    await expectJoin(servers, 2, "DIFF");
-    await servers.member(1).stop();
-    servers.member(1).wipe();
-    await writeSome(servers.member(3), 600, 2000);
-    await expectJoin(servers, 1, "SNAP");
-    await writeSome(servers.member(1), 20);
-    const tree = await expectSameTrees(servers);
-    await expectReadableByAll(servers, tree, peer);
-  });
-
-  ensembleTest(
-    `txns that only ${target} or ${peer} logged as leader are removed by the next leader`,
-    async () => {
-      const servers = await create([peer, peer, target]);
-      await startLedByLast(servers);
+      await expectJoin(servers, 2, "DIFF");
+      await servers.member(1).stop();
+      servers.member(1).wipe();
+      await writeSome(servers.member(3), 600, 2000);
+      await expectJoin(servers, 1, "SNAP");
       await writeSome(servers.member(1), 20);
-      const never = await leaveUncommitted(servers);
-      expect((await servers.start(1, 2)).id).toBe(2);
-      await expectJoin(servers, 3, "TRUNC");
-      await writeSome(servers.member(3), 20);
-      const first = await expectSameTrees(servers);
-      expect(never.filter((path) => path in first)).toEqual([]);
-
-      never.push(...await leaveUncommitted(servers));
-      expect((await servers.start(1, 3)).id).toBe(3);
-      await expectJoin(servers, 2, target === "zoon" ? "SNAP" : "TRUNC");
-      await writeSome(servers.member(2), 20);
       const tree = await expectSameTrees(servers);
-      expect(never.filter((path) => path in tree)).toEqual([]);
+      await expectReadableByAll(servers, tree, peer);
+    }));
 
-      // Once the others have gone on in a later epoch, each leader sends a snapshot.
-      never.push(...await leaveUncommitted(servers));
-      await servers.start(1, 2);
-      await writeSome(servers.member(1), 20);
-      await expectJoin(servers, 3, "SNAP");
-      await caughtUp(servers);
-      never.push(...await leaveUncommitted(servers));
-      expect((await servers.start(1, 3)).id).toBe(3);
-      await writeSome(servers.member(1), 20);
-      await expectJoin(servers, 2, "SNAP");
-      await writeSome(servers.member(2), 20);
-      const after = await expectSameTrees(servers);
-      expect(never.filter((path) => path in after)).toEqual([]);
-      for (const member of servers.members) {
-        await member.stop();
-        await servers.start(member.id);
-      }
-      expect(await expectSameTrees(servers)).toEqual(after);
-    },
+  test(
+    `txns that only ${target} or ${peer} logged as leader are removed by the next leader`,
+    () =>
+      withEnsemble([peer, peer, target], {}, async (servers) => {
+        await startLedBy(servers, 3);
+        await writeSome(servers.member(1), 20);
+        const never = await leaveUncommitted(servers);
+        await startLedBy(servers, 2, [1, 2]);
+        await expectJoin(servers, 3, "TRUNC");
+        await writeSome(servers.member(3), 20);
+        const first = await expectSameTrees(servers);
+        expect(never.filter((path) => path in first)).toEqual([]);
+
+        never.push(...await leaveUncommitted(servers));
+        await startLedBy(servers, 3, [1, 3]);
+        await expectJoin(servers, 2, target === "zoon" ? "SNAP" : "TRUNC");
+        await writeSome(servers.member(2), 20);
+        const tree = await expectSameTrees(servers);
+        expect(never.filter((path) => path in tree)).toEqual([]);
+
+        // Once the others have gone on in a later epoch, each leader sends a snapshot.
+        never.push(...await leaveUncommitted(servers));
+        await startLedBy(servers, 2, [1, 2]);
+        await writeSome(servers.member(1), 20);
+        await expectJoin(servers, 3, "SNAP");
+        await caughtUp(servers);
+        never.push(...await leaveUncommitted(servers));
+        await startLedBy(servers, 3, [1, 3]);
+        await writeSome(servers.member(1), 20);
+        await expectJoin(servers, 2, "SNAP");
+        await writeSome(servers.member(2), 20);
+        const after = await expectSameTrees(servers);
+        expect(never.filter((path) => path in after)).toEqual([]);
+        for (const member of servers.members) {
+          await member.stop();
+          await servers.start(member.id);
+        }
+        expect(await expectSameTrees(servers)).toEqual(after);
+      }),
   );
 
   for (const [learner, leader] of [[target, peer], [peer, target]]) {
-    ensembleTest(
+    test(
       `older txns that ${learner} missed come from the log of ${leader}, by DIFF`,
-      async () => {
-        const servers = await create([learner, peer, leader], { cfg: { snapCount: "400" } });
-        await startLedByLast(servers);
-        // A snapshot that makes up for the logs behind it: they may be a third of its size.
-        await writeSome(servers.member(3), 300, 10_000);
-        await writeSome(servers.member(3), 500);
-        await servers.member(1).stop();
-        await writeSome(servers.member(3), 1000);
-        await expectJoin(servers, 1, "DIFF");
-        await writeSome(servers.member(1), 20);
-        await expectSameTreesAfterLoad(servers);
-      },
+      () =>
+        withEnsemble([learner, peer, leader], { cfg: { snapCount: "400" } }, async (servers) => {
+          await startLedBy(servers, 3);
+          // A snapshot that makes up for the logs behind it: they may be a third of its size.
+          await writeSome(servers.member(3), 300, 10_000);
+          await writeSome(servers.member(3), 500);
+          await servers.member(1).stop();
+          await writeSome(servers.member(3), 1000);
+          await expectJoin(servers, 1, "DIFF");
+          await writeSome(servers.member(1), 20);
+          await expectSameTreesAfterLoad(servers);
+        }),
     );
   }
 
-  ensembleTest(
+  test(
     `two ${target} and one ${peer}: each is killed under load, and either leads the other`,
-    async () => {
-      const servers = await create([target, target, peer]);
-      await startLedByLast(servers);
-      using load = await StockLoad.start(servers.connectString);
-      const leaders: Flavor[] = [];
-      for (const id of [3, 1, 2, 3]) {
-        leaders.push((await servers.settled()).flavor);
+    () =>
+      withEnsemble([target, target, peer], {}, async (servers) => {
+        await startLedBy(servers, 3);
+        using load = await StockLoad.start(servers.connectString);
+        const leaders: Flavor[] = [];
+        for (const id of [3, 1, 2, 3]) {
+          leaders.push((await servers.settled()).flavor);
+          await load.progress(100);
+          await servers.member(id).kill();
+          await servers.settled();
+          await load.progress(100);
+          await servers.start(id);
+        }
         await load.progress(100);
-        await servers.member(id).kill();
-        await servers.settled();
-        await load.progress(100);
-        await servers.start(id);
-      }
-      await load.progress(100);
-      expect(new Set(leaders)).toEqual(new Set([peer, target]));
-      await load.pause();
-      expect(servers.running).toHaveLength(3);
-      const tree = await expectSameTreesAfterLoad(servers);
-      expect(brokenPromises(load.lines(), tree)).toEqual([]);
-      const journal = await load.finish();
-      expect(journal.filter((line) => line.kind === "violation")).toEqual([]);
-      expect(figuresOf(journal).reconnects).toBeGreaterThan(0);
-      await expectReadableByAll(servers, await expectSameTreesAfterLoad(servers), peer);
-    },
+        expect(new Set(leaders)).toEqual(new Set([peer, target]));
+        await load.pause();
+        expect(servers.running).toHaveLength(3);
+        const tree = await expectSameTreesAfterLoad(servers);
+        expect(brokenPromises(load.lines(), tree)).toEqual([]);
+        const journal = await load.finish();
+        expect(journal.filter((line) => line.kind === "violation")).toEqual([]);
+        expect(figuresOf(journal).reconnects).toBeGreaterThan(0);
+        await expectReadableByAll(servers, await expectSameTreesAfterLoad(servers), peer);
+      }),
   );
 
   for (const leader of [target, peer]) {
-    ensembleTest(
+    test(
       `local sessions with ${leader} as leader need no txn, and become global with their first ephemeral`,
       async () => {
         const other = leader === target ? peer : target;
-        const servers = await create([other, leader, leader], { cfg: localSessionsCfg });
-        await startLedByLast(servers);
-        await expectLocalSessions(servers, shortSessionMs);
-        await expectSameTrees(servers);
+        await withEnsemble([other, leader, leader], { cfg: localSessionsCfg }, async (servers) => {
+          await startLedBy(servers, 3);
+          await expectLocalSessions(servers);
+          await expectSameTrees(servers);
+        });
       },
     );
 
-    ensembleTest(
+    test(
       `local sessions with ${leader} as leader own no ephemerals if they may not become global`,
-      async () => {
-        const servers = await create([leader === target ? peer : target, leader], {
+      () =>
+        withEnsemble([leader === target ? peer : target, leader], {
           cfg: { localSessionsEnabled: "true" },
-        });
-        await startLedByLast(servers);
-        await expectLocalSessionsOwnNothing(servers);
-      },
+        }, async (servers) => {
+          await startLedBy(servers, 2);
+          await expectLocalSessionsOwnNothing(servers);
+        }),
     );
   }
 
   for (const [voter, observer] of [[peer, target], [target, peer]]) {
-    ensembleTest(`${observer} observes two ${voter}`, async () => {
-      const servers = await create([voter, voter, { flavor: observer, isObserver: true }]);
-      await servers.start();
-      expect(await servers.member(3).mode()).toBe("observer");
-      await expectEverything(servers);
-      await servers.member(3).kill();
-      await writeSome(servers.member(2), 20);
-      await expectJoin(servers, 3, "DIFF");
-      await servers.member(3).stop();
-      servers.member(3).wipe();
-      await writeSome(servers.member(2), 600, 2000);
-      await expectJoin(servers, 3, "SNAP");
-      await writeSome(servers.member(3), 20);
-      await expectSameTrees(servers);
-      // An observer does not count for the quorum.
-      const leader = await servers.settled();
-      await leader.stop();
-      const left = servers.member(3 - leader.id);
-      await left.logs(isLooking);
-      await left.ceases();
-      await servers.start();
-      await expectSameTrees(servers);
-    });
+    test(`${observer} observes two ${voter}`, () =>
+      withEnsemble([voter, voter, { flavor: observer, isObserver: true }], {}, async (servers) => {
+        await servers.start();
+        await servers.member(3).serves("observer");
+        await expectEverything(servers);
+        await servers.member(3).kill();
+        await writeSome(servers.member(2), 20);
+        await expectJoin(servers, 3, "DIFF");
+        await servers.member(3).stop();
+        servers.member(3).wipe();
+        await writeSome(servers.member(2), 600, 2000);
+        await expectJoin(servers, 3, "SNAP");
+        await writeSome(servers.member(3), 20);
+        await expectSameTrees(servers);
+        // An observer does not count for the quorum.
+        const leader = await servers.settled();
+        await leader.stop();
+        const left = servers.member(3 - leader.id);
+        await left.ceases();
+        await servers.start();
+        await expectSameTrees(servers);
+      }));
   }
 }
 
@@ -254,9 +223,9 @@ async function expectEverything(ensemble: Ensemble): Promise<void> {
   await expectSessionMoves(members);
   await expectWatchesMove(members);
   await expectWatchesMove([...members].reverse());
-  await expectSyncedReads(members);
+  await expectSyncedReads(ensemble);
   await expectPipelinedOrder(members);
-  await expectExpiry(members, shortSessionMs);
+  await expectExpiry(members);
   await expectSameTrees(ensemble);
 }
 
@@ -267,23 +236,18 @@ function expectSameTreesAfterLoad(ensemble: Ensemble): Promise<TreeDump> {
 
 /** Stops everyone and demands that each one's data directory is the same tree to every implementation. */
 async function expectReadableByAll(ensemble: Ensemble, tree: TreeDump, peer: Flavor): Promise<void> {
-  const scratch = mkdtempSync(join(tmpdir(), "zoon-readable-"));
-  try {
-    for (const member of ensemble.members) await member.stop();
-    for (const member of ensemble.members) {
-      for (const flavor of new Set([target, peer])) {
-        const dataDir = join(scratch, `${member.id}-${flavor}`);
-        cpSync(member.dataDir, dataDir, { recursive: true });
-        const server = await startServer({ flavor, dataDir, cfg: { ...superCfg, ...workloadCfg } });
-        const { "/zookeeper/config": config, ...read } = await dumpTree(server);
-        const { "/zookeeper/config": wanted, ...expected } = tree;
-        await server.kill();
-        // Zoon goes by its own zoo.cfg and not by the snapshot.
-        if (flavor !== "zoon") expect(config.data).toBe(wanted.data);
-        expect(read).toEqual(expected);
-      }
+  for (const member of ensemble.members) await member.stop();
+  for (const member of ensemble.members) {
+    for (const flavor of new Set([target, peer])) {
+      const dataDir = makeTempDir();
+      cpSync(member.dataDir, dataDir, { recursive: true });
+      const server = await startServer({ flavor, dataDir, cfg: { ...superCfg, ...workloadCfg } });
+      const { "/zookeeper/config": config, ...read } = await dumpTree(server);
+      const { "/zookeeper/config": wanted, ...expected } = tree;
+      await server.kill();
+      // Zoon goes by its own zoo.cfg and not by the snapshot.
+      if (flavor !== "zoon") expect(config.data).toBe(wanted.data);
+      expect(read).toEqual(expected);
     }
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
   }
 }

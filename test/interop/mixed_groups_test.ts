@@ -6,13 +6,13 @@ import { expect, test } from "bun:test";
 import type { Flavor } from "../kit/server.ts";
 import { until } from "../kit/wait.ts";
 import { expectSameTrees, expectSessionMoves, writeSome } from "./ensemble_checks.ts";
-import { createEnsemble } from "../kit/ensemble.ts";
+import { withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 const flavors: Flavor[] = [target, "apache-3.9", "apache-3.8", target, "apache-3.9", target];
 
-test("a majority of the weight in a majority of the groups is a quorum, with mixed servers", async () => {
-  await using servers = await createEnsemble(flavors, {
+test("a majority of the weight in a majority of the groups is a quorum, with mixed servers", () =>
+  withEnsemble(flavors, {
     // Both groups are needed; in the first 3 alone is not enough, in the second 6 has no say.
     cfg: {
       "group.1": "1:2:3",
@@ -24,8 +24,7 @@ test("a majority of the weight in a majority of the groups is a quorum, with mix
       "weight.5": "1",
       "weight.6": "0",
     },
-  });
-  try {
+  }, async (servers) => {
     expect((await servers.start()).id).not.toBe(6);
     await expectSessionMoves(servers.members);
     for (const id of [1, 5, 6]) {
@@ -47,8 +46,4 @@ test("a majority of the weight in a majority of the groups is a quorum, with mix
     await writeSome(await servers.settled(), 10);
     await servers.start();
     await expectSameTrees(servers);
-  } catch (error) {
-    console.error(await servers.describe());
-    throw error;
-  }
-});
+  }));

@@ -7,7 +7,7 @@ import { keeperOpcode, opcode } from "../wire/codes.ts";
 import { bodies, openAcl } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
 import { expectSameTrees } from "./ensemble_checks.ts";
-import { createEnsemble, type Member, startLedByLast } from "../kit/ensemble.ts";
+import { type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 const { checkNotExists, createIfNotExists, removeRecursive, tryRemove } = keeperOpcode;
@@ -46,15 +46,15 @@ async function writeAt(member: Member, root: string): Promise<unknown> {
 
 test("writes of ClickHouse Keeper have the same results under a leader that does not know them", async () => {
   const flavors = [target, target, "apache-3.9"] as const;
-  await using servers = await createEnsemble(flavors);
-  const apache = await startLedByLast(servers);
-  const expected = { errors: [0, 0, 0, 0, 0, -111, 0, 0, -110, 0], children: ["a"] };
-  expect(await writeAt(servers.member(1), "/under-apache")).toEqual(expected);
-  await expectSameTrees(servers);
-  await apache.kill();
-  const leader = await servers.settled();
-  expect(leader.id).toBe(2);
-  await servers.start(3);
-  expect(await writeAt(servers.member(1), "/under-zoon")).toEqual(expected);
-  await expectSameTrees(servers);
-}, 120_000);
+  await withEnsemble(flavors, {}, async (servers) => {
+    const apache = await startLedBy(servers, 3);
+    const expected = { errors: [0, 0, 0, 0, 0, -111, 0, 0, -110, 0], children: ["a"] };
+    expect(await writeAt(servers.member(1), "/under-apache")).toEqual(expected);
+    await expectSameTrees(servers);
+    await apache.kill();
+    await startLedBy(servers, 2, [1, 2]);
+    await servers.start(3);
+    expect(await writeAt(servers.member(1), "/under-zoon")).toEqual(expected);
+    await expectSameTrees(servers);
+  });
+});

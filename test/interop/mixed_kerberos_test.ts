@@ -2,15 +2,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { freshPath } from "../e2e/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { startKdc } from "./kerberos_kdc.ts";
-import { createEnsemble } from "../kit/ensemble.ts";
+import { withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 test("each server logs in to the others, and a principal that is no server is refused", async () => {
-  const directory = freshPath();
-  const kdc = await startKdc(directory, ["zkquorum/127.0.0.1", "ada"]);
+  const directory = makeTempDir();
+  await using kdc = await startKdc(directory, ["zkquorum/127.0.0.1", "ada"]);
   Object.assign(process.env, kdc.env);
   const jaasFile = (learner: string) => {
     const file = join(directory, `${learner.replace("/", "-")}.conf`);
@@ -28,8 +28,7 @@ test("each server logs in to the others, and a principal that is no server is re
     "quorum.auth.serverRequireSasl": "true",
     "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST",
   };
-  await using servers = await createEnsemble([target, "apache-3.10", target], { cfg });
-  try {
+  await withEnsemble([target, "apache-3.10", target], { cfg }, async (servers) => {
     await servers.start();
     for (const id of [3, 2]) {
       await servers.member(id).kill();
@@ -43,10 +42,5 @@ test("each server logs in to the others, and a principal that is no server is re
     servers.member(1).start();
     await servers.member(3).logs(/principal ada@ZOON.TEST has no host of a server.N line/);
     expect(await servers.member(1).mode()).toBeUndefined();
-  } catch (error) {
-    console.error(await servers.describe());
-    throw error;
-  } finally {
-    kdc.stop();
-  }
-}, 240_000);
+  });
+});

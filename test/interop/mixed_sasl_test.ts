@@ -2,21 +2,20 @@
  * Servers of a mixed ensemble log in to each other by SASL (`quorum.auth.*`), turned on while the ensemble
  * serves.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { freshPath } from "../e2e/process.ts";
 import type { Flavor } from "../kit/server.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
-import { createEnsemble } from "../kit/ensemble.ts";
+import { startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
-const directory = freshPath();
+const directory = makeTempDir();
 const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
 
 /** A JAAS file with which a server logs in by this password. */
 function jaasFile(password: string): string {
-  mkdirSync(directory, { recursive: true });
   const file = join(directory, `${password}.conf`);
   writeFileSync(
     file,
@@ -36,18 +35,17 @@ test(`turned on step by step: ${flavors.join(", ")}`, async () => {
     "java.security.auth.login.config": jaasFile("right"),
     "zookeeper.fips-mode": "false",
   };
-  await using servers = await createEnsemble(flavors, { cfg });
-  try {
-    await servers.start();
+  await withEnsemble(flavors, { cfg }, async (servers) => {
+    await startLedBy(servers, 3);
     for (const step of ["enableSasl", "learnerRequireSasl", "serverRequireSasl"]) {
       servers.configure({ [`quorum.auth.${step}`]: "true" });
-      const leaders = new Set<Flavor>();
       for (const { id } of servers.members) {
         await servers.member(id).stop();
-        await writeSome(await servers.settled(), 5);
-        leaders.add((await servers.start(id)).flavor);
+        const others = servers.ids.filter((other) => other !== id);
+        // Zoon leads when Apache returns, and Apache leads when server 3 does.
+        await writeSome(await (id === 1 ? servers.settled() : startLedBy(servers, others[1], others)), 5);
+        await servers.start(id);
       }
-      expect([step, leaders]).toEqual([step, new Set(flavors)]);
     }
     await expectSameTrees(servers);
     for (const member of servers.members) {
@@ -71,8 +69,5 @@ test(`turned on step by step: ${flavors.join(", ")}`, async () => {
     }
     await expectSameTrees(servers);
     for (const member of servers.members) expect(member.log()).not.toContain('"right"');
-  } catch (error) {
-    console.error(await servers.describe());
-    throw error;
-  }
-}, 240_000);
+  });
+});

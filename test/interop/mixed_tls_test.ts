@@ -4,7 +4,7 @@
  */
 import { expect, test } from "bun:test";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
-import { createEnsemble } from "../kit/ensemble.ts";
+import { withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
@@ -17,32 +17,32 @@ test("servers with TLS, without, and with both understand each other", async () 
     "zookeeper.ssl.quorum.trustStore.location": store("trust.p12"),
     "zookeeper.ssl.quorum.trustStore.password": "changeit",
   };
-  await using servers = await createEnsemble([target, "apache-3.10", target, {
-    flavor: "apache-3.10",
-    isObserver: true,
-  }], { cfg });
-  try {
-    // 1 and 2 connect without TLS, 3 and 4 with it.
-    await servers.start(1, 2);
-    servers.configure({ sslQuorum: "true" });
-    await servers.start();
-    for (const member of servers.members) await writeSome(member, 5);
-    for (const id of [1, 2, 3]) {
-      await servers.member(id).kill();
-      await writeSome(await servers.settled(), 5);
-      await servers.start(id);
-      // Nobody but 2 connects without TLS any more, and that one is next.
-      servers.configure({ portUnification: "false" });
-    }
-    await expectSameTrees(servers);
+  await withEnsemble(
+    [target, "apache-3.10", target, {
+      flavor: "apache-3.10",
+      isObserver: true,
+    }],
+    { cfg },
+    async (servers) => {
+      // 1 and 2 connect without TLS, 3 and 4 with it.
+      await servers.start(1, 2);
+      servers.configure({ sslQuorum: "true" });
+      await servers.start();
+      for (const member of servers.members) await writeSome(member, 5);
+      for (const id of [1, 2, 3]) {
+        await servers.member(id).kill();
+        await writeSome(await servers.settled(), 5);
+        await servers.start(id);
+        // Nobody but 2 connects without TLS any more, and that one is next.
+        servers.configure({ portUnification: "false" });
+      }
+      await expectSameTrees(servers);
 
-    await servers.member(1).stop();
-    servers.configure({ "zookeeper.ssl.quorum.keyStore.location": store("foreign.pem") });
-    servers.member(1).start();
-    await servers.member(3).logs(/the certificate of CN=Foreign, signed by CN=Foreign, is not valid here/);
-    expect(await servers.member(1).mode()).toBeUndefined();
-  } catch (error) {
-    console.error(await servers.describe());
-    throw error;
-  }
-}, 240_000);
+      await servers.member(1).stop();
+      servers.configure({ "zookeeper.ssl.quorum.keyStore.location": store("foreign.pem") });
+      servers.member(1).start();
+      await servers.member(3).logs(/the certificate of CN=Foreign, signed by CN=Foreign, is not valid here/);
+      expect(await servers.member(1).mode()).toBeUndefined();
+    },
+  );
+});

@@ -2,13 +2,14 @@
  * Four-letter words in a mixed ensemble: Zoon's follower, leader and server without a leader reply in the
  * same format as Apache's.
  */
-import { afterEach, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { limitNames } from "../../src/admin/limit_table.ts";
 import type { Flavor } from "../kit/server.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
-import { createEnsemble, type Ensemble, isLooking, type Member, startLedByLast } from "../kit/ensemble.ts";
+import { isLooking, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
+import { caughtUp } from "./ensemble_checks.ts";
 
 const apache: Flavor = "apache-3.10";
 
@@ -30,15 +31,10 @@ const words = [
   "gtmk",
 ];
 
-let ensemble: Ensemble | undefined;
-afterEach(async () => {
-  await ensemble?.destroy();
-  ensemble = undefined;
-});
-
 /** The lines of a reply, with a placeholder for each number, name and time, without repeats and sorted. */
 function shapeOf(answer: string): string[] {
-  const lines = answer.split("\n").map((line) =>
+  // Zoon adds a line while its disk is slow.
+  const lines = answer.replace(/^Sickness: .*\n/m, "").split("\n").map((line) =>
     line.replace(/^(Zookeeper version: ).*/, "$1").replace(/expire at .*:$/, "expire at #:")
       .replace(/(=|: )\/.*version-2/, "$1#").replace(/0x[0-9a-f]+/g, "0x#").replace(/\d+(\.\d+)?/g, "#")
       .replace(/lop=\w+/, "lop=#")
@@ -48,27 +44,29 @@ function shapeOf(answer: string): string[] {
 
 /** The same few requests at every member, then what each says of itself. */
 async function answersOf(flavors: Flavor[]): Promise<{ member: Member; answers: Record<string, string> }[]> {
-  ensemble = await createEnsemble(flavors);
-  const { members } = ensemble;
-  await startLedByLast(ensemble);
-  for (const member of members) {
-    const session = await WireSession.open(member);
-    await session.create(`/of-${member.id}`);
-    await session.getData(`/of-${member.id}`, true);
-    await session.create(`/of-${member.id}/e`, { flags: createFlags.ephemeral });
-    await session.createTTL(`/of-${member.id}/t`, 3_600_000n);
-    await session.delete(`/of-${member.id}/t`);
-    const moving = await WireSession.open(member);
-    await moving.vanish();
-    await (await WireSession.open(member, moving.ticket)).close();
-  }
-  const all = [];
-  for (const member of members) {
-    const answers: Record<string, string> = {};
-    for (const word of [...words, "mntr"]) answers[word] = await member.word(word);
-    all.push({ member, answers });
-  }
-  return all;
+  return await withEnsemble(flavors, {}, async (ensemble) => {
+    const { members } = ensemble;
+    await startLedBy(ensemble, 3);
+    for (const member of members) {
+      const session = await WireSession.open(member);
+      await session.create(`/of-${member.id}`);
+      await session.getData(`/of-${member.id}`, true);
+      await session.create(`/of-${member.id}/e`, { flags: createFlags.ephemeral });
+      await session.createTTL(`/of-${member.id}/t`, 3_600_000n);
+      await session.delete(`/of-${member.id}/t`);
+      const moving = await WireSession.open(member);
+      await moving.vanish();
+      await (await WireSession.open(member, moving.ticket)).close();
+    }
+    await caughtUp(ensemble);
+    const all = [];
+    for (const member of members) {
+      const answers: Record<string, string> = {};
+      for (const word of [...words, "mntr"]) answers[word] = await member.word(word);
+      all.push({ member, answers });
+    }
+    return all;
+  });
 }
 
 /** Keys of `mntr`, without those that name a namespace or a learner. */
@@ -145,16 +143,18 @@ const ownKeys = [
   ...limitNames.flatMap((name) => ["used", "max", "refusals"].map((field) => `zk_limit_${field}_${name}`)),
 ];
 
+/** Zoon's keys that explain an election, or that a busy machine can cause. */
+const occasionalKeys = /^zk_(elected_by|vote_of|sick|late_ack_ms|blocked_quorum_port)_/;
+
 const valueOf = (mntr: string, key: string) => new RegExp(`^${key}\t(.*)$`, "m").exec(mntr)?.[1];
 
 test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
   const beside = await answersOf([target, apache, apache]);
-  await ensemble!.destroy();
   const led = await answersOf([apache, apache, target]);
   for (
     const [mode, ours, theirs] of [["follower", beside[0], beside[1]], ["leader", led[2], beside[2]]] as const
   ) {
-    expect([mode, await ours.member.flavor]).toEqual([mode, target]);
+    expect([mode, ours.member.flavor]).toEqual([mode, target]);
     for (const word of words) {
       expect([mode, word, ...shapeOf(ours.answers[word])]).toEqual([
         mode,
@@ -164,9 +164,7 @@ test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
     }
     const [our, their] = [ours.answers.mntr, theirs.answers.mntr];
     const known = new Set([...keysOf(their), ...ownKeys]);
-    // On a busy machine a server may report a pause. A leader explains its election.
-    expect(keysOf(our).filter((key) => !known.has(key) && !/^zk_(sick|elected_by|vote_of)_/.test(key)))
-      .toEqual([]);
+    expect(keysOf(our).filter((key) => !known.has(key) && !occasionalKeys.test(key))).toEqual([]);
     for (const key of ensembleKeys[mode]) {
       expect([key, valueOf(our, key)?.replace(/\d+/g, "#")]).toEqual([
         key,
@@ -195,18 +193,19 @@ test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
 
 test(`a server without a leader answers as ${apache} does`, async () => {
   const flavors: Flavor[] = [target, apache, "apache-3.8", apache, apache, apache, apache];
-  ensemble = await createEnsemble(flavors);
-  const [ours, ...others] = ensemble.members.slice(0, 3);
-  for (const member of [ours, ...others]) {
-    member.start();
-    await member.logs(isLooking);
-  }
-  for (const word of [...words, "mntr", "crst", "srst"]) {
-    // Zoon adds for whom a server waits, who votes, and the newest txn, for `zoon recover-quorum`.
-    const answer = (await ours.word(word)).replace(
-      /^zk_(healing_|waiting_|(last_zxid|voters|is_voter)\t).*\n/gm,
-      "",
-    );
-    for (const other of others) expect([word, await other.word(word)]).toEqual([word, answer]);
-  }
+  await withEnsemble(flavors, {}, async (ensemble) => {
+    const [ours, ...others] = ensemble.members.slice(0, 3);
+    for (const member of [ours, ...others]) {
+      member.start();
+      await member.logs(isLooking);
+    }
+    for (const word of [...words, "mntr", "crst", "srst"]) {
+      // Zoon adds for whom a server waits, who votes, and the newest txn, for `zoon recover-quorum`.
+      const answer = (await ours.word(word)).replace(
+        /^zk_(healing_|waiting_|(last_zxid|voters|is_voter)\t).*\n/gm,
+        "",
+      );
+      for (const other of others) expect([word, await other.word(word)]).toEqual([word, answer]);
+    }
+  });
 });

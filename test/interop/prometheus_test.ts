@@ -1,9 +1,10 @@
 /** A real Prometheus scrapes a server, and finds the series that dashboards and alerts use. */
-import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { freshPath, readyPattern, runZoon } from "../e2e/process.ts";
+import { startProcess } from "../kit/process.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { WireSession } from "../wire/session.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
@@ -24,8 +25,7 @@ interface Series {
 
 test("dashboard 10465 and the public alert rules find their series in a real Prometheus", async () => {
   const prometheus = ensurePrometheus();
-  const directory = freshPath();
-  mkdirSync(directory);
+  const directory = makeTempDir();
   const [client, quorum, election, metrics, web] = await Promise.all(Array.from({ length: 5 }, freePort));
   const zooCfg = join(directory, "zoo.cfg");
   // An ensemble of one: a leader has more figures than a standalone server.
@@ -45,11 +45,11 @@ metricsProvider.httpPort=${metrics}
   );
   mkdirSync(join(directory, "data"));
   writeFileSync(join(directory, "data", "myid"), "1\n");
-  const server = runZoon(["server", zooCfg]);
-  await server.line(readyPattern);
-  const session = await WireSession.open({ host: "127.0.0.1", port: client });
+  await using server = await startServer({ words: [zooCfg] });
+  const session = await WireSession.open(server);
   await session.create("/app", { data: "x" });
   await session.getData("/app");
+  await session.close();
 
   const alerts = alertConditions.map(([expression, comparison], at) => ({
     alert: `Alert${at}`,
@@ -68,49 +68,45 @@ metricsProvider.httpPort=${metrics}
       scrape_configs: [{ job_name: "zookeeper", static_configs: [{ targets: [`127.0.0.1:${metrics}`] }] }],
     }),
   );
-  const monitor = spawn(prometheus, [
+  await using monitor = startProcess([
+    prometheus,
     `--config.file=${directory}/prometheus.yml`,
     `--storage.tsdb.path=${directory}/prometheus`,
     `--web.listen-address=127.0.0.1:${web}`,
-  ], { stdio: "ignore" });
-  try {
-    const api = async (path: string) => {
-      const response = await fetch(`http://127.0.0.1:${web}/api/v1/${path}`);
-      const { data, error } = await response.json() as { data: unknown; error?: string };
-      if (error !== undefined) throw new Error(`${decodeURIComponent(path)}: ${error}`);
-      return data;
-    };
-    const query = async (expression: string) =>
-      (await api(`query?query=${encodeURIComponent(expression)}`) as { result: Series[] }).result;
+  ]);
+  const api = async (path: string) => {
+    const response = await fetch(`http://127.0.0.1:${web}/api/v1/${path}`);
+    const { data, error } = await response.json() as { data: unknown; error?: string };
+    if (error !== undefined) throw new Error(`${decodeURIComponent(path)}: ${error}`);
+    return data;
+  };
+  const queryAt = async (time: string, expression: string) =>
+    (await api(`query?time=${time}&query=${encodeURIComponent(expression)}`) as { result: Series[] }).result;
 
-    // Rates need two scrapes.
-    await until(
-      "two scrapes",
-      async () => (await query("rate(packets_received[1m])").catch(() => [])).length > 0 || undefined,
+  // Rates need two scrapes. A scrape can time out, so all queries ask about the moment of one that did not.
+  const time = await monitor.until("two scrapes", async () => {
+    const found = await queryAt("", "timestamp(znode_count) and on() rate(packets_received[1m])").catch(
+      () => [],
     );
-    expect((await query("znode_count"))[0].value[1]).toBe("6");
-    const missing: string[] = [];
-    for (const [family, expression] of dashboardQueries) {
-      if ((await query(expression)).length === 0) missing.push(family);
-    }
-    expect(missing).toEqual([...absentFamilies]);
-
-    const silent: string[] = [];
-    for (const [expression] of alertConditions) {
-      if ((await query(expression)).length === 0) silent.push(expression);
-    }
-    expect(silent).toEqual(silentAlerts);
-
-    const rules = await until("the rules' first evaluation", async () => {
-      const { groups } = await api("rules") as { groups: { rules: { health: string; name: string }[] }[] };
-      return groups[0].rules.every(({ health }) => health !== "unknown") ? groups[0].rules : undefined;
-    });
-    expect(rules.filter(({ health }) => health !== "ok")).toEqual([]);
-    const [{ value }] = await query("avg_over_time(scrape_duration_seconds[1m])");
-    console.log(`a scrape takes ${(Number(value[1]) * 1000).toFixed(2)} ms`);
-  } finally {
-    monitor.kill();
-    await session.close();
-    await server.stop();
+    return found.at(0)?.value[1];
+  });
+  const query = (expression: string) => queryAt(time, expression);
+  expect((await query("znode_count"))[0].value[1]).toBe("6");
+  const missing: string[] = [];
+  for (const [family, expression] of dashboardQueries) {
+    if ((await query(expression)).length === 0) missing.push(family);
   }
+  expect(missing).toEqual([...absentFamilies]);
+
+  const silent: string[] = [];
+  for (const [expression] of alertConditions) {
+    if ((await query(expression)).length === 0) silent.push(expression);
+  }
+  expect(silent).toEqual(silentAlerts);
+
+  const rules = await until("the rules' first evaluation", async () => {
+    const { groups } = await api("rules") as { groups: { rules: { health: string; name: string }[] }[] };
+    return groups[0].rules.every(({ health }) => health !== "unknown") ? groups[0].rules : undefined;
+  });
+  expect(rules.filter(({ health }) => health !== "ok")).toEqual([]);
 });

@@ -31,8 +31,10 @@ const progressWrites = 40;
 const lookEvery = 4;
 /** If a step takes longer, the members' logs are printed. */
 const slowStepMs = 8_000;
-/** Longest pause of a member: its peers wait for less. */
+/** Longest pause of a member. */
 const pauseMsMax = 5_000;
+/** Its peers wait for less. */
+const impatientCfg = { syncLimit: "6", silentLeaderMs: "2000" };
 
 type Step = (
   ensemble: Ensemble,
@@ -114,7 +116,7 @@ function oneOf<T>(all: readonly T[], random: Random): T {
 export async function runRandomFaults(options: RandomFaultsOptions): Promise<RandomFaultsReport> {
   const random = seededRandom(options.seed);
   const specs = [1, 2, 3].map(() => oneOf(options.flavors, random));
-  await using ensemble = await createEnsemble(specs);
+  await using ensemble = await createEnsemble(specs, { cfg: impatientCfg });
   try {
     await ensemble.start();
     options.say(`seed ${options.seed}: ${ensemble.members.map((member) => member.label).join(", ")}`);

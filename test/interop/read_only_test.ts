@@ -3,11 +3,10 @@
  * can read, cannot write, and can write once there is a quorum again.
  */
 import { afterAll, beforeAll, test } from "bun:test";
-import { spawn } from "node:child_process";
 import { LoneSurvivor } from "../e2e/lone_survivor.ts";
+import { startProcess } from "../kit/process.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../kit/wait.ts";
-import { apacheProgram, ensureKazoo, type Program } from "./client_programs.ts";
+import { apacheProgram, ensureKazoo } from "./client_programs.ts";
 
 let survivor: LoneSurvivor;
 
@@ -16,56 +15,42 @@ beforeAll(async () => {
   const session = await WireSession.open(survivor.member);
   await session.create("/ro", { data: "first" });
   await session.close();
-}, 90_000);
+});
 
 afterAll(async () => {
   await survivor?.ensemble.destroy();
 });
 
 /** Runs a client that is told what to do line by line, and is waited for by what it prints. */
-function converse(program: Program, args: string[]) {
-  const child = spawn(program.command, [...program.args, ...args], { stdio: ["pipe", "pipe", "pipe"] });
-  let printed = "";
-  child.stdout.setEncoding("utf8").on("data", (text: string) => printed += text);
-  child.stderr.setEncoding("utf8").on("data", (text: string) => printed += text);
-  const ended = new Promise<void>((done) => child.once("close", () => done()));
+function converse(command: readonly string[]) {
+  const client = startProcess(command, { keepsInputOpen: true });
+  const heardUpTo = { out: 0, err: 0 };
   return {
-    say: (...lines: string[]) => child.stdin.write(lines.map((line) => `${line}\n`).join("")),
-    heard: (pattern: RegExp) =>
-      until(`${pattern} from the client`, () => {
-        const at = pattern.exec(printed);
-        if (at !== null) printed = printed.slice(at.index + at[0].length);
-        else if (child.exitCode !== null) throw new Error(`The client ended:\n${printed}`);
-        return at === null ? undefined : at;
-      }).catch((error) => {
-        throw new Error(`${error.message}, which printed:\n${printed}`);
-      }),
-    end: () => {
-      child.kill("SIGKILL");
-      return ended;
+    say: (...lines: string[]) => client.child.stdin!.write(lines.map((line) => `${line}\n`).join("")),
+    async heard(pattern: RegExp, stream: "out" | "err" = "out") {
+      const look = () => pattern.exec(client[stream].slice(heardUpTo[stream])) ?? undefined;
+      const match = await client.until(`${pattern}`, look);
+      heardUpTo[stream] += match.index + match[0].length;
     },
+    [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
   };
 }
 
 test("Apache's shell with -r", async () => {
   await survivor.partition();
   const shell = apacheProgram("3.10", "org.apache.zookeeper.ZooKeeperMain");
-  const zkCli = converse(shell, ["-r", "-server", survivor.ensemble.connectString]);
-  try {
-    await zkCli.heard(/state:ConnectedReadOnly/);
-    zkCli.say("get /ro", "set /ro second", "get -w /ro");
-    await zkCli.heard(/\bfirst$/m);
-    await zkCli.heard(/Not a read-only call: \/ro/);
-    await zkCli.heard(/\bfirst$/m);
-    await survivor.heal();
-    await zkCli.heard(/state:SyncConnected/);
-    zkCli.say("set /ro second", "get /ro");
-    await zkCli.heard(/type:NodeDataChanged path:\/ro/);
-    await zkCli.heard(/\bsecond$/m);
-  } finally {
-    await zkCli.end();
-  }
-}, 120_000);
+  await using zkCli = converse([...shell, "-r", "-server", survivor.ensemble.connectString]);
+  await zkCli.heard(/state:ConnectedReadOnly/);
+  zkCli.say("get /ro", "set /ro second", "get -w /ro");
+  await zkCli.heard(/\bfirst$/m);
+  await zkCli.heard(/Not a read-only call: \/ro/, "err");
+  await zkCli.heard(/\bfirst$/m);
+  await survivor.heal();
+  await zkCli.heard(/state:SyncConnected/);
+  zkCli.say("set /ro second", "get /ro");
+  await zkCli.heard(/type:NodeDataChanged path:\/ro/);
+  await zkCli.heard(/\bsecond$/m);
+});
 
 const kazooProgram = `
 import sys
@@ -90,16 +75,11 @@ client.stop()
 
 test("kazoo with read_only", async () => {
   await survivor.partition();
-  const python: Program = { command: ensureKazoo(), args: ["-c", kazooProgram] };
-  const kazoo = converse(python, [survivor.member.address]);
-  try {
-    await kazoo.heard(/state CONNECTED_RO/);
-    await kazoo.heard(/data second/);
-    await kazoo.heard(/refused/);
-    await survivor.heal();
-    kazoo.say("go on");
-    await kazoo.heard(/state CONNECTED third/);
-  } finally {
-    await kazoo.end();
-  }
-}, 120_000);
+  await using kazoo = converse([ensureKazoo(), "-c", kazooProgram, survivor.member.address]);
+  await kazoo.heard(/state CONNECTED_RO/);
+  await kazoo.heard(/data second/);
+  await kazoo.heard(/refused/);
+  await survivor.heal();
+  kazoo.say("go on");
+  await kazoo.heard(/state CONNECTED third/);
+});

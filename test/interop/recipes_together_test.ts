@@ -3,60 +3,48 @@
  * lock_contention_test.ts.
  */
 import { expect, test } from "bun:test";
-import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Barrier, Counter, DoubleBarrier, Election, Group, Queue, Services } from "../../recipes.ts";
-import { javaProgram, type Program, runProgram } from "./client_programs.ts";
-import { until } from "../kit/wait.ts";
+import { startProcess } from "../kit/process.ts";
+import { untilMaxMs } from "../kit/wait.ts";
+import { javaProgram, pythonProgram } from "./client_programs.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";
 import { startTarget } from "./target.ts";
 
 /** Runs a partner and Zoon's side at once. @returns The partner's lines. */
 async function together(
-  program: Program,
+  program: readonly string[],
   prepare: (zk: ZooKeeper) => Promise<unknown>,
   play: (zk: ZooKeeper, printed: (text: string) => Promise<unknown>) => Promise<void>,
 ): Promise<string[]> {
-  const server = await startTarget();
-  const zk = await connect(server.address);
-  const { promise: inputEnd, resolve: end } = Promise.withResolvers<void>();
-  try {
-    await prepare(zk);
-    let output = "";
-    const running = runProgram(program, [server.address], {
-      env: { PYTHONPATH: ensureKazoo211() },
-      limitMs: 60_000,
-      inputEnd,
-      onOutput: (text) => output = text,
-    });
-    await play(zk, (text) => until(`"${text}"`, () => Promise.resolve(output.includes(text) || undefined)));
-    end();
-    const { stdout, stderr, code } = await running;
-    if (code !== 0) throw new Error(`the partner failed:\n${stdout}${stderr}`);
-    return stdout.trim().split("\n");
-  } finally {
-    end();
-    await zk.close();
-    await server.stop();
-  }
+  await using server = await startTarget();
+  await using zk = await connect(server.address);
+  await prepare(zk);
+  const env = { PYTHONPATH: ensureKazoo211() };
+  await using partner = startProcess([...program, server.address], { env, keepsInputOpen: true });
+  await play(zk, (text) => partner.printed(text));
+  partner.child.stdin!.end("\n");
+  const { code, out, err } = await partner.ended;
+  expect(code, out + err).toBe(0);
+  return out.trim().split("\n");
 }
 
 test("kazoo's counter, queue and barriers", async () => {
-  const program = { command: "python3", args: [join(import.meta.dir, "python/recipe_partner.py")] };
+  const program = pythonProgram("recipe_partner.py");
   const lines = await together(program, async (zk) => {
     await new Counter(zk, "/kazoo/counter").add(2);
     await new Queue(zk, "/kazoo/queue").put("from Zoon");
     await new Barrier(zk, "/kazoo/barrier").set();
   }, async (zk, printed) => {
     await printed("queue");
-    const item = await new Queue(zk, "/kazoo/queue").take({ timeoutMs: 30_000 });
+    const item = await new Queue(zk, "/kazoo/queue").take({ timeoutMs: untilMaxMs });
     expect([item.text, item.priority]).toEqual(["from kazoo", 7]);
     await item.done();
     expect(await new Counter(zk, "/kazoo/counter").get()).toBe(7);
     await new Barrier(zk, "/kazoo/barrier").remove();
-    const round = await new DoubleBarrier(zk, "/kazoo/double", 2).enter({ timeoutMs: 30_000 });
+    const round = await new DoubleBarrier(zk, "/kazoo/double", 2).enter({ timeoutMs: untilMaxMs });
     await printed("entered");
-    await round.leave({ timeoutMs: 30_000 });
+    await round.leave({ timeoutMs: untilMaxMs });
   });
   expect(lines).toEqual(["counter 7", "queue from Zoon", "barrier True", "entered", "left"]);
 });
@@ -75,7 +63,7 @@ test("Curator's counters, group, discovery, double barrier and leader latch", as
     }
   }, async (zk, printed) => {
     const term = await new Election(zk, "/curator/leader", { id: "zoon", layout: "latch" }).campaign();
-    const round = await new DoubleBarrier(zk, "/curator/double", 2).enter({ timeoutMs: 30_000 });
+    const round = await new DoubleBarrier(zk, "/curator/double", 2).enter({ timeoutMs: untilMaxMs });
     const api = await new Services(zk, "/curator/services").discover("api");
     expect(api.instances.map(({ id, port, payload }) => [id, port, payload])).toEqual([
       ["java", 81, "from Curator"],
@@ -85,7 +73,7 @@ test("Curator's counters, group, discovery, double barrier and leader latch", as
       "java from Curator",
       "zoon from Zoon",
     ]);
-    await round.leave({ timeoutMs: 30_000 });
+    await round.leave({ timeoutMs: untilMaxMs });
     await printed("latch");
     await term.release();
     await printed("leads\n");

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { connect, type NodeData, type ZooKeeper } from "../../mod.ts";
+import { connect, ConnectionLossError, type NodeData, type ZooKeeper } from "../../mod.ts";
 import { freePorts } from "../../local_ensemble/local_ensemble.ts";
 import { type Ensemble, type Member, planOf } from "../kit/ensemble.ts";
 import type { Flavor } from "../kit/server.ts";
@@ -55,7 +55,12 @@ export async function configAt({ address }: Member): Promise<string> {
 export function knows(member: Member, config: string): Promise<true> {
   return until(`server ${member.id} to know ${config}`, async () => {
     if (await member.mode() === undefined) return undefined;
-    return sorted(await configAt(member)) === sorted(config) || undefined;
+    try {
+      return sorted(await configAt(member)) === sorted(config);
+    } catch (error) {
+      // The server may be changing its role.
+      if (!(error instanceof ConnectionLossError)) throw error;
+    }
   });
 }
 

@@ -12,7 +12,7 @@ import {
 } from "../../mod.ts";
 import { freePorts } from "../../local_ensemble/local_ensemble.ts";
 import { failure } from "../kit/failure.ts";
-import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
+import { type Ensemble, type Member, withEnsemble } from "../kit/ensemble.ts";
 import type { Flavor } from "../kit/server.ts";
 import { until } from "../kit/wait.ts";
 import {
@@ -41,19 +41,16 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
   };
   /** A test whose failure shows what the servers logged. */
   const reconfigTest = (title: string, body: (ensemble: Ensemble) => Promise<void>) =>
-    test(title, async () => {
-      await using ensemble = await createEnsemble(flavors, { cfg: reconfigCfg });
-      ensemble.configure(listOf(ensemble.members));
-      await ensemble.start();
-      try {
-        await body(ensemble);
-      } catch (error) {
-        console.error(await ensemble.describe());
-        throw error;
-      } finally {
-        await Promise.all(clients.splice(0).map((client) => client.close().catch(() => {})));
-      }
-    });
+    test(title, () =>
+      withEnsemble(flavors, { cfg: reconfigCfg }, async (ensemble) => {
+        ensemble.configure(listOf(ensemble.members));
+        await ensemble.start();
+        try {
+          await body(ensemble);
+        } finally {
+          await Promise.all(clients.splice(0).map((client) => client.close().catch(() => {})));
+        }
+      }));
 
   reconfigTest(
     "the first leader gives the membership a version and moves it out of zoo.cfg",
@@ -88,7 +85,7 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
     const joined = textOf(await client.reconfig({ joining: `server.4=${lineOf(fourth, "observer")}` }));
     expect(joined).toContain(`server.4=${lineOf(fourth, "observer")}`);
     for (const server of servers.members) await knows(server, joined);
-    expect(await fourth.mode()).toBe("observer");
+    await fourth.serves("observer");
     const own = await clientOf(fourth);
     expect(textOf(await own.getData("/before"))).toBe("x");
     await own.create("/by-observer", "y");

@@ -3,20 +3,22 @@
  * `npm run damage`: damages the files of stopped servers in 20 ways, starts them again, and prints what
  * became of the data: with Zoon, and beside it with Apache ZooKeeper.
  */
-import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { withSection } from "../kit/doc_section.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
+import { runZoon } from "../kit/zoon.ts";
 import { type Damage, damages } from "./damages.ts";
 import { alike, createEnsemble, type Member, testCfg } from "../kit/ensemble.ts";
 import { type Flavor, startServer } from "../kit/server.ts";
-import { zoonBinary } from "../kit/zoon.ts";
 import { flavors } from "./target.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
 import { bin, root } from "../../packaging/repository.ts";
+import type { Mode } from "../../local_ensemble/local_server.ts";
 
 const page = "docs/internals/damage.md";
 const help = `Usage: npm run damage [-- [--only WORD] [--with FLAVOR]… [--write]]
@@ -50,8 +52,7 @@ const writesOfEpochs = [24, 3, 3];
 const cfg = { ...testCfg, snapCount: "20" };
 const quorum = 2;
 
-const templates = mkdtempSync(join(tmpdir(), "zoon-damage-"));
-process.once("exit", () => rmSync(templates, { recursive: true, force: true }));
+const templates = makeTempDir();
 
 /** Servers of one kind, whose files have been written. */
 interface Prepared {
@@ -110,16 +111,16 @@ async function damageEnsemble(
 
 /** Waits until all serve that have not ended, or until they had the time for it. */
 async function modesOf(members: readonly Member[]) {
-  const endMs = performance.now() + settleMs;
-  for (;;) {
-    const modes = await Promise.all(members.map((member) => member.mode()));
-    const running = members.filter((member) => member.isRunning);
-    const isOver = running.length < quorum ||
+  let modes: (Mode | undefined)[] = [];
+  const isOver = async () => {
+    modes = await Promise.all(members.map((member) => member.mode()));
+    return members.filter((member) => member.isRunning).length < quorum ||
       members.every((member, index) => modes[index] !== undefined || !member.isRunning) ||
       members.some((member) => waits.test(member.log()));
-    if (isOver || performance.now() > endMs) return modes;
-    await Bun.sleep(100);
-  }
+  };
+  // Servers that do not serve in time are a result, too.
+  await until("the servers to settle", isOver, settleMs).catch(() => {});
+  return modes;
 }
 
 async function lostOn(target: Target, names: readonly string[]): Promise<number> {
@@ -132,7 +133,7 @@ async function lostOn(target: Target, names: readonly string[]): Promise<number>
 
 /** Damages a standalone server. If Zoon does not start, the data is repaired. */
 async function damageAlone({ flavor, files, names }: Prepared, damage: Damage): Promise<string> {
-  const dataDir = mkdtempSync(join(templates, "alone-"));
+  const dataDir = makeTempDir();
   const directory = join(dataDir, "version-2");
   cpSync(join(files, "1"), directory, { recursive: true });
   damage(directory);
@@ -150,7 +151,7 @@ async function damageAlone({ flavor, files, names }: Prepared, damage: Damage): 
   } catch {
     if (flavor !== "zoon") return "refuses";
   }
-  spawnSync(zoonBinary, ["backup", "repair", dataDir]);
+  await runZoon(["backup", "repair", dataDir]);
   const lost = await start().catch(() => "all");
   return `refuses; a repair loses ${lost}`;
 }
@@ -179,7 +180,7 @@ const table = [head, head.map(() => "---"), ...rows.values()]
 if (values.write) {
   const path = join(root, page);
   writeFileSync(path, withSection(readFileSync(path, "utf8"), "npm run damage", table));
-  spawnSync(bin("deno"), ["fmt", "--quiet", path]);
+  runProcessSync([bin("deno"), "fmt", "--quiet", path]);
 } else {
   console.log(table);
 }

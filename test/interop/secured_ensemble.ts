@@ -2,9 +2,8 @@
  * An ensemble with protection: clients need a certificate, and servers have certificates and log in to each
  * other with a password.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { writeFileSync } from "node:fs";
+import { makeTempPath } from "../kit/temporary.ts";
 import { clientCertificate, store } from "./login_servers.ts";
 
 const digest = "org.apache.zookeeper.server.auth.DigestLoginModule required";
@@ -17,9 +16,7 @@ const stores = (prefix: string) => ({
 
 /** What servers and clients need. Servers also have an ordinary client port, for the questions of tests. */
 export function securedEnsemble(): { cfg: Record<string, string>; clientFlags: readonly string[] } {
-  const directory = mkdtempSync(join(tmpdir(), "zoon-secured-"));
-  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
-  const jaas = join(directory, "jaas.conf");
+  const jaas = makeTempPath("jaas.conf");
   writeFileSync(
     jaas,
     `QuorumServer { ${digest} user_server="server secret"; };

@@ -2,13 +2,13 @@
 import { expect, test } from "bun:test";
 import { connect, SystemError } from "../../mod.ts";
 import { Mutex } from "../../recipes.ts";
-import { freshPath } from "../e2e/process.ts";
 import { expectFailure } from "../kit/failure.ts";
 import { writeAgedData } from "../kit/aged_data.ts";
 import { startServer } from "../kit/server.ts";
+import { makeTempPath } from "../kit/temporary.ts";
 
 test("a lock on an Apache server whose counter ends has one holder, and Zoon opens the data", async () => {
-  const dataDir = writeAgedData(freshPath(), { counter: 0x7ffffffe });
+  const dataDir = writeAgedData(makeTempPath(), { counter: 0x7ffffffe });
   const apache = await startServer({ flavor: "apache-3.8", dataDir });
   try {
     await using zk = await connect(apache.address);
@@ -26,9 +26,9 @@ test("a lock on an Apache server whose counter ends has one holder, and Zoon ope
 
   const zoon = await startServer({ cfg: null, dataDir });
   {
-    await using zk = await connect(`${zoon.host}:${zoon.port}`);
+    await using zk = await connect(zoon.address);
     expect((await zk.getChildren("/old")).children).toEqual(["plain"]);
   }
   await zoon.stop();
   expect(zoon.err).not.toContain("Digest mismatch");
-}, 120_000);
+});

@@ -2,22 +2,22 @@
  * Certificates with a single usage, as public authorities issue them: servers have one to accept connections
  * and another to open them, from different authorities. Apache reads the keys for that from 3.10 on.
  */
-import { afterAll, expect, test } from "bun:test";
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { createEnsemble } from "../kit/ensemble.ts";
+import { startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { target } from "./target.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-usage-"));
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
+const directory = makeTempDir();
 const pathOf = (name: string) => join(directory, name);
 const textOf = (name: string) => readFileSync(pathOf(name), "utf8");
-const openssl = (line: string) => execFileSync("openssl", line.split(" "), { cwd: directory, stdio: "pipe" });
+const openssl = (line: string) =>
+  runProcessSync(["openssl", ...line.split(" ")], { cwd: directory, mustSucceed: true });
 
 /** Writes NAME.key, NAME.crt, and NAME.pem with both. Without a signer it is an authority. */
 function issue(name: string, signer?: { authority: string; usage: string }): void {
@@ -58,11 +58,10 @@ function getsIn(port: number, name: string): Promise<boolean> {
 
 test("Apache 3.10 and Zoon follow each other, and let in the same clients", async () => {
   const cfg = { sslQuorum: "true", ...stores("ssl.quorum"), ...stores("ssl") };
-  await using servers = await createEnsemble([target, "apache-3.10", target], { cfg });
-  const ports = [await freePort(), await freePort(), await freePort()];
-  servers.members.forEach((member, at) => member.configure({ secureClientPort: String(ports[at]) }));
-  try {
-    expect((await servers.start(1, 2)).id).toBe(2);
+  await withEnsemble([target, "apache-3.10", target], { cfg }, async (servers) => {
+    const ports = [await freePort(), await freePort(), await freePort()];
+    servers.members.forEach((member, at) => member.configure({ secureClientPort: String(ports[at]) }));
+    await startLedBy(servers, 2, [1, 2]);
     await servers.start(3);
     for (const port of ports.slice(0, 2)) {
       const names = ["client", "other-authority", "other-usage"];
@@ -74,8 +73,5 @@ test("Apache 3.10 and Zoon follow each other, and let in the same clients", asyn
     await writeSome(servers.member(2), 5);
     await expectSameTrees(servers);
     expect(servers.member(1).log()).not.toMatch(/may refuse|not keys|may differ/);
-  } catch (error) {
-    console.error(await servers.describe());
-    throw error;
-  }
-}, 120_000);
+  });
+});

@@ -2,12 +2,11 @@
  * A load from a stock client that runs while servers are stopped and started, and the check that no
  * acknowledged write is lost.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, readSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
 import { type ApacheVersion, apacheVersions, ensureApache } from "./apache_install.ts";
-import { ensureKazoo, javaProgram, type Program } from "./client_programs.ts";
+import { type RunningProcess, startProcess } from "../kit/process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { javaProgram, pythonProgram } from "./client_programs.ts";
 import type { TreeDump } from "./tree_dump.ts";
 
 /** A line of the journal; `python/ensemble_load.py` says what each kind holds. */
@@ -47,60 +46,37 @@ export const stockClients: readonly StockClient[] = [
   ...apacheVersions.map((each) => `java-${each}` as const),
 ];
 
-function programOf(client: StockClient): Program {
-  if (client === "kazoo") {
-    return { command: ensureKazoo(), args: [join(import.meta.dir, "python", "ensemble_load.py")] };
-  }
+function buildCommand(client: StockClient, jvmFlags: readonly string[]): string[] {
+  if (client === "kazoo") return pythonProgram("ensemble_load.py");
   const { classpath } = ensureApache(client.slice("java-".length) as ApacheVersion);
-  const { command, args } = javaProgram("EnsembleLoad", classpath);
   const quiet = ["-Xmx128m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
-  return { command, args: [...quiet, ...args] };
+  return javaProgram("EnsembleLoad", classpath).toSpliced(1, 0, ...quiet, ...jvmFlags);
 }
 
-/** Without an acknowledged write for this time, the load has stalled. It may be as slow as it likes. */
-const stalledMs = 90_000;
+/** The longest wait for the load, ms. */
+const waitMaxMs = 180_000;
 
 /** A running load. */
-export class StockLoad {
-  readonly #child: ChildProcess;
-  readonly #directory = mkdtempSync(join(tmpdir(), "zoon-load-"));
-  #stdout = "";
-  #stderr = "";
-  #wake: (() => void)[] = [];
-  #ended = false;
+export class StockLoad implements Disposable {
+  readonly #journal = makeTempPath("journal");
+  readonly #process: RunningProcess;
   /** How much of the journal has been counted, in bytes, and what it held. */
   #countedBytes = 0;
   #acknowledged = 0;
 
-  private constructor(connectString: string, client: StockClient, flags: readonly string[]) {
-    const { command, args } = programOf(client);
-    this.#child = spawn(command, [...flags, ...args, connectString, this.#journal], {
-      stdio: ["pipe", "pipe", "pipe"],
-    });
-    this.#child.stdout!.setEncoding("utf8").on("data", (text: string) => {
-      this.#stdout += text;
-      this.#look();
-    });
-    this.#child.stderr!.setEncoding("utf8").on("data", (text: string) => this.#stderr += text);
-    this.#child.once("close", () => {
-      this.#ended = true;
-      this.#look();
-    });
-    process.once("exit", this.#forget);
+  private constructor(command: readonly string[]) {
+    writeFileSync(this.#journal, "");
+    this.#process = startProcess([...command, this.#journal], { keepsInputOpen: true });
   }
 
-  /**
-   * Starts a load and waits until all its clients have written.
-   *
-   * @param flags For Java or Python.
-   */
+  /** Starts a load and waits until all its clients have written. */
   static async start(
     connectString: string,
     client: StockClient = "kazoo",
-    flags: readonly string[] = [],
+    jvmFlags: readonly string[] = [],
   ): Promise<StockLoad> {
-    const load = new StockLoad(connectString, client, flags);
-    await load.#heard("ready");
+    const load = new StockLoad([...buildCommand(client, jvmFlags), connectString]);
+    await load.#until("the load to be ready", () => load.#process.out.includes("ready\n"));
     return load;
   }
 
@@ -110,116 +86,55 @@ export class StockLoad {
   }
 
   resume(): void {
-    this.#child.stdin!.write("resume\n");
+    this.#process.child.stdin!.write("resume\n");
   }
 
-  /** Waits until `count` more writes have been acknowledged, however long it takes while some are. */
+  /** Waits until `count` more writes have been acknowledged. */
   async progress(count: number): Promise<void> {
-    let last = this.#count();
-    const goal = last + count;
-    let deadline = Date.now() + stalledMs;
-    while (this.#count() < goal) {
-      if (this.#acknowledged > last) {
-        last = this.#acknowledged;
-        deadline = Date.now() + stalledMs;
-      }
-      if (this.#ended) throw new Error(`The load has ended:\n${this.tail()}`);
-      if (Date.now() > deadline) {
-        throw new Error(`The load has acknowledged nothing for ${stalledMs} ms:\n${this.tail()}`);
-      }
-      await Bun.sleep(50);
-    }
+    const goal = await this.#countWrites() + count;
+    await this.#until(`${count} more writes`, async () => await this.#countWrites() >= goal);
   }
 
   /** The journal so far. */
   lines(): JournalLine[] {
-    return readFileSync(this.#journal, "utf8").split("\n").slice(0, -1)
-      .map((line) => JSON.parse(line) as JournalLine);
-  }
-
-  /** The end of the journal and of what the program said, for messages. */
-  tail(): string {
-    return `${readFileSync(this.#journal, "utf8").slice(-2000)}${this.#stderr.slice(-2000)}`;
+    return parseJournal(readFileSync(this.#journal, "utf8"));
   }
 
   /** Lets every client check its znodes and watches, closes the sessions and returns the whole journal. */
   async finish(): Promise<JournalLine[]> {
     await this.#command("finish", "done");
-    const lines = this.lines();
-    this.stop();
-    return lines;
-  }
-
-  /** Ends it at once. */
-  stop(): void {
-    process.off("exit", this.#forget);
-    this.#forget();
+    return this.lines();
   }
 
   [Symbol.dispose](): void {
-    this.stop();
+    this.#process.signal("SIGKILL");
   }
 
-  get #journal(): string {
-    return join(this.#directory, "journal");
+  /** Reads what the journal has gained. @returns The number of all acknowledged writes. */
+  async #countWrites(): Promise<number> {
+    const gained = Buffer.from(await Bun.file(this.#journal).slice(this.#countedBytes).arrayBuffer());
+    const whole = gained.subarray(0, gained.lastIndexOf("\n") + 1);
+    this.#countedBytes += whole.length;
+    return this.#acknowledged += parseJournal(whole.toString()).filter(isAcknowledged).length;
   }
 
-  readonly #forget = () => {
-    this.#child.kill("SIGKILL");
-    rmSync(this.#directory, { recursive: true, force: true });
-  };
-
-  /** Counts what the journal has gained. @returns All acknowledged writes. */
-  #count(): number {
-    for (const line of this.#gained()) {
-      if (isAcknowledged(JSON.parse(line) as JournalLine)) this.#acknowledged++;
-    }
-    return this.#acknowledged;
+  async #command(word: string, answer: string): Promise<void> {
+    const { out, child } = this.#process;
+    child.stdin!.write(`${word}\n`);
+    await this.#until(`the load to ${word}`, () => this.#process.out.includes(`${answer}\n`, out.length));
   }
 
-  /** The whole lines of the journal behind the last ones. */
-  #gained(): string[] {
-    const chunk = Buffer.alloc(1 << 20);
-    const file = openSync(this.#journal, "r");
-    try {
-      const text = chunk.subarray(0, readSync(file, chunk, 0, chunk.length, this.#countedBytes));
-      const whole = text.subarray(0, text.lastIndexOf("\n") + 1);
-      this.#countedBytes += whole.length;
-      return whole.toString("utf8").split("\n").slice(0, -1);
-    } finally {
-      closeSync(file);
-    }
+  async #until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
+    await this.#process.until(what, isDone, waitMaxMs).catch((error: Error) => {
+      error.message += `\nThe end of its journal:\n${readFileSync(this.#journal, "utf8").slice(-2000)}`;
+      throw error;
+    });
   }
+}
 
-  #command(word: string, answer: string): Promise<void> {
-    this.#stdout = "";
-    this.#child.stdin!.write(`${word}\n`);
-    return this.#heard(answer);
-  }
-
-  #look(): void {
-    for (const wake of this.#wake.splice(0)) wake();
-  }
-
-  async #heard(word: string): Promise<void> {
-    let seenBytes = this.#countedBytes;
-    let deadline = Date.now() + stalledMs;
-    while (!this.#stdout.split("\n").includes(word)) {
-      if (existsSync(this.#journal)) this.#count();
-      if (this.#countedBytes > seenBytes) {
-        seenBytes = this.#countedBytes;
-        deadline = Date.now() + stalledMs;
-      }
-      if (this.#ended || Date.now() > deadline) {
-        throw new Error(
-          `The load ${this.#ended ? "ended" : "is silent"} where "${word}" was due:\n${this.tail()}`,
-        );
-      }
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#wake.push(resolve);
-      await Promise.race([promise, Bun.sleep(500)]);
-    }
-  }
+/** Leaves out a last line that is not complete yet. */
+function parseJournal(text: string): JournalLine[] {
+  return text.split("\n").slice(0, -1).map((line) => JSON.parse(line) as JournalLine);
 }
 
 function isAcknowledged(line: JournalLine): boolean {

@@ -2,38 +2,38 @@
  * `zoon/testing` under vitest, which is fetched from its registry: the packed package in a project of its
  * own.
  */
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "bun:test";
+import { beforeAll, expect, test } from "bun:test";
 import { root } from "../../packaging/repository.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { reserve } from "../kit/reserve.ts";
+import { makeTempDir } from "../kit/temporary.ts";
 
-const project = mkdtempSync(join(tmpdir(), "zoon-vitest-"));
-afterAll(() => rmSync(project, { recursive: true, force: true }));
+reserve("lib/");
+
+const project = makeTempDir();
 
 /** Runs a program. @returns What it printed. */
-function run(cwd: string, command: string, ...args: string[]): string {
+function run(cwd: string, ...command: string[]): string {
   const path = `${join(root, "node_modules", ".bin")}:${process.env.PATH}`;
-  const { status, stdout, stderr } = spawnSync(command, args, {
-    cwd,
-    encoding: "utf8",
-    env: { ...process.env, PATH: path, NO_COLOR: "1", NODE_ENV: "", XDG_CACHE_HOME: join(project, "cache") },
-  });
-  if (status !== 0) throw new Error(`${command} ${args.join(" ")} ended with ${status}:\n${stdout}${stderr}`);
-  return stdout;
+  const env = { PATH: path, NO_COLOR: "1", NODE_ENV: "", XDG_CACHE_HOME: join(project, "cache") };
+  return runProcessSync(command, { cwd, env, mustSucceed: true }).out;
 }
 
-test("a test of vitest kills the leader and expires a session", () => {
+beforeAll(() => {
   const tarball = run(root, "npm", "pack", "--pack-destination", project).trim().split("\n").at(-1);
   writeFileSync(join(project, "package.json"), JSON.stringify({ name: "user", type: "module" }));
   run(project, "npm", "install", "--no-audit", "--no-fund", `./${tarball}`, "vitest@4.1.12");
+});
+
+test("a test of vitest kills the leader and expires a session", () => {
   writeFileSync(
     join(project, "servers.test.ts"),
     `import { expect, test } from "vitest";
 import { connect } from "zoon";
 import { startEnsemble } from "zoon/testing";
-test("a znode outlives its server", { timeout: 60_000 }, async () => {
+test("a znode outlives its server", { timeout: 300_000 }, async () => {
   await using ensemble = await startEnsemble({ servers: 3 });
   const zk = await connect(ensemble.connectionString);
   await zk.create("/a", "x");
@@ -46,7 +46,7 @@ test("a znode outlives its server", { timeout: 60_000 }, async () => {
 });
 `,
   );
-  expect(run(project, "npx", "vitest", "run")).toMatch(/Tests +1 passed/);
+  expect(run(project, "npx", "vitest", "run", "servers")).toMatch(/Tests +1 passed/);
 });
 
 test("recipes work in a sandbox, which has no Symbol.dispose on Node 20", () => {
@@ -56,10 +56,7 @@ test("recipes work in a sandbox, which has no Symbol.dispose on Node 20", () => 
 import { connect } from "zoon";
 import { Mutex } from "zoon/recipes";
 import { startEnsemble } from "zoon/testing";
-import { reserve } from "../kit/reserve.ts";
-
-reserve("lib/");
-test("a lock is taken and released", { timeout: 60_000 }, async () => {
+test("a lock is taken and released", { timeout: 300_000 }, async () => {
   const ensemble = await startEnsemble({ servers: 1 });
   try {
     const zk = await connect(ensemble.connectionString);

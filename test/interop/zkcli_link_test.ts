@@ -4,43 +4,27 @@
  * `ZOON_ZKCLI_SEEDS=50` runs more generated scripts.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { symlinkSync } from "node:fs";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { Chance } from "../kit/chance.ts";
-import { type Program, runProgram } from "./client_programs.ts";
+import { runProcess } from "../kit/process.ts";
+import { makeTempPath } from "../kit/temporary.ts";
+import { apacheProgram } from "./client_programs.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { zoonBinary } from "../kit/zoon.ts";
-import { ensureApache } from "./apache_install.ts";
 import { target } from "./target.ts";
 import { generatedLine } from "./zkcli_scripts.ts";
 
 const seeds = Array.from({ length: Number(process.env.ZOON_ZKCLI_SEEDS ?? 4) }, (_, at) => at + 1);
 
-const directory = mkdtempSync(join(tmpdir(), "zoon-zkcli-"));
-const ours: Program = { command: join(directory, "zkCli.sh"), args: [] };
-symlinkSync(zoonBinary, ours.command);
-
-// With JLine it would treat a script as typed: print prompts, drop backslashes, and replace "!!".
-const jars = ensureApache("3.9").classpath.split(delimiter).filter((jar) => !jar.includes("jline"));
-const theirs: Program = {
-  command: "java",
-  args: [
-    "-XX:TieredStopAtLevel=1",
-    "-XX:+UseSerialGC",
-    "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-    "-Dfile.encoding=UTF-8",
-    "-cp",
-    jars.join(delimiter),
-    "org.apache.zookeeper.ZooKeeperMain",
-  ],
-};
+const ours = [makeTempPath("zkCli.sh")];
+symlinkSync(zoonBinary, ours[0]);
+const theirs = apacheProgram("3.9", "org.apache.zookeeper.ZooKeeperMain");
 
 interface Side {
-  readonly program: Program;
+  readonly program: readonly string[];
   readonly server: RunningServer;
   /** The super user's. */
   readonly zk: ZooKeeper;
@@ -64,15 +48,14 @@ beforeAll(async () => {
       zk: await connect(server.address, { auth: [{ scheme: "digest", auth: "super:secret" }] }),
     };
   }));
-}, 120_000);
+});
 
 afterAll(async () => {
   for (const { zk, server } of sides) {
     await zk.close();
     await server.stop();
   }
-  rmSync(directory, { recursive: true });
-}, 60_000);
+});
 
 /** Takes out what differs between two runs of Apache's shell, and Java's stack traces. */
 function comparable(text: string, { address }: RunningServer): string {
@@ -109,7 +92,8 @@ async function runOn({ program, server, zk }: Side, words: readonly string[], li
   // Zoon warns of a flag that is given twice.
   const timeout = words.includes("-timeout") ? [] : ["-timeout", "3600000"];
   const args = [...timeout, ...words.map((word) => word.replace("SERVER", server.address))];
-  const { stdout, stderr, code } = await runProgram(program, args, {
+  const { out: stdout, err: stderr, code } = await runProcess([...program, ...args], {
+    env: { TZ: "UTC", LC_ALL: "C.UTF-8" },
     input: lines.map((line) => `${line}\n`).join(""),
   });
   // Apache's shell prints events from a thread of its own, so they may stand anywhere.
@@ -139,23 +123,23 @@ test.each(seeds)("generated script %d", async (seed) => {
   const last = chance.pick(["get /a/b/d", "nonsense", "listquota /nope", "deleteall /", "set", "sync /"]);
   const { tree } = await compare(server, [...lines, "sync /", last]);
   expect(tree.length).toBeGreaterThan(0);
-}, 120_000);
+});
 
 test.each<[string, string[]]>([
   ["a seed script goes on after a failure", ["deleteall /config", "create /config x", "get /config"]],
   ["quit keeps the exit code, and ends ephemeral znodes", ["create -e /e", "get /nope", "quit", "create /b"]],
   ["a closed session", ["close", "ls /", "history", "close", "connect", "create /a", "redo 5"]],
   ["an exception ends a script", ["create /a", "set -v x /a b", "create /b"]],
-])("%s", (_, lines) => compare(server, lines).then(() => {}), 120_000);
+])("%s", (_, lines) => compare(server, lines).then(() => {}));
 
 test.each([
   [[...server, "create", "/a", "two words"]],
   [["-server", "SERVER/missing", "get", "/a"]],
   [["-waitforconnection", ...server, "quit"]],
-])("zkCli.sh %j", (words) => compare(words).then(() => {}), 120_000);
+])("zkCli.sh %j", (words) => compare(words).then(() => {}));
 
 test("without a server", async () => {
   const dead = ["-server", `127.0.0.1:${await freePort()}`];
   expect((await compare([...dead, "get", "/a"])).code).toBe(1);
   expect((await compare(["-timeout", "500", "-waitforconnection", ...dead, "quit"])).code).toBe(1);
-}, 120_000);
+});

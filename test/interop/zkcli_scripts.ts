@@ -93,7 +93,7 @@ export function generatedLine(chance: Chance): string {
   const lines = {
     create: () => [
       "create",
-      some(0.25, "-s", "-e", "-se", "-c", "-t 600000", "-c -e"),
+      some(0.25, "-s", "-e", "-se", "-c", "-t 36000000", "-c -e"),
       path,
       some(0.8, ...data),
       some(0.15, ...acls),

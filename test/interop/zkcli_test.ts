@@ -3,7 +3,8 @@
  * same, zxids included, once times and session ids are taken out.
  */
 import { expect, test } from "bun:test";
-import { apacheProgram, runProgram } from "./client_programs.ts";
+import { type Finished, runProcess, startProcess } from "../kit/process.ts";
+import { apacheProgram, programMaxMs } from "./client_programs.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { type ApacheVersion, apacheVersions } from "./apache_install.ts";
 import { isLong } from "./long.ts";
@@ -30,8 +31,8 @@ const scripts: Record<string, string[]> = {
     "create -e /a/e x",
     "create -s -e /a/se- x",
     "create -c /a/container",
-    "create -t 100000 /a/ttl x",
-    "create -s -t 100000 /a/ttls- x",
+    "create -t 36000000 /a/ttl x",
+    "create -s -t 36000000 /a/ttls- x",
     "create /a/acl x world:anyone:r",
     "create /a",
     "create /x/y",
@@ -192,7 +193,7 @@ interface Run {
   stdout: string[];
   stderr: string[];
   events: string[];
-  code: number | null;
+  code: number;
 }
 
 /** Takes out what differs between two runs of the same commands. */
@@ -210,13 +211,13 @@ function normalise(text: string, server: RunningServer): string {
 }
 
 /** Events are printed by a thread of their own, anywhere between the answers: they are compared apart. */
-function runOf(stdout: string, stderr: string, code: number | null, server: RunningServer): Run {
-  const lines = normalise(stdout, server).split("\n")
+function runOf({ out, err, code }: Finished, server: RunningServer): Run {
+  const lines = normalise(out, server).split("\n")
     .filter((line) => line.trim() !== "" && line !== "WATCHER::");
   const isEvent = (line: string) => line.startsWith("WatchedEvent ");
   return {
     stdout: lines.filter((line) => !isEvent(line)),
-    stderr: normalise(stderr, server).split("\n").filter((line) =>
+    stderr: normalise(err, server).split("\n").filter((line) =>
       line.trim() !== "" && !/jline|^WARNING: Unable to create a system terminal/.test(line)
     ),
     // The shell may or may not print the end of its own session. Servers before 3.9 send no zxid.
@@ -232,18 +233,17 @@ async function runAll(version: ApacheVersion, server: RunningServer): Promise<Re
   const runs: Record<string, Run> = {};
   for (const [name, lines] of Object.entries(scripts)) {
     const { events, lines: rest } = afterEvents[name] ?? { events: 1, lines: [] };
-    const { stdout, stderr, code } = await runProgram(program, [], {
-      input: `${lines.join("\n")}\n`,
-      then: {
-        input: [...rest, "quit", ""].join("\n"),
-        when: (printed) => printed.split("WatchedEvent ").length > events,
-      },
-    });
-    runs[name] = runOf(stdout, stderr, code, server);
+    const input = `${lines.join("\n")}\n`;
+    const zkCli = startProcess(program, { input, keepsInputOpen: true, timeoutMs: programMaxMs });
+    await zkCli.until(`${events} watch events`, () => zkCli.out.split("WatchedEvent ").length > events);
+    zkCli.child.stdin!.end([...rest, "quit", ""].join("\n"));
+    runs[name] = runOf(await zkCli.ended, server);
   }
   for (const words of calls) {
-    const { stdout, stderr, code } = await runProgram(program, ["-waitforconnection", ...words]);
-    runs[words.join(" ")] = runOf(stdout, stderr, code, server);
+    const finished = await runProcess([...program, "-waitforconnection", ...words], {
+      timeoutMs: programMaxMs,
+    });
+    runs[words.join(" ")] = runOf(finished, server);
   }
   return runs;
 }

@@ -9,25 +9,33 @@ import {
   type ServerPlan,
 } from "../../local_ensemble/local_ensemble.ts";
 import { type Cfg, LocalServer, type Mode, type ServerPlace } from "../../local_ensemble/local_server.ts";
+import { onCleanUp } from "./clean_up.ts";
 import { buildApacheCommand, type Flavor } from "./server.ts";
-import { until } from "./wait.ts";
+import { makeTempDir } from "./temporary.ts";
+import { until, untilMaxMs } from "./wait.ts";
 import { zoonBinary } from "./zoon.ts";
 import { superCfg } from "../interop/tree_dump.ts";
 
 /** Environment variable with the path of another Zoon than `dist/zoon`. */
 export const binaryVariable = "ZOON_INTEROP_BINARY";
 
-/** Short sessions, and timeouts that a busy machine with several JVMs can keep. */
+/**
+ * Sessions can be short, but no server gives up a peer that is only slow. So the leader changes only when a
+ * test ends it. A test that pauses or cuts off a server sets shorter limits.
+ */
 export const testCfg = {
   tickTime: "500",
   initLimit: "20",
-  syncLimit: "6",
-  silentLeaderMs: "2000",
+  syncLimit: "60",
+  silentLeaderMs: "30000",
   preAllocSize: "64",
   maxSessionTimeout: "3600000",
   extendedTypesEnabled: "true",
   ...superCfg,
 };
+
+/** Clients keep their connections through an election for as long as their session timeouts allow. */
+export const holdingCfg = { holdClientsMs: "60000" };
 
 /** @returns The limits of Apache's sample zoo.cfg. */
 export function sampleCfg(tickMs = 2000): Cfg {
@@ -37,7 +45,9 @@ export function sampleCfg(tickMs = 2000): Cfg {
 /** Zoon reads these keys from zoo.cfg. Apache's server needs them as system properties. */
 const systemProperty = /^(java|zookeeper|znode)\./;
 /** A server that has not ended this long after SIGTERM is killed, ms. */
-const stopMsMax = 15_000;
+const stopMsMax = untilMaxMs;
+/** How often {@linkcode startLedBy} lets the servers elect. */
+const electionsMax = 10;
 
 /** A flavor alone makes a voter. */
 export type MemberSpec = Flavor | { readonly flavor: Flavor; readonly isObserver: boolean };
@@ -93,6 +103,11 @@ export class Member extends LocalServer {
     const isInTime = await super.stop(graceMs);
     if (!isInTime) this.#died(`does not end within ${graceMs} ms of SIGTERM`);
     return isInTime;
+  }
+
+  /** The default wait is long, because "" must not mean that the machine is busy. */
+  override word(word: string, timeoutMs = 20_000): Promise<string> {
+    return super.word(word, timeoutMs);
   }
 
   /** Waits until it serves. @param mode As what (default: anything). */
@@ -152,22 +167,53 @@ export function alike(flavor: Flavor, size = 3, observers = 0): MemberSpec[] {
 }
 
 /** Prepares servers with the ids 1, 2 and so on. Starts none of them. */
-export function createEnsemble(
+export async function createEnsemble(
   specs: readonly MemberSpec[],
   options: EnsembleOptions = {},
 ): Promise<Ensemble> {
   const cfg = { "admin.enableServer": "false", ...options.base ?? testCfg, ...options.cfg };
-  return LocalEnsemble.create(specs.map((spec) => planOf(spec, options)), { ...options, cfg });
+  const plans = specs.map((spec) => planOf(spec, options));
+  const ensemble = await LocalEnsemble.create(plans, { ...options, cfg, dir: options.dir ?? makeTempDir() });
+  onCleanUp(() => void ensemble.destroy());
+  return ensemble;
 }
 
-/** Starts an ensemble without data, the last member first, so that it leads. @returns That member. */
-export async function startLedByLast(ensemble: Ensemble): Promise<Member> {
-  const last = ensemble.members.at(-1)!;
-  last.start();
-  await last.logs(isLooking);
-  const leader = await ensemble.start();
-  if (leader !== last) throw new Error(`Server ${leader.label} leads, and not ${last.label}`);
-  return last;
+/** Prepares servers for `use`, and kills them afterwards. A failure prints the ends of their logs. */
+export async function withEnsemble<T>(
+  specs: readonly MemberSpec[],
+  options: EnsembleOptions,
+  use: (ensemble: Ensemble) => Promise<T>,
+): Promise<T> {
+  await using ensemble = await createEnsemble(specs, options);
+  try {
+    return await use(ensemble);
+  } catch (error) {
+    console.error(await ensemble.describe());
+    throw error;
+  }
+}
+
+/**
+ * Starts the members that do not run, and goes on until a certain one leads.
+ *
+ * That member first starts with just enough others for a quorum, so nobody wins without its vote. If another
+ * wins all the same, or leads already, all are killed and start again.
+ *
+ * @param leaderId With equal txns the highest id wins, so enough of `ids` must be lower.
+ * @param ids The members that run afterwards (default: all).
+ * @returns The leader.
+ */
+export async function startLedBy(ensemble: Ensemble, leaderId: number, ids = ensemble.ids): Promise<Member> {
+  const wanted = ensemble.member(leaderId);
+  const voters = ensemble.members.filter(({ isObserver }) => !isObserver).map(({ id }) => id);
+  const electors = voters.filter((id) => id !== leaderId && ids.includes(id)).slice(0, voters.length >> 1);
+  for (let election = 0; election < electionsMax; election++) {
+    if (await ensemble.start(leaderId, ...electors) === wanted && await ensemble.start(...ids) === wanted) {
+      return wanted;
+    }
+    await Promise.all(ensemble.running.map((member) => member.kill()));
+  }
+  throw new Error(`Server ${wanted.label} has lost ${electionsMax} elections\n${await ensemble.describe()}`);
 }
 
 /** What a server logs when it looks for a leader. */

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { type ApacheVersion, ensureApache } from "../interop/apache_install.ts";
+import { type ApacheVersion, ensureApache, quickJvmFlags } from "../interop/apache_install.ts";
 import { type RunningProcess, startProcess } from "./process.ts";
 import { makeTempDir } from "./temporary.ts";
 import { zoonBinary } from "./zoon.ts";
@@ -117,9 +117,7 @@ export function buildApacheCommand(
   return [
     "java",
     `-Xmx${heapMb ?? 256}m`,
-    "-XX:+UseSerialGC",
-    `-XX:TieredStopAtLevel=${isQuickStart ? 1 : 4}`,
-    "-Xshare:auto",
+    ...isQuickStart ? quickJvmFlags : ["-XX:+UseSerialGC"],
     ...defines,
     "-cp",
     classpath,

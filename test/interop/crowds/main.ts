@@ -5,8 +5,8 @@
  * It runs in a network namespace whose loopback has Ethernet's segment size. With loopback's own, the kernel
  * takes a large reply in one write, and the server never has to hold it.
  */
-import { execFileSync, spawnSync } from "node:child_process";
 import { alike, createEnsemble, type Member, sampleCfg } from "../../kit/ensemble.ts";
+import { runProcessSync } from "../../kit/process.ts";
 import type { Flavor } from "../../kit/server.ts";
 import { WireSession } from "../../wire/session.ts";
 import { flavors } from "../target.ts";
@@ -21,7 +21,8 @@ const remoteHost = "127.0.0.2";
 
 /** Limits each direction of the slow link, with a queue of 200 ms. @returns What removes the limit. */
 function shapeLink(mbits: number): () => void {
-  const tc = (...lines: string[]) => void execFileSync("tc", ["-batch", "-"], { input: lines.join("\n") });
+  const tc = (...lines: string[]) =>
+    void runProcessSync(["tc", "-batch", "-"], { input: lines.join("\n"), mustSucceed: true });
   tc(
     "qdisc add dev lo root handle 1: htb",
     ...["src", "dst"].flatMap((side, index) => [
@@ -44,6 +45,7 @@ async function runCrowd(flavor: Flavor, crowd: Crowd): Promise<string> {
   const ensemble = await createEnsemble(alike(flavor, crowd.isStandalone ? 1 : 3), {
     base: {
       ...sampleCfg(),
+      syncLimit: "15",
       clientPortAddress: "0.0.0.0",
       maxClientCnxns: "0",
       silentLeaderMs: "0",
@@ -87,19 +89,8 @@ if (!flavors.includes(flavor) || !chosen.every((name) => name in crowds)) {
 }
 if (process.env[insideVariable] === undefined) {
   const script = 'ip link set lo mtu 1500 up && exec "$@"';
-  const { status } = spawnSync("unshare", [
-    "--map-root-user",
-    "--net",
-    "sh",
-    "-c",
-    script,
-    "sh",
-    ...process.argv,
-  ], {
-    env: { ...process.env, [insideVariable]: "1" },
-    stdio: "inherit",
-  });
-  process.exit(status ?? 1);
+  const command = ["unshare", "--map-root-user", "--net", "sh", "-c", script, "sh", ...process.argv];
+  process.exit(runProcessSync(command, { env: { [insideVariable]: "1" }, output: "inherit" }).code);
 }
 let areAllServed = true;
 for (const name of chosen.length > 0 ? chosen : Object.keys(crowds)) {

@@ -3,10 +3,12 @@
  * the suite's long form.
  */
 import assert from "node:assert/strict";
+import { startProcess } from "../../kit/process.ts";
+import { within } from "../../kit/wait.ts";
 import { createFlags, opcode } from "../../wire/codes.ts";
 import { bodies, requestFrame, subOps } from "../../wire/frames.ts";
 import type { WireSession } from "../../wire/session.ts";
-import { javaProgram, runProgram } from "../client_programs.ts";
+import { javaProgram } from "../client_programs.ts";
 import { ensureCurator59 } from "../recipe_clients.ts";
 import {
   createMany,
@@ -28,17 +30,15 @@ async function createZnodes(session: WireSession): Promise<void> {
 
 /** Starts a program and waits for its "ready". @returns What waits for its end, and expects "done". */
 async function startJava(mainClass: string, ...args: string[]): Promise<() => Promise<void>> {
-  const [ready, inputEnd] = times(2, () => Promise.withResolvers<void>());
-  const ended = runProgram(javaProgram(mainClass, ensureCurator59()), args, {
-    inputEnd: inputEnd.promise,
-    onOutput: () => ready.resolve(),
+  const program = startProcess([...javaProgram(mainClass, ensureCurator59()), ...args], {
+    keepsInputOpen: true,
   });
-  await Promise.race([ready.promise, ended]);
+  await program.printed("ready");
   return async () => {
-    inputEnd.resolve();
-    const { stdout, stderr } = await ended;
-    for (const line of stderr.match(/^(The longest|Exception).*/gm) ?? []) console.error(line);
-    assert(stdout === "ready\ndone\n", `${mainClass} printed ${[...new Set(stdout.trim().split("\n"))]}`);
+    program.child.stdin!.end("\n");
+    const { out, err } = await within(`${mainClass} to end`, program.ended, 180_000);
+    for (const line of err.match(/^(The longest|Exception).*/gm) ?? []) console.error(line);
+    assert(out === "ready\ndone\n", `${mainClass} printed ${[...new Set(out.trim().split("\n"))]}`);
   };
 }
 

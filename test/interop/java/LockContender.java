@@ -11,7 +11,8 @@ import org.apache.zookeeper.KeeperException;
 
 /**
  * Takes a lock of Curator's again and again until standard input ends. While it has the lock it creates the
- * znode /in for a moment, which fails if somebody else has the lock too. Prints "HOLDS OVERLAPS".
+ * znode /in for a moment, which fails if somebody else has the lock too. Prints "enough" when it has
+ * had the lock 50 times, and "N overlaps" at the end.
  *
  * Arguments: kind (mutex, write, semaphore), path, address of the server.
  */
@@ -28,21 +29,20 @@ public class LockContender {
     };
     int holds = 0;
     int overlaps = 0;
-    System.out.println("ready");
     while (System.in.available() == 0) {
       if (!lock.acquire(30, TimeUnit.SECONDS)) throw new IllegalStateException("no lock within 30 s");
       try {
         client.create().withMode(CreateMode.EPHEMERAL).forPath("/in");
         Thread.sleep(2);
         client.delete().forPath("/in");
-        holds++;
+        if (++holds == 50) System.out.println("enough");
       } catch (KeeperException.NodeExistsException error) {
         overlaps++;
       } finally {
         lock.release();
       }
     }
-    System.out.println(holds + " " + overlaps);
+    System.out.println(overlaps + " overlaps");
     client.close();
     System.exit(0);
   }

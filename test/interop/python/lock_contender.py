@@ -24,7 +24,6 @@ client = KazooClient(hosts=address, timeout=30)
 client.start()
 client.ensure_path(path)
 holds = overlaps = 0
-print("ready", flush=True)
 while not select.select([sys.stdin], [], [], 0)[0]:
     # Servers delete the lock's parent when it is empty, and kazoo does not create it again.
     lock = (Lock if kind == "stock" else CuratorLock)(client, path)
@@ -35,9 +34,11 @@ while not select.select([sys.stdin], [], [], 0)[0]:
         time.sleep(0.002)
         client.delete("/in")
         holds += 1
+        if holds == 50:
+            print("enough", flush=True)
     except NodeExistsError:
         overlaps += 1
     finally:
         lock.release()
-print(holds, overlaps)
+print(overlaps, "overlaps")
 client.stop()
