@@ -9,7 +9,6 @@ import { shellWord } from "../lib/kit/text/shell_word.ts";
 import { within } from "../lib/kit/within.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { NodeAction } from "../lib/servers/node_actions.ts";
-import { controlPath } from "../lib/servers/ensemble_directory.ts";
 import { isLeading, isServing, type NodeView } from "../lib/servers/node_view.ts";
 import type { Bench, Measurement, RoundSettings } from "./bench.ts";
 import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
@@ -32,7 +31,8 @@ const togetherMs = 100;
 
 /** The ensemble that faults hit. */
 export interface LocalEnsemble {
-  readonly dataDir: string;
+  /** Undefined if no local ensemble owns the servers. Only `run:` is possible then. */
+  readonly dataDir: string | undefined;
   /** Variables for the commands of `run:`. */
   readonly env: Readonly<Record<string, string>>;
   readonly fsyncDelayMs: number;
@@ -90,7 +90,7 @@ export function measureOutage(events: FaultReport["events"]): RoundFigures {
 /** The faults of one round. */
 export class Faults {
   readonly #faults: readonly Fault[];
-  readonly #dataDir: string;
+  readonly #dataDir: string | undefined;
   readonly #events: FaultEvent[] = [];
   readonly #isOver = Promise.withResolvers<true>();
   readonly #env: Readonly<Record<string, string>>;
@@ -105,6 +105,10 @@ export class Faults {
     this.#baseDelayMs = fsyncDelayMs;
   }
 
+  get needsEnsemble(): boolean {
+    return this.#faults.some(({ action }) => action !== "run");
+  }
+
   /** A message for each fault that is not undone yet. */
   get leftovers(): string[] {
     return this.#events.flatMap(({ action, node, endedAtMs }) =>
@@ -115,7 +119,7 @@ export class Faults {
   }
 
   #undoing(action: keyof typeof remedies, node: number): string {
-    return `${selfName()} ensemble ${remedies[action]} ${node} --data-dir ${shellWord(this.#dataDir)}`;
+    return `${selfName()} ensemble ${remedies[action]} ${node} --data-dir ${shellWord(this.#dataDir!)}`;
   }
 
   /**
@@ -124,23 +128,15 @@ export class Faults {
    * @param flag Names the faults in a message.
    * @throws {CliError} The local ensemble lacks a node that a fault needs.
    */
-  async check(flag: string, { hosts, servers, temporary }: Target): Promise<void> {
+  async check(flag: string, { hosts, temporary }: Target): Promise<void> {
     const local = this.#faults.filter(({ action }) => action !== "run");
     // A run without such faults does not depend on the launcher.
     const nodes = await (local.length > 0 ? this.#nodes() : this.#nodes().catch(() => []));
-    const isLoaded = ({ client }: NodeView) => servers.some(({ port }) => client.endsWith(`:${port}`));
-    if (nodes.some(isLoaded)) {
-      for (const node of nodes) {
-        for (const [action, state] of faultsOf(node)) {
-          writeErr(
-            `zoon: node ${node.id} is ${state} before this run. To undo that: ${
-              this.#undoing(action, node.id)
-            }\n`,
-          );
-        }
+    for (const node of nodes) {
+      for (const [action, state] of faultsOf(node)) {
+        const undoing = this.#undoing(action, node.id);
+        writeErr(`zoon: node ${node.id} is ${state} before this run. To undo that: ${undoing}\n`);
       }
-    } else if (nodes.length > 0 && local.length > 0) {
-      writeErr(`zoon: ${flag} hits the ensemble in ${this.#dataDir}, but the load goes to ${hosts}\n`);
     }
     const lacking = local.find(({ subject }) => chosen(subject, nodes) === undefined);
     if (lacking === undefined && (flag !== "--kill-leader" || nodes.length > 1)) return;
@@ -149,7 +145,9 @@ export class Faults {
       const remedy = lacking?.subject === "observer" ? "add --observers 1" : "raise --servers";
       throw wrongUsage(`${flag} needs ${node}, which the bench's own ensemble does not have: ${remedy}`);
     }
-    const needed = `a running "zoon ensemble" with ${node} in ${this.#dataDir}`;
+    const needed = this.#dataDir === undefined
+      ? `the local ensemble of ${hosts}, and cannot find one`
+      : `a running "zoon ensemble" with ${node} in ${this.#dataDir}`;
     throw failure(
       `${flag} needs ${needed}. --data-dir says where it is; --servers 3 starts one; --fault run:… is for other servers`,
     );
@@ -252,12 +250,13 @@ export class Faults {
   }
 
   async #nodes(): Promise<readonly NodeView[]> {
-    const reply = await askLauncher(controlPath(this.#dataDir), { command: "status" });
+    if (this.#dataDir === undefined) return [];
+    const reply = await askLauncher(this.#dataDir, { command: "status" });
     return reply?.kind === "status" ? reply.nodes : [];
   }
 
   async #order(command: NodeAction, node: number, delayMs?: number): Promise<void> {
-    const reply = await askLauncher(controlPath(this.#dataDir), { command, nodes: [String(node)], delayMs });
+    const reply = await askLauncher(this.#dataDir!, { command, nodes: [String(node)], delayMs });
     if (reply?.kind !== "results") {
       throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has ended");
     }

@@ -6,9 +6,8 @@
  * so that other work on the machine hits all alike. `comparison.ts` then compares each with the first.
  */
 import { dirname } from "node:path";
-import { defaultServers } from "../lib/kit/connect/default_servers.ts";
+import { chooseTarget, tellEnsemble } from "../lib/kit/connect/target.ts";
 import { CliError } from "../lib/kit/errors.ts";
-import { findDataDir, hostsOfEnsemble } from "../lib/kit/local_ensemble.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import { isInMemory } from "../lib/server_files/emptied_directory.ts";
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
@@ -187,18 +186,16 @@ class Run {
     const own = ensemble && ownServers.use(this.#startServers(ensemble));
     await own?.ready(signal);
     if (signal.aborted) return undefined;
-    const isLocal = flags.dataDir !== undefined ||
-      this.#question.faults.some(({ action }) => action !== "run");
-    const dataDir = own?.dataDir ?? flags.dataDir ?? await findDataDir(!isLocal);
-    const hosts = own?.hosts ?? against ?? flags.server ??
-      (isLocal ? await hostsOfEnsemble(dataDir) ?? "127.0.0.1:2181" : await defaultServers());
-    const temporary = own && { directory: dirname(dataDir), isInMemory: isInMemory(dataDir) };
-    const target = { ...await targetOf(hosts), temporary };
+    const { servers, findEnsemble } = await chooseTarget(
+      own ? { server: own.hosts } : against ? { server: against } : flags,
+    );
+    const dataDir = own?.dataDir ?? await findEnsemble();
+    const temporary = own && { directory: dirname(own.dataDir), isInMemory: isInMemory(own.dataDir) };
+    const target = { ...await targetOf(servers), temporary };
     const local = { dataDir, env: own?.env ?? {}, fsyncDelayMs: ensemble?.fsyncDelayMs ?? 0 };
     const faults = new Faults(this.#question.faults, local);
-    if (against === undefined && (isLocal || flags.server === undefined)) {
-      await faults.check(flags.killLeader ? "--kill-leader" : "--fault", target);
-    }
+    if (faults.needsEnsemble && dataDir !== undefined && !own && !flags.dataDir) tellEnsemble(dataDir);
+    await faults.check(flags.killLeader ? "--kill-leader" : "--fault", target);
     return { bench: new Bench(target, this.#interruption, this.#live), local };
   }
 

@@ -50,8 +50,8 @@ export interface ServiceParts {
   readonly ensembleView: () => EnsembleView;
   readonly ask: typeof askWord;
   readonly streams: PageStreams;
-  /** Socket of the local ensemble's launcher; null if there is none. */
-  readonly launcher: string | null;
+  /** Directory of the local ensemble; null if there is none. */
+  readonly ensembleDir: string | null;
   /** Finds the files of a server on this machine; null if none is known. */
   findFiles(): Promise<ServerFiles | null>;
 }
@@ -223,11 +223,11 @@ export class ConsoleService {
 
   /** @returns What was done, in words. */
   async #control({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
-    const { launcher, ensemble } = this.#parts;
-    if (launcher === null) throw new RequestError(409, "These servers belong to no local ensemble.");
+    const { ensembleDir, ensemble } = this.#parts;
+    if (ensembleDir === null) throw new RequestError(409, "These servers belong to no local ensemble.");
     ensemble.watchClosely();
     ensemble.tell("You", `asked to ${action} server ${node}`, Stage.order);
-    const reply = await askLauncher(launcher, { command: action, nodes: [String(node)] });
+    const reply = await askLauncher(ensembleDir, { command: action, nodes: [String(node)] });
     if (reply === undefined) throw new RequestError(409, "The local ensemble does not run any more.");
     if (reply.kind === "refused") throw new RequestError(409, reply.message);
     const failed = reply.kind === "results" ? reply.results.find(({ done }) => !done) : undefined;

@@ -36,8 +36,8 @@ export interface SiteOptions {
   readonly mayWrite: boolean;
   /** The ZooKeeper user who logged in; null if the console asks for no login. */
   readonly user: string | null;
-  /** Socket of the local ensemble's launcher; null if there is none. */
-  readonly launcher: string | null;
+  /** Directory of the local ensemble; null if there is none. */
+  readonly ensembleDir: string | null;
   readonly ask: typeof askWord;
   /** Finds the files of a server on this machine; null if none can be known. */
   readonly findFiles: (() => Promise<ServerFiles | null>) | null;
@@ -63,13 +63,13 @@ export class ConsoleSite {
 
   constructor(options: SiteOptions) {
     this.#options = options;
-    const { hosts, target, servers, client, launcher, ask, mayWrite, user, findFiles } = options;
+    const { hosts, target, servers, client, ensembleDir, ask, mayWrite, user, findFiles } = options;
     const onEnsemble = () => this.#streams.send("ensemble", () => this.#news());
     this.#session = new ConsoleSession(hosts, client, {
       onState: (view, before) => this.#onState(view, before),
       onTree: () => this.#streams.send("tree", () => ({})),
     });
-    this.#ensemble = new EnsembleWatch(servers, launcher, ask, onEnsemble);
+    this.#ensemble = new EnsembleWatch(servers, ensembleDir, ask, onEnsemble);
     this.#probeSession = new ConsoleSession(hosts, client, { onState: () => {}, onTree: () => {} });
     this.#probe = new ClientProbe(() => this.#probeSession.use().client.sync("/"), onEnsemble);
     this.#streams = new PageStreams((count) => {
@@ -82,7 +82,7 @@ export class ConsoleSite {
         servers: servers.map(formatServer).join(","),
         chroot: target.chroot,
         mayWrite,
-        isLocal: launcher !== null,
+        isLocal: ensembleDir !== null,
         user,
         hasHistory: findFiles !== null,
         version: versionText(),
@@ -93,7 +93,7 @@ export class ConsoleSite {
       ensemble: this.#ensemble,
       ensembleView: () => ({ ...this.#ensemble.view(0), probes: this.#probe.view(0) }),
       streams: this.#streams,
-      launcher,
+      ensembleDir,
       ask,
       findFiles: findFiles ?? (() => Promise.resolve(null)),
     });

@@ -49,7 +49,7 @@ const noFigures: Figures = {
 };
 
 export class EnsembleWatch {
-  readonly #launcher: string | null;
+  readonly #ensembleDir: string | null;
   readonly #ask: typeof askWord;
   readonly #onChange: () => void;
   #servers: readonly Watched[] = [];
@@ -62,17 +62,17 @@ export class EnsembleWatch {
   #isRunning = false;
 
   /**
-   * @param launcher Socket of the launcher of a local ensemble; null if the servers belong to none.
+   * @param ensembleDir Directory of the local ensemble; null if the servers belong to none.
    * @param ask Sends a four-letter word to a server.
    * @param onChange Called when there is something new to see.
    */
   constructor(
     servers: readonly ServerAddress[],
-    launcher: string | null,
+    ensembleDir: string | null,
     ask: typeof askWord,
     onChange: () => void,
   ) {
-    this.#launcher = launcher;
+    this.#ensembleDir = ensembleDir;
     this.#ask = ask;
     this.#onChange = onChange;
     this.setMembers({ members: servers.map((address) => ({ address, part: null })), quorum: null });
@@ -111,8 +111,8 @@ export class EnsembleWatch {
     this.#isRunning = true;
     this.#round++;
     for (const server of this.#servers) this.#follow(server);
-    const launcher = this.#launcher;
-    if (launcher !== null) void this.#repeat(() => this.#askLauncher(launcher));
+    const ensembleDir = this.#ensembleDir;
+    if (ensembleDir !== null) void this.#repeat(() => this.#askLauncher(ensembleDir));
   }
 
   stop(): void {
@@ -187,7 +187,7 @@ export class EnsembleWatch {
       return waiting && waitingAmong(waiting, this.#servers.map(({ answered }) => answered));
     };
     if (finding.kind !== "serving") {
-      if (this.#launcher !== null) await this.#askLauncher(this.#launcher);
+      if (this.#ensembleDir !== null) await this.#askLauncher(this.#ensembleDir);
       const told = finding.kind === "looking"
         ? lookingFindingOf(finding, await this.#ask(address, "mntr", answerMaxMs))
         : finding;
@@ -276,8 +276,8 @@ export class EnsembleWatch {
     this.#onChange();
   }
 
-  async #askLauncher(path: string): Promise<void> {
-    const reply = await askLauncher(path, { command: "status" }).catch(() => undefined);
+  async #askLauncher(ensembleDir: string): Promise<void> {
+    const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
     const nodes = reply?.kind === "status" ? reply.nodes : [];
     this.#nodes = new Map(nodes.map((node) => [node.client, node]));
   }

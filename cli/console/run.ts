@@ -17,7 +17,7 @@ import { type ConsoleFlags, readAccess } from "./flags.ts";
 import { refusalOf, tokenHeader } from "./guard.ts";
 import { askWithOwn } from "./own_words.ts";
 import { PageFiles } from "./page.ts";
-import { filesOf, serversOf } from "./server_places.ts";
+import { filesOf, findServers } from "./server_places.ts";
 import { sitesOf } from "./sites.ts";
 import { limits } from "../../src/base/limits.ts";
 
@@ -35,7 +35,7 @@ const bodyBytesMax = 1.5 * limits.clientReplyBytesMax;
 export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const password = readAccess(flags);
   const tls = flags.https === undefined ? undefined : serverTls(flags.https);
-  const { hosts, launcher } = await serversOf(flags);
+  const { hosts, ensembleDir } = await findServers(flags);
   const target = readConnectionString(hosts);
   const sites = await sitesOf(flags, {
     hosts,
@@ -44,9 +44,9 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
     client: clientOptions(flags),
     mayWrite: flags.write === true,
     user: null,
-    launcher,
+    ensembleDir,
     ask: flags.words === undefined ? askWord : askWithOwn(target.servers[0], flags.words),
-    findFiles: filesOf(flags, launcher),
+    findFiles: filesOf(flags, ensembleDir),
   });
   const token = randomBytes(24).toString("base64url");
   const files = new PageFiles(token);

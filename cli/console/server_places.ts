@@ -1,47 +1,48 @@
 /**
  * Where the console finds the servers, the launcher of a local ensemble, and the logs that hold the history.
  */
-import { dirname } from "node:path";
-import { formatServer } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
-import { controlPath, nodePaths } from "../lib/servers/ensemble_directory.ts";
+import { nodePaths } from "../lib/servers/ensemble_directory.ts";
 import { isServing, leaderOf } from "../lib/servers/node_view.ts";
-import { defaultServers } from "../lib/kit/connect/default_servers.ts";
+import { chooseTarget } from "../lib/kit/connect/target.ts";
 import { failure } from "../lib/kit/errors.ts";
-import { findDataDir } from "../lib/kit/local_ensemble.ts";
-import { readConnectionString } from "../lib/kit/connect/server_addresses.ts";
+import { readEnsemble } from "../lib/kit/running_ensemble.ts";
 import type { ConsoleFlags } from "./flags.ts";
 import type { ServerFiles } from "./znode_history.ts";
 
-/** Finds the servers, and the launcher if they are those of a local ensemble. */
-export async function serversOf(flags: ConsoleFlags): Promise<{ hosts: string; launcher: string | null }> {
-  const launcher = controlPath(flags.dataDir ?? await findDataDir(true));
-  const reply = await askLauncher(launcher, { command: "status" }).catch(() => undefined);
-  const local = reply?.kind === "status" ? reply.nodes.map(({ client }) => client) : [];
-  if (flags.dataDir !== undefined && local.length === 0) {
+/** Finds the servers, and the directory of their local ensemble if they have one. */
+export async function findServers(
+  flags: ConsoleFlags,
+): Promise<{ hosts: string; ensembleDir: string | null }> {
+  const { servers, findEnsemble } = await chooseTarget(flags);
+  const dataDir = await findEnsemble();
+  const ensemble = dataDir === undefined ? undefined : await readEnsemble(dataDir);
+  if (flags.dataDir !== undefined && !ensemble?.isRunning) {
     throw failure(`--data-dir ${flags.dataDir}: no ensemble runs there`);
   }
-  const hosts = flags.server ?? (flags.dataDir === undefined ? await defaultServers() : local.join(","));
-  const isLocal = readConnectionString(hosts).servers.some((server) => local.includes(formatServer(server)));
-  return { hosts, launcher: isLocal ? launcher : null };
+  // The page knows the servers of an ensemble by their addresses, so it cannot use a proxy's.
+  return {
+    hosts: servers,
+    ensembleDir: ensemble?.isRunning && ensemble.owns(servers) ? ensemble.dataDir : null,
+  };
 }
 
 /** @returns How to find the logs of a server; null if there are none on this machine. */
 export function filesOf(
   { logDir, snapshotDir }: ConsoleFlags,
-  launcher: string | null,
+  ensembleDir: string | null,
 ): (() => Promise<ServerFiles | null>) | null {
   if (logDir !== undefined) {
     const files = { logs: logDir, snapshots: snapshotDir ?? logDir };
     return () => Promise.resolve(files);
   }
-  if (launcher === null) return null;
+  if (ensembleDir === null) return null;
   return async () => {
-    const reply = await askLauncher(launcher, { command: "status" }).catch(() => undefined);
+    const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
     if (reply?.kind !== "status") return null;
     const node = leaderOf(reply.nodes) ?? reply.nodes.find(({ state }) => isServing(state))?.id;
     if (node === undefined) return null;
-    const { data } = nodePaths(dirname(launcher), node);
+    const { data } = nodePaths(ensembleDir, node);
     return { logs: data, snapshots: data };
   };
 }

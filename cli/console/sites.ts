@@ -58,7 +58,7 @@ export async function sitesOf({ login: path }: ConsoleFlags, options: SiteOption
     }
   }, ({ user, password }) =>
     // ZooKeeper's rights say nothing about the processes of a local ensemble.
-    new ConsoleSite({ ...options, client: clientOf(user, password), user, launcher: null }));
+    new ConsoleSite({ ...options, client: clientOf(user, password), user, ensembleDir: null }));
   return {
     async of(request) {
       const login = loginOf(request.headers);

@@ -1,9 +1,10 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
-import { wrongUsage } from "../lib/kit/errors.ts";
+import { failure, wrongUsage } from "../lib/kit/errors.ts";
 import { collect, milliseconds, whole } from "../lib/kit/flags.ts";
-import { defaultDataDir, findDataDir } from "../lib/kit/local_ensemble.ts";
+import { namedServers } from "../lib/kit/connect/named_servers.ts";
+import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { selfName } from "../lib/kit/self.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
 import type * as Orders from "../lib/servers/ensemble_orders.ts";
@@ -147,7 +148,17 @@ async function runOrder(
 ): Promise<void> {
   const { printAnswer } = await import("../lib/servers/servers_answer.ts");
   const orders = await import("../lib/servers/ensemble_orders.ts");
-  process.exitCode = printAnswer(await order(orders, dataDir ?? await findDataDir()), json === true);
+  process.exitCode = printAnswer(await order(orders, dataDir ?? await findEnsemble()), json === true);
+}
+
+/** @throws {CliError} `ZOON_SERVER` names servers that belong to no ensemble here. */
+async function findEnsemble(): Promise<string> {
+  const dataDir = await (await import("../lib/kit/connect/target.ts")).chooseEnsemble();
+  const servers = namedServers();
+  if (dataDir !== undefined || servers === undefined) return dataDir ?? defaultDataDir;
+  throw failure(
+    `cannot find a local ensemble for ZOON_SERVER=${servers}: name its directory with --data-dir`,
+  );
 }
 
 function voters(text: string): number {

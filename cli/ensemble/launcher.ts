@@ -5,7 +5,7 @@ import type { ControlReply, ControlRequest, NodeResult } from "../lib/servers/co
 import { type NodeAction, undoneStates } from "../lib/servers/node_actions.ts";
 import { nodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, type Layout } from "../lib/servers/layout.ts";
+import { connectionString, type Layout, type NodePlan } from "../lib/servers/layout.ts";
 import { within } from "../lib/kit/within.ts";
 import { Monitor } from "./monitor.ts";
 import { Node } from "./node.ts";
@@ -32,6 +32,8 @@ export interface LauncherOptions {
   /** The command that starts this program. */
   readonly command: readonly string[];
   readonly display: Display;
+  /** Called before each start of a node, since the user may have removed its directory. */
+  writeMissingFiles(node: NodePlan): void;
 }
 
 /** Tells a person what a {@linkcode LocalEnsemble} does, and carries out commands from other terminals. */
@@ -55,6 +57,7 @@ export class Launcher {
     const { layout, dataDir, command } = options;
     const nodes = layout.nodes.map((plan) =>
       new Node(plan, nodePaths(dataDir, plan.id), command, {
+        onStart: () => options.writeMissingFiles(plan),
         onReady: () => this.#monitor.look(plan.id),
         onEnd: (reason) => this.#monitor.ended(plan.id, reason),
       })

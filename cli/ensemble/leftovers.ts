@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
-import { nodePaths, readPid } from "../lib/servers/ensemble_directory.ts";
+import { readPid } from "../lib/kit/running_ensemble.ts";
+import { nodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { Layout } from "../lib/servers/layout.ts";
 import { runsNode } from "./process_table.ts";
 

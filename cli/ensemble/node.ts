@@ -10,6 +10,8 @@ import { lastReason } from "./log_reason.ts";
 const tailBytes = 64 * 1024;
 
 export interface NodeEvents {
+  /** The process is about to start. If this throws, it does not. */
+  onStart(): void;
   /** Clients can connect. Happens once for each start. */
   onReady(): void;
   onEnd(reason: string): void;
@@ -55,6 +57,7 @@ export class Node extends LocalServer {
   override start(): void {
     this.#isCut = false;
     try {
+      this.#events.onStart();
       // A paused node cannot notice that this program was killed. Other systems have the guard for that.
       if (process.platform === "win32") WindowsJob.join().setKillAtExit(true);
       super.start();

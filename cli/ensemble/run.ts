@@ -13,6 +13,7 @@ import { hasOutputFailed, noteLostOutput } from "../lib/kit/output.ts";
 import { selfCommand, selfName } from "../lib/kit/self.ts";
 import { announceDefaultEnsemble } from "../lib/kit/default_ensemble.ts";
 import { dataDirFlag, defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { readPid } from "../lib/kit/running_ensemble.ts";
 import { displayFor } from "./choose_display.ts";
 import { chooseLayout, sizeNotices } from "./choose_layout.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
@@ -23,9 +24,9 @@ import {
   makeDirectory,
   nodePaths,
   readLayout,
-  readPid,
   wipeEnsemble,
   writeEnsemble,
+  writeMissingFiles,
 } from "../lib/servers/ensemble_directory.ts";
 import { ensureCertificates, tlsSettings, usedCertificates } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
@@ -87,7 +88,13 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     { layout, dataDir, isSecure, consoleUrl },
     (text) => output.writeLine(text),
   );
-  const launcher = new Launcher({ layout, dataDir, display, command: selfCommand() });
+  const launcher = new Launcher({
+    layout,
+    dataDir,
+    display,
+    command: selfCommand(),
+    writeMissingFiles: (node) => writeMissingFiles(dataDir, layout, node, settings),
+  });
   let interrupted = false;
   onStopAsked(flags.exitWithParent === true, (reason) => {
     // A second Ctrl-C: the user does not want to wait.
@@ -160,7 +167,7 @@ async function lockEnsemble(dataDir: string): Promise<DataLock> {
   }
   const pid = readPid(launcherPidFile(dataDir));
   const flag = dataDirFlag(dataDir);
-  const running = await askLauncher(controlPath(dataDir), { command: "status" }).catch(() => undefined);
+  const running = await askLauncher(dataDir, { command: "status" });
   const state = running === undefined ? "is being started or stopped" : "runs already";
   throw failure(
     `the ensemble in ${dataDir} ${state}${pid === undefined ? "" : ` (process ${pid})`}: ` +

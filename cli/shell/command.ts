@@ -104,11 +104,11 @@ export function defineShellCommand() {
         );
       }
       const named = namedServers();
-      const server = flags.server ??
-        await (await import("../lib/kit/connect/default_servers.ts")).defaultServers({
-          isZkCli: flags.asZkcli,
-          localHost: "localhost",
-        });
+      const { chooseTarget, findInstalledServer } = await import("../lib/kit/connect/target.ts");
+      const { servers: server } = await chooseTarget({ server: flags.server }, {
+        isZkCli: flags.asZkcli,
+        findOthers: () => findInstalledServer("localhost"),
+      });
       try {
         process.exitCode = await runShell({
           server,

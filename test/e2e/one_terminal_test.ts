@@ -42,7 +42,7 @@ test("the shell causes no fault in an ensemble that it does not use, and zkCli.s
     'echo "code $?"; "$ZOON" shell ensemble status';
   const run = startZoon(["ensemble", "1", "--", "sh", "-c", script], { env: { ZOON: zoonBinary } });
   expect((await run.ended).code).toBe(0);
-  expect(run.err).toContain("This shell uses 127.0.0.1:1, which is not the ensemble in ");
+  expect(run.err).toContain("Cannot find a local ensemble for 127.0.0.1:1, which this shell uses");
   expect(run.out).toMatch(/code 127\n[^]*1 {2}standalone/);
 }, 60_000);
 
@@ -80,7 +80,6 @@ test.if(hasOwnNetwork)("commands in another directory find the ensemble on the d
   const killed = [1, 2, 3].map((id) => `node ${id} is killed`);
   expect(out).toEqual(["Created /a", "1", ...killed, `the ensemble in ${dataDir} is down`, ""]);
   const using = `zoon: using the ensemble in ${dataDir}\n`;
-  const refusal =
-    `zoon: there is no ensemble in ./zoon-ensemble. For the one that runs, use --data-dir ${dataDir}\n`;
+  const refusal = `zoon: there is no ensemble in ./zoon-ensemble: "${zoonBinary} ensemble" makes one\n`;
   expect(err).toBe(using.repeat(3) + refusal + using);
 }, 60_000);

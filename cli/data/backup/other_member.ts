@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { CliError } from "../../lib/kit/errors.ts";
-import { installedConfig } from "../../lib/kit/files/own_server_data.ts";
+import { installedConfig } from "../../lib/kit/files/installed_config.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { storageOf } from "../../lib/server_files/server_storage.ts";
 import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";

@@ -70,7 +70,7 @@ async function loadSides(texts: readonly string[], givenPath: string | undefined
     const withLogins = exports.some(({ znodes }) => znodes.some(({ acl }) => acl.some(isAuthEntry)));
     const load = async (at: number): Promise<Side> =>
       read[at] === null
-        ? await loadSide(texts[at], path, flags, withLogins)
+        ? await loadSide(texts[at], texts[1 - at], path, flags, withLogins)
         : { tree: placeExport(read[at], path) };
     return { path, exports, sides: [await load(0), await load(1)] };
   } catch (error) {

@@ -20,6 +20,7 @@ import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { isServersOwn } from "../../lib/kit/explain_refusal.ts";
 import { loadMoment } from "../../lib/server_files/load_moment.ts";
 import { storageOf } from "../../lib/server_files/server_storage.ts";
+import { chooseTargetData } from "../../lib/server_files/target_data.ts";
 import { readNamedFile } from "../../lib/kit/files/read_named_file.ts";
 import { type Logins, readLogins } from "../../lib/subtrees/logins.ts";
 import { newTree } from "../../lib/kit/new_tree.ts";
@@ -104,12 +105,14 @@ export function placeExport({ path: own, znodes }: Export, path: string): DataTr
 /**
  * @param text A data directory, a snapshot or backup file, servers, or else a moment of the server in
  *   `dataDir`.
+ * @param other The other operand. If it names servers, a moment is one of their data.
  * @param path Of a running ensemble only this subtree is read.
  * @param withLogins Also ask a running ensemble for the logins of the session.
  * @throws {CliError} If it is none of these, or cannot be read.
  */
 export async function loadSide(
   text: string,
+  other: string,
   path: string,
   flags: SideFlags,
   withLogins: boolean,
@@ -122,7 +125,8 @@ export async function loadSide(
   if (!await isMoment(text)) {
     throw wrongUsage(`"${text}" is no file or directory here, no host:port, and no time such as "2h ago"`);
   }
-  return { tree: await loadMoment(flags.dataDir, text) };
+  const { dataDir } = isEnsemble(other) ? await chooseTargetData({ ...flags, server: other }) : flags;
+  return { tree: await loadMoment(dataDir, text) };
 }
 
 /** True if an operand names a running ensemble. */

@@ -1,4 +1,4 @@
-import { findServerData } from "../../lib/kit/files/own_server_data.ts";
+import { chooseData } from "../../lib/server_files/target_data.ts";
 import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
@@ -26,7 +26,7 @@ export interface HistoryFlags {
 export async function runHistory(path: string, flags: HistoryFlags): Promise<ExitCode> {
   checkedPath(path);
   const sinceMs = flags.since === undefined ? undefined : await readTime(flags.since);
-  const storage = storageOf(flags.dataDir ?? await findServerData());
+  const storage = storageOf(await chooseData(flags.dataDir));
   const directory = storage.dirs.logs;
   if (!nodeDisk.exists(directory)) throw noDataError(directory, storage.config);
   warnOfStoppedMember(storage);

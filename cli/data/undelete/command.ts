@@ -15,7 +15,7 @@ high for that, a warning names the znode.
 ${timesHelp}
 
 ${serversHelp}
-If it reads the data of the installed server, it writes to that server's ensemble.
+It reads the data of those servers. If it cannot find that here, name it with --data-dir.
 
 Exit code: 0 done, 1 failed or never deleted, 2 wrong usage.
 

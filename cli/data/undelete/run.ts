@@ -3,10 +3,9 @@ import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
-import { openFlagged, serversOf } from "../../lib/kit/connect/client_session.ts";
+import { openFlagged } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
-import { findServerData, installedConfig } from "../../lib/kit/files/own_server_data.ts";
-import { hostsOfInstalled } from "../../lib/server_files/installed_server.ts";
+import { chooseTargetData } from "../../lib/server_files/target_data.ts";
 import { loadMoment, momentText, pastFilesOf } from "../../lib/server_files/load_moment.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { ephemeral, loadBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
@@ -25,11 +24,11 @@ export interface UndeleteFlags extends ClientFlags, PlanFlags {
 /** @returns The exit code. @throws {CliError} The znode cannot be found or put back; says why. */
 export async function runUndelete(path: string, given: UndeleteFlags): Promise<ExitCode> {
   checkedPath(path);
-  const dataDir = given.dataDir ?? await findServerData();
-  const flags = { ...given, dataDir, server: given.server ?? hostsOfData(dataDir) };
+  const { servers, dataDir } = await chooseTargetData(given);
+  const flags = { ...given, dataDir, server: servers };
   const to = flags.to === undefined ? undefined : checkedPath(flags.to);
   // The logs have the paths of the server.
-  const { chroot } = readConnectionString(await serversOf(flags));
+  const { chroot } = readConnectionString(servers);
   const oldPath = withChroot(chroot, path);
   // Loaded before the session is opened, which could expire meanwhile.
   const tree = flags.at === undefined
@@ -45,14 +44,6 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
     await client.close();
   }
   return ExitCode.done;
-}
-
-/**
- * @returns The installed server's ensemble if its files are the source, so that the znodes return to that
- *   ensemble.
- */
-function hostsOfData(dataDir: string): string | undefined {
-  return dataDir === installedConfig ? hostsOfInstalled() : undefined;
 }
 
 function loadDeleted(path: string, { dataDir, json }: UndeleteFlags & { dataDir: string }): DataTree {

@@ -1,7 +1,7 @@
 import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { installedConfig } from "../kit/files/own_server_data.ts";
+import { installedConfig } from "../kit/files/installed_config.ts";
 import { findUser, type SystemUser } from "../kit/process/system_users.ts";
 import { existingPart } from "../server_files/emptied_directory.ts";
 import type { AddFinding } from "../servers/finding.ts";

@@ -4,11 +4,12 @@
  *
  * The owner of a port would not do: there is none while the servers are down, and looking it up is slow.
  */
-import { rmSync, statSync } from "node:fs";
-import { connect, createServer } from "node:net";
+import { lstatSync, realpathSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { launcherSocketName, readLine, socketAddress } from "./launcher_socket.ts";
+import { connectLauncher, launcherSocketName, readLine, socketAddress } from "./launcher_socket.ts";
+import { type FoundEnsemble, readEnsemble } from "./running_ensemble.ts";
 import { within } from "./within.ts";
 
 /** A launcher that was suspended by Ctrl-Z never answers. */
@@ -36,19 +37,30 @@ export function announceDefaultEnsemble(dataDir: string, onError: (error: Error)
     .on("error", onError).listen(address);
 }
 
-/** @returns The directory of this user's ensemble on the default ports; undefined if none runs. */
-export async function findDefaultEnsemble(): Promise<string | undefined> {
-  const socket = connect(address);
-  const dataDir = await within(readLine(socket), answerMaxMs);
+/** @returns This user's ensemble on the default ports; undefined if none runs. */
+export async function findDefaultEnsemble(): Promise<FoundEnsemble | "silent" | undefined> {
+  const socket = await connectLauncher(address);
+  if (typeof socket === "string") return socket === "silent" ? socket : undefined;
+  const line = await within(readLine(socket), answerMaxMs);
   socket.destroy();
-  return typeof dataDir === "string" && isOwn(dataDir) ? dataDir : undefined;
+  if (line === undefined) return "silent";
+  const dataDir = line === null ? undefined : resolveOwnDirectory(line);
+  const ensemble = dataDir === undefined ? undefined : await readEnsemble(dataDir);
+  return ensemble?.isRunning && ensemble.owns("localhost:2181") ? ensemble : undefined;
 }
 
-/** Any user can listen on an abstract socket, so its answer counts only if this user runs the ensemble. */
-function isOwn(dataDir: string): boolean {
+/**
+ * Any user can listen on an abstract socket, so its answer counts only if this user runs the ensemble.
+ * @returns The path without links, which another user could change later; undefined if it is another user's.
+ */
+export function resolveOwnDirectory(dataDir: string): string | undefined {
+  if (userId === undefined) return dataDir;
   try {
-    return userId === undefined || statSync(join(dataDir, launcherSocketName)).uid === userId;
+    const directory = realpathSync(dataDir);
+    const socket = lstatSync(join(directory, launcherSocketName));
+    const isOwn = lstatSync(directory).uid === userId && socket.uid === userId && socket.isSocket();
+    return isOwn ? directory : undefined;
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -13,22 +13,22 @@ export function socketAddress(path: string): string {
     : path;
 }
 
-/**
- * Sends a command to the launcher of a local ensemble and waits for the reply, without a time limit. Both are
- * one line of JSON.
- *
- * @param path Path of the launcher's socket.
- * @returns The line; undefined if no launcher is running, and null if it ends before it replies.
- */
-export async function askLauncherSocket(path: string, command: object): Promise<string | undefined | null> {
-  const socket = connect(socketAddress(path));
-  const connected = await new Promise<boolean>((done) => {
-    socket.once("connect", () => done(true));
-    socket.once("error", () => done(false));
+/** Why a launcher gives no answer: none runs, it belongs to another user, or it is suspended. */
+export type NoAnswer = "absent" | "forbidden" | "silent";
+
+const reasonsByCode: Readonly<Record<string, NoAnswer>> = {
+  EACCES: "forbidden",
+  EPERM: "forbidden",
+  // The queue of connections that it has not accepted is full.
+  EAGAIN: "silent",
+};
+
+/** Never waits for the launcher itself: the system accepts the connection. */
+export function connectLauncher(address: string): Promise<Socket | NoAnswer> {
+  return new Promise((done) => {
+    const socket = connect(address, () => done(socket));
+    socket.on("error", ({ code = "" }: NodeJS.ErrnoException) => done(reasonsByCode[code] ?? "absent"));
   });
-  if (!connected) return undefined;
-  socket.write(`${JSON.stringify(command)}\n`);
-  return await readLine(socket).finally(() => socket.destroy());
 }
 
 /** The longest line that either side accepts, in characters. */

@@ -1,33 +1,24 @@
 /** How commands that only ask four-letter words reach the server that is installed on this machine. */
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { clientTls, connectAsServer } from "../kit/connect/client_tls.ts";
-import { installedZooCfg } from "../kit/connect/default_servers.ts";
 import { type InstalledAddresses, installedAddresses } from "../kit/connect/installed_addresses.ts";
-import { findEnsembleHosts } from "../kit/local_ensemble.ts";
-import { namedServers } from "../kit/connect/named_servers.ts";
-import { installedConfig } from "../kit/files/own_server_data.ts";
+import { chooseTarget } from "../kit/connect/target.ts";
+import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
 import { configSources } from "./config_sources.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { readNamedFile } from "../kit/files/read_named_file.ts";
 
 /** @returns The servers that `status`, `top` and `doctor` ask by default. */
 export async function hostsToAsk(): Promise<string> {
-  return namedServers() ?? await findEnsembleHosts() ?? reachInstalled()?.all ?? "127.0.0.1:2181";
-}
-
-/**
- * @returns `host:port,host:port…` of the installed server and all other members; undefined if its zoo.cfg
- *   cannot be read.
- */
-export function hostsOfInstalled(file: string = installedConfig): string | undefined {
-  return installedAddresses(file, clientTls() !== undefined)?.all;
+  const findOthers = () => reachInstalled()?.all ?? "127.0.0.1:2181";
+  return (await chooseTarget({}, { isVerbose: true, findOthers })).servers;
 }
 
 /**
  * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this
  * process connects with the server's own from now on, as `zkServer.sh status` does.
  */
-export function reachInstalled(zooCfg = installedZooCfg()): InstalledAddresses | undefined {
+export function reachInstalled(zooCfg = findInstalledZooCfg()): InstalledAddresses | undefined {
   if (zooCfg === undefined) return undefined;
   const hasFlags = clientTls() !== undefined;
   const addresses = installedAddresses(zooCfg, hasFlags);

@@ -13,11 +13,11 @@ import { loadPast, type Moment, type PastFiles, reachOf, zxidAt } from "./look_b
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noDataError, storageOf } from "./server_storage.ts";
 import { newTree } from "../kit/new_tree.ts";
-import { findServerData } from "../kit/files/own_server_data.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import { readTime, readZxid, showTime } from "../kit/text/times.ts";
 import { failure } from "../kit/errors.ts";
 import { warnOfStoppedMember } from "./stale_data.ts";
+import { chooseData } from "./target_data.ts";
 
 /** @returns The files of the server that `--data-dir` names. @throws {CliError} There are none. */
 export function pastFilesOf(path: string): PastFiles {
@@ -40,7 +40,7 @@ export function pastFilesOf(path: string): PastFiles {
 export async function loadMoment(dataDir: string | undefined, moment: string): Promise<DataTree> {
   const zxid = moment === "now" ? Infinity : readZxid(moment);
   const timeMs = zxid === null ? await readTime(moment) : 0;
-  const files = pastFilesOf(dataDir ?? await findServerData());
+  const files = pastFilesOf(await chooseData(dataDir));
   return loadZxid(files, zxid ?? guarded(files, () => zxidAt(files, timeMs)), moment);
 }
 

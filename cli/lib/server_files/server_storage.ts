@@ -7,7 +7,7 @@ import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { joinPath, listDated, nextLogName } from "../../../src/storage/file_names.ts";
 import { otherFormat } from "../../../src/storage/snapshots/snapshot_format.ts";
 import { CliError, wrongUsage } from "../kit/errors.ts";
-import { howToStart } from "../kit/files/own_server_data.ts";
+import { howToStart } from "../kit/files/installed_config.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import { configSources } from "./config_sources.ts";
 import { nearbyHint } from "./data_near_config.ts";

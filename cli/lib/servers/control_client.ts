@@ -1,21 +1,60 @@
-import { failure } from "../kit/errors.ts";
-import { askLauncherSocket } from "../kit/launcher_socket.ts";
+import { type CliError, failure } from "../kit/errors.ts";
+import { connectLauncher, type NoAnswer, readLine, socketAddress } from "../kit/launcher_socket.ts";
+import { isLauncherRunning, readPid } from "../kit/running_ensemble.ts";
+import { within } from "../kit/within.ts";
 import { type ControlReply, controlReply, type ControlRequest } from "./control_protocol.ts";
+import { controlPath, launcherPidFile } from "./ensemble_directory.ts";
+
+const pingMaxMs = 5_000;
+/** The slowest command is `down`, which gives observers, followers and the leader 10 s each to stop. */
+const commandMaxMs = 60_000;
 
 /**
- * Sends a command to the launcher of an ensemble and waits for the answer, without a time limit.
+ * Sends a command to the launcher of an ensemble and waits for the answer.
  *
- * @param path Path of the launcher's socket.
  * @returns undefined if no launcher is running.
- * @throws {CliError} If the launcher ends before it answers, or its answer is malformed.
+ * @throws {CliError} The launcher is silent, belongs to another user, ends before it answers, or is not
+ *   understood.
  */
-export async function askLauncher(path: string, request: ControlRequest): Promise<ControlReply | undefined> {
-  const line = await askLauncherSocket(path, request);
-  if (line === undefined) return undefined;
-  if (line === null) throw failure("the launcher ended before it answered");
+export async function askLauncher(
+  dataDir: string,
+  request: ControlRequest,
+): Promise<ControlReply | undefined> {
+  // A suspended launcher would carry out the command whenever it is resumed, so it must answer a ping first.
+  // Launchers of all versions refuse that unknown command at once.
+  const pong = await exchange(dataDir, { command: "ping" }, pingMaxMs);
+  const answer = typeof pong === "string" ? pong : await exchange(dataDir, request, commandMaxMs);
+  if (answer === "absent" || (answer === "forbidden" && !await isLauncherRunning(dataDir))) return undefined;
+  if (typeof answer === "string") throw explainNoAnswer(dataDir, answer);
+  if (answer.line === null) throw failure("the launcher ended before it answered");
   try {
-    return controlReply.parse(JSON.parse(line));
+    return controlReply.parse(JSON.parse(answer.line));
   } catch {
     throw failure("the ensemble runs under another version of zoon, whose answer is not understood");
   }
+}
+
+/** Sends one line of JSON, and reads one. The line is null if the launcher ends before it answers. */
+async function exchange(
+  dataDir: string,
+  request: object,
+  maxMs: number,
+): Promise<{ readonly line: string | null } | NoAnswer> {
+  const socket = await connectLauncher(socketAddress(controlPath(dataDir)));
+  if (typeof socket === "string") return socket;
+  socket.write(`${JSON.stringify(request)}\n`);
+  const line = await within(readLine(socket), maxMs);
+  socket.destroy();
+  return line === undefined ? "silent" : { line };
+}
+
+function explainNoAnswer(dataDir: string, reason: "silent" | "forbidden"): CliError {
+  if (reason === "forbidden") {
+    return failure(`the ensemble in ${dataDir} belongs to another user: run this command as that user`);
+  }
+  const pid = readPid(launcherPidFile(dataDir));
+  return failure(
+    `the "zoon ensemble" in ${dataDir} does not answer. If Ctrl-Z has suspended it, type fg in its terminal` +
+      (pid === undefined ? "" : `, or run: kill -CONT ${pid}`),
+  );
 }

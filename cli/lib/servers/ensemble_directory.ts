@@ -16,13 +16,13 @@ import { windowsLockName } from "../../../src/io/system_lock.ts";
 import { parseProperties } from "../../../src/quorum/properties.ts";
 import { failure } from "../kit/errors.ts";
 import { launcherSocketName } from "../kit/launcher_socket.ts";
+import { launcherPidName, layoutName } from "../kit/running_ensemble.ts";
 import { type Layout, layoutSchema, type NodePlan } from "./layout.ts";
 import { newNodeConfig, type Setting, withNewDefaults, withPorts, withSettings } from "./node_config.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 
-const layoutName = "ensemble.json";
 /** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
-const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, "zoon.pid", launcherSocketName];
+const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, launcherPidName, launcherSocketName];
 
 /** Absolute paths of a node's files. */
 export interface NodePaths {
@@ -46,7 +46,7 @@ export function nodePaths(directory: string, id: number): NodePaths {
 
 /** @returns The file with the launcher's process id. */
 export function launcherPidFile(directory: string): string {
-  return resolve(directory, "zoon.pid");
+  return resolve(directory, launcherPidName);
 }
 
 /** @returns The launcher's socket. */
@@ -137,14 +137,26 @@ export function writeEnsemble(
   // missing files.
   writeWhole(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
   for (const node of layout.nodes) {
-    const { home, config, data } = nodePaths(directory, node.id);
-    mkdirSync(data, { recursive: true });
-    const myid = join(data, "myid");
-    if (!existsSync(myid)) writeWhole(myid, `${node.id}\n`);
-    for (const path of dynamicFilesIn(home)) rewrite(path, (text) => withPorts(text, before, layout));
+    const { home, config } = nodePaths(directory, node.id);
     const planned = plannedConfig(directory, layout, node, settings, before);
-    if (!existsSync(config) || readFileSync(config, "latin1") !== planned) writeWhole(config, planned);
+    writeMissingFiles(directory, layout, node, settings);
+    for (const path of dynamicFilesIn(home)) rewrite(path, (text) => withPorts(text, before, layout));
+    if (readFileSync(config, "latin1") !== planned) writeWhole(config, planned);
   }
+}
+
+/** Gives a node its data directory, myid and zoo.cfg if it lacks them, as when it is new or was wiped. */
+export function writeMissingFiles(
+  directory: string,
+  layout: Layout,
+  node: NodePlan,
+  settings: readonly Setting[],
+): void {
+  const { config, data } = nodePaths(directory, node.id);
+  mkdirSync(data, { recursive: true });
+  const myid = join(data, "myid");
+  if (!existsSync(myid)) writeWhole(myid, `${node.id}\n`);
+  if (!existsSync(config)) writeWhole(config, newNodeConfig(layout, node, data, settings));
 }
 
 /** @returns The text that {@link writeEnsemble} would write to a node's zoo.cfg. */
@@ -205,14 +217,4 @@ function writeWhole(path: string, text: string): void {
   const partial = `${path}.part`;
   writeFileSync(partial, text, "latin1");
   renameSync(partial, path);
-}
-
-/** @returns The process id in a file; undefined if there is none. */
-export function readPid(path: string): number | undefined {
-  try {
-    const [, digits] = /^([1-9][0-9]{0,9})\s*$/.exec(readFileSync(path, "latin1")) ?? [];
-    return digits === undefined ? undefined : Number(digits);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,13 +1,11 @@
 /** Commands for a running local ensemble. Each throws a {@link CliError} if none runs in the directory. */
-import { findDefaultEnsemble } from "../kit/default_ensemble.ts";
 import { type CliError, failure } from "../kit/errors.ts";
 import { dataDirFlag } from "../kit/local_ensemble.ts";
 import { selfName } from "../kit/self.ts";
 import { durationText } from "../kit/text/quantities.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
 import { askLauncher } from "./control_client.ts";
 import type { ControlReply, ControlRequest } from "./control_protocol.ts";
-import { controlPath, readLayout } from "./ensemble_directory.ts";
+import { readLayout } from "./ensemble_directory.ts";
 import type { NodeAction } from "./node_actions.ts";
 import { nodeTable } from "./node_table.ts";
 import { leaderOf } from "./node_view.ts";
@@ -76,17 +74,12 @@ export async function takeDown(dataDir: string): Promise<ServersAnswer> {
 }
 
 async function order(dataDir: string, request: ControlRequest): Promise<ControlReply> {
-  const reply = await askLauncher(controlPath(dataDir), request);
+  const reply = await askLauncher(dataDir, request);
   if (reply?.kind === "refused") throw failure(reply.message);
   if (reply !== undefined) return reply;
   const [problem, starts] = readLayout(dataDir) === undefined
     ? [`there is no ensemble in ${dataDir}`, "makes one"]
     : [`the ensemble in ${dataDir} is not running`, "starts it"];
-  const other = await findDefaultEnsemble();
-  // A start would find the default ports busy.
-  if (other !== undefined) {
-    throw failure(`${problem}. For the one that runs, use --data-dir ${shellWord(other)}`);
-  }
   throw failure(`${problem}: "${selfName()} ensemble${dataDirFlag(dataDir)}" ${starts}`);
 }
 

@@ -1,10 +1,8 @@
 import { z } from "zod";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { observersMax, portStride, votersMax } from "./ensemble_limits.ts";
+import { nodeHost } from "../kit/running_ensemble.ts";
 import { counted } from "../kit/text/quantities.ts";
-
-/** The address of all nodes: other machines cannot connect. */
-export const nodeHost = "127.0.0.1";
 
 /** The most nodes of one ensemble. */
 const nodesMax = votersMax + observersMax;

@@ -1,6 +1,7 @@
 /** Writes and edits the zoo.cfg of a node. Apache's server could run with it, too. */
 import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
-import { type Layout, nodeHost, type NodePlan, votersOf } from "./layout.ts";
+import { nodeHost } from "../kit/running_ensemble.ts";
+import { type Layout, type NodePlan, votersOf } from "./layout.ts";
 
 export type Setting = readonly [key: string, value: string];
 

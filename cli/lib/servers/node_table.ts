@@ -2,7 +2,7 @@ import { showText } from "../kit/text/show.ts";
 import type { Style } from "../kit/text/style.ts";
 import { type Cell, type Column, tableLines, type TableOptions } from "../kit/text/table.ts";
 import type { Layout } from "./layout.ts";
-import { nodeHost } from "./layout.ts";
+import { nodeHost } from "../kit/running_ensemble.ts";
 import type { NodeState, NodeView } from "./node_view.ts";
 
 export const stateStyles: Readonly<Record<NodeState, Style>> = {

@@ -1,6 +1,6 @@
 import { namedServers } from "../../lib/kit/connect/named_servers.ts";
 import type { ExitCode } from "../../lib/kit/errors.ts";
-import { howToStart } from "../../lib/kit/files/own_server_data.ts";
+import { howToStart } from "../../lib/kit/files/installed_config.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { hostsToAsk, reachNamed } from "../../lib/server_files/installed_server.ts";
 import { printAnswer } from "../../lib/servers/servers_answer.ts";

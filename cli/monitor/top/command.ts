@@ -1,4 +1,4 @@
-import { Command } from "@commander-js/extra-typings";
+import { Command, Option } from "@commander-js/extra-typings";
 import { durationMs, milliseconds, whole } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
@@ -19,7 +19,12 @@ export function defineTopCommand() {
   return withTlsFlags(new Command("top"))
     .description("Show live request rates, latencies and the busiest clients.")
     .option("-s, --server <hosts>", "servers to watch: host:port,host:port…")
-    .option("-i, --interval <time>", "time between two measurements", durationMs, 2_000)
+    .addOption(
+      new Option("-i, --interval <time>", "time between two measurements").argParser(durationMs).default(
+        2_000,
+        "2s",
+      ),
+    )
     .option("-n, --count <n>", "end after this many measurements", whole(1, 1_000_000_000))
     .option(
       "--timeout <time>",

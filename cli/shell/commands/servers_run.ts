@@ -1,7 +1,6 @@
 /** What `status` and `ensemble` do in the shell. */
-import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { chooseTarget, tellEnsemble } from "../../lib/kit/connect/target.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { findDataDir } from "../../lib/kit/local_ensemble.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
 import { askState, orderNodes, showEnsemble, takeDown } from "../../lib/servers/ensemble_orders.ts";
@@ -10,7 +9,6 @@ import { hasSettled } from "../../lib/servers/node_view.ts";
 import type { ServersAnswer } from "../../lib/servers/servers_answer.ts";
 import { askStatus } from "../../lib/servers/status_answer.ts";
 import type { Answer, Shell } from "../shell_command.ts";
-import { typeWord } from "../words.ts";
 
 /** After a fault, the next line waits this long at most for the end of the election, in ms. */
 const settleMaxMs = 15_000;
@@ -34,7 +32,7 @@ interface Order {
 
 export async function runOrder(order: Order, isJson: boolean, shell: Shell): Promise<Answer> {
   const { action, ids, delayMs } = order;
-  const dataDir = order.dataDir ?? await findOwnEnsemble(shell.session.servers);
+  const dataDir = await findOwnEnsemble(shell.session.servers, order.dataDir);
   if (action === "status") return await print(await showEnsemble(dataDir), isJson, shell);
   if (action === "down") return await print(await takeDown(dataDir), isJson, shell);
   const answer = await print(await orderNodes(dataDir, action as NodeAction, ids, delayMs), isJson, shell);
@@ -51,17 +49,15 @@ export async function runOrder(order: Order, isJson: boolean, shell: Shell): Pro
  * @returns The directory of the local ensemble.
  * @throws {CliError} The shell talks to other servers, so a test of a failover would pass without one.
  */
-async function findOwnEnsemble(servers: string): Promise<string> {
-  const dataDir = await findDataDir();
-  const { nodes } = await askState(dataDir);
-  const isOwn = readConnectionString(servers).servers.some(({ host, port }) =>
-    /^(?:localhost|127\.0\.0\.1)$/.test(host) && nodes.some(({ client }) => client.endsWith(`:${port}`))
-  );
-  if (isOwn) return dataDir;
-  throw failure(
-    `This shell uses ${servers}, which is not the ensemble in ${dataDir}. ` +
-      `Name the ensemble that you mean, as in --data-dir ${typeWord(dataDir)}`,
-  );
+async function findOwnEnsemble(server: string, named: string | undefined): Promise<string> {
+  const dataDir = await (await chooseTarget({ server, dataDir: named })).findEnsemble();
+  if (dataDir === undefined) {
+    throw failure(
+      `Cannot find a local ensemble for ${server}, which this shell uses. Name its directory with --data-dir`,
+    );
+  }
+  if (named === undefined) tellEnsemble(dataDir);
+  return dataDir;
 }
 
 /** Prints the text at once, and leaves JSON and problems to the shell. */

@@ -3,12 +3,15 @@ import { type ClientOptions, openClient, type ZooKeeper } from "../../../../mod.
 import type { ClientFlags } from "./client_flags.ts";
 import { clientTls } from "./client_tls.ts";
 import { readCredentials } from "./credentials.ts";
-import { defaultServers } from "./default_servers.ts";
 import { openSession, type SessionWait } from "./session.ts";
+import { chooseTarget, type Target } from "./target.ts";
+
+/** Chosen once, so that a second session goes to the servers of the first. */
+let defaultTarget: Promise<Target> | undefined;
 
 /** The servers that flags name, or the ones a command uses by default. */
 export async function serversOf({ server }: Pick<ClientFlags, "server">): Promise<string> {
-  return server ?? await defaultServers();
+  return server ?? (await (defaultTarget ??= chooseTarget({}))).servers;
 }
 
 /**

@@ -12,7 +12,7 @@ import { ownCredentials } from "./credentials.ts";
 import { diagnose, type Finding, findingsText } from "./diagnosis.ts";
 import { failure, wrongUsage } from "../errors.ts";
 import { writeErr } from "../output.ts";
-import { howToStart } from "../files/own_server_data.ts";
+import { howToStart } from "../files/installed_config.ts";
 import { explainTimeout, formatTimeout } from "../text/timeouts.ts";
 import { anyRequestSize } from "./large_requests.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { askLauncher } from "../../../../cli/lib/servers/control_client.ts";
 import type { ControlReply, ControlRequest } from "../../../../cli/lib/servers/control_protocol.ts";
 import { serveControl } from "../../../../cli/ensemble/control_server.ts";
@@ -39,20 +39,20 @@ describe("commands", () => {
       heard.push(request);
       return Promise.resolve(status);
     });
-    expect(await askLauncher(path, { command: "status" })).toEqual(status);
-    expect(await askLauncher(path, { command: "kill", nodes: ["1", "leader"] })).toEqual(status);
+    expect(await askLauncher(dirname(path), { command: "status" })).toEqual(status);
+    expect(await askLauncher(dirname(path), { command: "kill", nodes: ["1", "leader"] })).toEqual(status);
     expect(heard).toEqual([{ command: "status" }, { command: "kill", nodes: ["1", "leader"] }]);
     await control.close();
     expect(existsSync(path)).toBe(false);
   });
 
   test("find no launcher if there is none, or if it was killed and left its socket", async () => {
-    expect(await askLauncher(freshPath(), { command: "status" })).toBeUndefined();
+    expect(await askLauncher(dirname(freshPath()), { command: "status" })).toBeUndefined();
     const left = freshPath();
     writeFileSync(left, "");
-    expect(await askLauncher(left, { command: "status" })).toBeUndefined();
+    expect(await askLauncher(dirname(left), { command: "status" })).toBeUndefined();
     const control = await serveControl(left, () => Promise.resolve({ kind: "down" }));
-    expect(await askLauncher(left, { command: "down" })).toEqual({ kind: "down" });
+    expect(await askLauncher(dirname(left), { command: "down" })).toEqual({ kind: "down" });
     await control.close();
   });
 
@@ -64,7 +64,7 @@ describe("commands", () => {
     }
     expect(await send(path, "")).toBe("");
     expect(await send(path, "no end")).toBe("");
-    expect(await askLauncher(path, { command: "down" })).toEqual({ kind: "down" });
+    expect(await askLauncher(dirname(path), { command: "down" })).toEqual({ kind: "down" });
     await control.close();
   });
 
@@ -77,7 +77,7 @@ describe("commands", () => {
       await go.promise;
       return { kind: "down" };
     });
-    const answer = askLauncher(path, { command: "down" });
+    const answer = askLauncher(dirname(path), { command: "down" });
     await asked.promise;
     go.resolve();
     await control.close();
@@ -90,7 +90,7 @@ describe("commands", () => {
       path,
       () => Promise.resolve({ kind: "other" } as unknown as ControlReply),
     );
-    await expectFailure(askLauncher(path, { command: "status" }), "another version of zoon");
+    await expectFailure(askLauncher(dirname(path), { command: "status" }), "another version of zoon");
     await control.close();
   });
 });

@@ -3,7 +3,12 @@ import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { nodePaths, readPid, writeEnsemble } from "../../../../cli/lib/servers/ensemble_directory.ts";
+import {
+  nodePaths,
+  writeEnsemble,
+  writeMissingFiles,
+} from "../../../../cli/lib/servers/ensemble_directory.ts";
+import { readPid } from "../../../../cli/lib/kit/running_ensemble.ts";
 import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
@@ -44,6 +49,7 @@ class TestEnsemble {
       layout,
       dataDir: directory,
       command: [process.execPath, stub],
+      writeMissingFiles: (node) => writeMissingFiles(directory, layout, node, []),
       display: {
         tell: (event) => {
           this.events.push(event);
@@ -174,6 +180,17 @@ describe("commands", () => {
       "node 2 is started: leader",
     ]);
     expect(await ensemble.states()).toEqual(["follower", "leader", "down"]);
+  }, 30_000);
+
+  test("start gives a node its files again if its directory was removed", async () => {
+    ensemble.launcher.start();
+    await ensemble.untilReady();
+    await ensemble.order("kill", "1");
+    const { data, config } = nodePaths(directory, 1);
+    const planned = readFileSync(config, "utf8");
+    for (const path of [data, config]) rmSync(path, { recursive: true });
+    expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
+    expect([join(data, "myid"), config].map((path) => readFileSync(path, "utf8"))).toEqual(["1\n", planned]);
   }, 30_000);
 
   test("tell for each node why they cannot be carried out", async () => {

@@ -5,10 +5,10 @@ import {
   nodePaths,
   plannedConfig,
   readLayout,
-  readPid,
   wipeEnsemble,
   writeEnsemble,
 } from "../../../../../cli/lib/servers/ensemble_directory.ts";
+import { readPid } from "../../../../../cli/lib/kit/running_ensemble.ts";
 import { movedLayout, planLayout } from "../../../../../cli/lib/servers/layout.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 

@@ -1,0 +1,145 @@
+/**
+ * Chooses the data directory for commands that read earlier states. `connect/target.ts` has the rule. Besides
+ * a local ensemble, the data may be that of a single server in ./zoon-data, or of the installed server.
+ */
+import { existsSync, globSync, realpathSync, statSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { dirname, join } from "node:path";
+import { isLoopback } from "../../../src/base/host.ts";
+import type { ServerAddress } from "../../../src/client/connection_string.ts";
+import { nodeDialer } from "../../../src/io/network/node_network.ts";
+import { readProcessStat } from "../../../src/io/process/system_file.ts";
+import { clientTls } from "../kit/connect/client_tls.ts";
+import { installedAddresses } from "../kit/connect/installed_addresses.ts";
+import { namedServers } from "../kit/connect/named_servers.ts";
+import { lookUpSrv, readConnectionString } from "../kit/connect/server_addresses.ts";
+import { chooseEnsemble, chooseTarget, type TargetFlags, tellEnsemble } from "../kit/connect/target.ts";
+import { wrongUsage } from "../kit/errors.ts";
+import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
+import { namedDataDir } from "../kit/local_ensemble.ts";
+import { writeErr } from "../kit/output.ts";
+import { findPortOwner } from "../kit/process/port_owner.ts";
+import { layoutName } from "../kit/running_ensemble.ts";
+import { findDataUser, runningServer } from "./data_user.ts";
+import { isMember, storageOf } from "./server_storage.ts";
+
+const singleDataDir = "zoon-data";
+
+/** Servers, and the data of one of them: a data directory or a zoo.cfg. */
+export interface TargetData {
+  readonly servers: string;
+  readonly dataDir: string;
+}
+
+/**
+ * For a command that opens no session.
+ *
+ * @param named The value of `--data-dir`.
+ * @throws {CliError} `ZOON_SERVER` names servers whose data is not here.
+ */
+export async function chooseData(named: string | undefined): Promise<string> {
+  if (named !== undefined) return chooseNode(named);
+  if (namedDataDir === undefined && existsSync(singleDataDir)) return singleDataDir;
+  const ensemble = await chooseEnsemble();
+  if (ensemble !== undefined) return chooseNode(ensemble);
+  const servers = namedServers();
+  return servers === undefined ? findInstalledZooCfg() ?? singleDataDir : await findSingleServer(servers);
+}
+
+/**
+ * For a command that combines the data with a session. Unless the user has named both, they belong together.
+ *
+ * @throws {CliError} Only one of the two is named, and the other cannot be found.
+ */
+export async function chooseTargetData({ server, dataDir }: TargetFlags): Promise<TargetData> {
+  if (dataDir !== undefined) return await chooseServers(chooseNode(dataDir), server);
+  const { servers, findEnsemble } = await chooseTarget({ server }, { isVerbose: true });
+  const ensemble = await findEnsemble();
+  if (ensemble === undefined) return { servers, dataDir: await findSingleServer(servers) };
+  tellEnsemble(ensemble);
+  return { servers, dataDir: chooseNode(ensemble) };
+}
+
+/** Chooses the servers for data that the user has named. @param server The value of `-s`. */
+async function chooseServers(dataDir: string, server: string | undefined): Promise<TargetData> {
+  const { configFile, storage } = storageOf(dataDir).config;
+  const ensemble = existsSync(storage.dataDir) ? dirname(dirname(realpathSync(storage.dataDir))) : undefined;
+  if (ensemble !== undefined && existsSync(join(ensemble, layoutName))) {
+    const { servers, findEnsemble } = await chooseTarget({ server, dataDir: ensemble });
+    await findEnsemble();
+    return { servers, dataDir };
+  }
+  const variable = namedServers();
+  const listed = configFile && installedAddresses(configFile, clientTls() !== undefined)?.all;
+  const keepsVariable = variable !== undefined && await isServedFrom(variable, dataDir) === true;
+  const target = await chooseTarget({ server: server ?? (keepsVariable ? variable : listed) });
+  const { servers } = target;
+  const isServed = await isServedFrom(servers, dataDir);
+  if (isServed === false && server === undefined) {
+    throw wrongUsage(`${servers} is not the server of ${dataDir}: name that server with -s`);
+  }
+  if (isServed === false || await target.findEnsemble() !== undefined) {
+    writeErr(`zoon: warning: ${servers} is not the server of ${dataDir}\n`);
+  }
+  return { servers, dataDir };
+}
+
+/** @returns For the directory of a local ensemble, the data of the node that wrote last; else the path. */
+export function chooseNode(path: string): string {
+  if (!existsSync(join(path, layoutName))) return path;
+  const logs = globSync("*/data/version-2/log.*", { cwd: path }).map((log) => join(path, log));
+  const [newest] = logs.toSorted((one, other) => statSync(other).mtimeMs - statSync(one).mtimeMs);
+  return newest === undefined ? join(path, "1", "data") : dirname(dirname(newest));
+}
+
+/** @returns ./zoon-data or the installed zoo.cfg. @throws {CliError} Neither belongs to these servers. */
+async function findSingleServer(servers: string): Promise<string> {
+  for (const path of [singleDataDir, findInstalledZooCfg()]) {
+    if (path !== undefined && existsSync(path) && await isServedFrom(servers, path) === true) return path;
+  }
+  throw wrongUsage(
+    `cannot find the data of ${servers} here. ` +
+      "Name the data directory of one of these servers, or its zoo.cfg, with --data-dir",
+  );
+}
+
+/**
+ * Tells by the zoo.cfg, or else by the process that has the port, whether servers use some data.
+ * @returns Undefined if that cannot be seen: the data may be a copy, or the address a proxy's.
+ */
+async function isServedFrom(servers: string, path: string): Promise<boolean | undefined> {
+  const addresses = await resolveAll(servers);
+  const files = storageOf(path);
+  const { configFile, storage } = files.config;
+  const pid = runningServer(storage.dataDir);
+  if (configFile !== undefined) {
+    // If a standalone server is stopped, another one may have its port.
+    if (!isMember(files) && (pid ?? findDataUser({ ...files, isConfigured: false })) === undefined) {
+      return undefined;
+    }
+    const lists = [false, true].flatMap((isTls) => installedAddresses(configFile, isTls)?.all ?? []);
+    const listed = (await Promise.all(lists.map(resolveAll))).flat();
+    const isListed = ({ host, port }: ServerAddress) =>
+      listed.some((it) => it.host === host && it.port === port);
+    return addresses.some(isListed) || undefined;
+  }
+  const owners = addresses.flatMap(({ host, port }) =>
+    host === thisMachine ? findPortOwner(port)?.pid ?? [] : []
+  );
+  if (pid === undefined || owners.length === 0) return undefined;
+  // With --workers, children of the server have the port.
+  return owners.some((owner) => owner === pid || Number(readProcessStat(owner)[1]) === pid);
+}
+
+const thisMachine = "localhost";
+
+/** @returns The numeric addresses of servers, with {@link thisMachine} for each address of this machine. */
+async function resolveAll(servers: string): Promise<ServerAddress[]> {
+  const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
+  const named = await lookUpSrv(readConnectionString(servers).servers);
+  const resolved = await Promise.all(named.map(async ({ host, port }) => {
+    const addresses = await nodeDialer.resolve(host).catch(() => [host]);
+    return addresses.map((it) => ({ host: isLoopback(it) || own.includes(it) ? thisMachine : it, port }));
+  }));
+  return resolved.flat();
+}

@@ -1,0 +1,18 @@
+import { expect, test } from "bun:test";
+import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { chooseNode } from "../../../../../cli/lib/server_files/target_data.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
+
+test("the directory of a local ensemble stands for the node that wrote last", () => {
+  const directory = join(makeTempDir(), "name [with] *");
+  for (const [id, writtenS] of [[1, 100], [2, 300], [3, 200]]) {
+    const data = join(directory, String(id), "data", "version-2");
+    mkdirSync(data, { recursive: true });
+    writeFileSync(join(data, "log.1"), "");
+    utimesSync(join(data, "log.1"), writtenS, writtenS);
+  }
+  expect(chooseNode(directory)).toBe(directory);
+  writeFileSync(join(directory, "ensemble.json"), "");
+  expect(chooseNode(directory)).toBe(join(directory, "2", "data"));
+});
