@@ -18,8 +18,8 @@ Examples:
   $ zoon bench -s zk1:2181,zk2:2181 --mix get=4,set=1 --connections 100
   $ zoon bench --goal 'p99<5ms'
   $ zoon bench --servers 1,3,5 --html size.html
-  $ zoon bench --servers 3 --fsync-delay 0,2ms,10ms
-  $ zoon bench --servers 3 --vary forceSync=yes,no
+  $ zoon bench --servers 3 --fsync-delay 0,2ms,10ms --rate 300
+  $ zoon bench --servers 3 --vary forceSync=yes,no --mix set --rate 300
   $ zoon bench --servers 3 --fault kill:leader@3s
   $ zoon bench --mix lock --connections 2,10,50
   $ zoon bench -s old:2181 --against new:2181 --fail-if-slower 10%`;

@@ -57,7 +57,7 @@ export interface FaultReport {
   readonly events: (FaultEvent & {
     /** Of a single request. */
     readonly longestWaitMs: number;
-    /** The longest time in which no client had a success, and a successful write. */
+    /** The longest time in which a request waited and none succeeded, and the same for writes. */
     readonly silenceMs: number;
     readonly writeSilenceMs: number | null;
   })[];

@@ -5,6 +5,7 @@ import { nodeDialer } from "../../src/io/network/node_network.ts";
 import { readProcessStat, systemFile } from "../../src/io/process/system_file.ts";
 import { findPortOwner } from "../lib/kit/process/port_owner.ts";
 import { versionText } from "../lib/kit/version.ts";
+import { sumOf } from "./statistics.ts";
 
 export function thisMachine() {
   const cores = cpus();
@@ -50,20 +51,29 @@ export async function localProcessesOf(servers: readonly ServerAddress[]): Promi
   return [...pids];
 }
 
-/** Starts to watch the cores. @returns Tells their use since then. */
-export function watchCpu(pids: readonly number[] | null): () => CpuUse {
-  const read = () => ({ ms: performance.now(), idleMs: idleMs(), times: (pids ?? []).map(cpuMsOf) });
-  const before = read();
-  return () => {
-    const now = read();
-    const elapsedMs = Math.max(1, now.ms - before.ms);
+/**
+ * Starts to watch the cores.
+ *
+ * @returns Tells their use since then. A process that has ended counts up to the last call that found it.
+ *   Those in `startedSince` that are new count with all their time.
+ */
+export function watchCpu(pids: readonly number[] | null): (startedSince?: readonly number[]) => CpuUse {
+  const cores = cpus().length;
+  const before = { ms: performance.now(), idleMs: idleMs() };
+  const first = new Map(pids?.map((pid) => [pid, cpuMsOf(pid)]));
+  const last = new Map(first);
+  return (startedSince = []) => {
+    for (const pid of [...last.keys(), ...startedSince]) {
+      const times = cpuMsOf(pid);
+      if (!Number.isNaN(times.all)) last.set(pid, times);
+    }
+    const elapsedMs = Math.max(1, performance.now() - before.ms);
     const used = (name: "all" | "kernel") =>
-      now.times.reduce((sum, time, at) => sum + time[name] - before.times[at][name], 0) / elapsedMs;
-    const cores = cpus().length;
+      sumOf([...last].map(([pid, times]) => times[name] - (first.get(pid)?.[name] ?? 0))) / elapsedMs;
     return {
       cores,
-      busy: Math.max(0, cores - (now.idleMs - before.idleMs) / elapsedMs),
-      // NaN if one of them has ended.
+      busy: Math.max(0, cores - (idleMs() - before.idleMs) / elapsedMs),
+      // NaN if one of them had ended before.
       servers: pids === null || Number.isNaN(used("all")) ? null : used("all"),
       serversKernel: used("kernel") || 0,
     };

@@ -1,6 +1,6 @@
 import { type OperationName, operationNames } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
-import { longestShared, type Silence } from "./load/silences.ts";
+import { findLongestSilence, type Silence } from "./load/silences.ts";
 import { Tally } from "./load/tally.ts";
 import { type Tick, tickMs, type WorkerEnd } from "./load/tick.ts";
 import type { CpuUse } from "./machine.ts";
@@ -126,17 +126,27 @@ export class Outcome {
   }
 
   /**
-   * @returns The longest time without a success on any connection. The limits are those of
-   *   {@link longestShared}.
+   * @returns The longest time in which a request waited, and no connection had a success. The limits are
+   *   those of {@link findLongestSilence}.
    */
   longestSilence(fromMs?: number, toMs?: number): Silence {
-    return longestShared(this.ends.map(({ silences }) => silences), fromMs, toMs);
+    const all = this.ends.map(({ silences }) => silences);
+    // A closed loop never rests.
+    const waits = this.load.rate === null ? all : this.ends.map(({ waits }) => waits);
+    return findLongestSilence(all, waits, fromMs, toMs);
   }
 
   /** The same for writes; null if the mix has none. */
   longestWriteSilence(fromMs?: number, toMs?: number): Silence | null {
     const all = this.ends.flatMap(({ writeSilences }) => writeSilences === null ? [] : [writeSilences]);
-    return all.length === 0 ? null : longestShared(all, fromMs, toMs);
+    if (all.length === 0) return null;
+    const waits = this.ends.map(({ writeWaits }) => writeWaits);
+    if (this.load.rate === null) {
+      // While a closed loop stands still, its next writes wait behind the reads in flight.
+      const standstill = this.longestSilence(fromMs, toMs);
+      waits.push([standstill.fromMs, standstill.fromMs + standstill.ms]);
+    }
+    return findLongestSilence(all, waits, fromMs, toMs);
   }
 }
 
@@ -151,6 +161,8 @@ function joinEnds(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
     stallMs: Math.max(one.stallMs, next.stallMs),
     silences: [...one.silences, ...next.silences.map(shift)],
     writeSilences: one.writeSilences && [...one.writeSilences, ...next.writeSilences!.map(shift)],
+    waits: [...one.waits, ...next.waits.map(shift)],
+    writeWaits: [...one.writeWaits, ...next.writeWaits.map(shift)],
     lastSilenceMs: Math.max(one.lastSilenceMs, next.lastSilenceMs),
     served: one.served.map((count, at) => count + next.served[at]),
     lostConnections: one.lostConnections + next.lostConnections,

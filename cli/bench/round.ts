@@ -3,7 +3,7 @@ import type { Worker } from "./load/load.ts";
 import { type BenchPlan, sharesOf } from "./load/plan.ts";
 import { RemoteLoad } from "./load/remote_load.ts";
 import type { Tick } from "./load/tick.ts";
-import { type CpuUse, watchCpu } from "./machine.ts";
+import { localProcessesOf, watchCpu } from "./machine.ts";
 import { type Interval, Outcome } from "./outcome.ts";
 
 export interface RoundOptions {
@@ -30,16 +30,19 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
   const stop = () => workers.forEach((worker) => worker.stop());
   signal.addEventListener("abort", stop);
   const outcome = new Outcome(plan);
+  // Only a run with faults keeps a ledger. A fault may end a server's process, and start another.
+  const hasFaults = plan.keepsLedger;
+  let cpuUse: ReturnType<typeof watchCpu> | undefined;
   // An interval is complete once each worker has reported it, or has ended.
   const queues = workers.map(() => ({ ticks: [] as Tick[], hasEnded: false }));
   const passOn = () => {
     while (queues.every(({ ticks, hasEnded }) => hasEnded || ticks.length > 0)) {
       const ticks = queues.flatMap((queue) => queue.ticks.shift() ?? []);
       if (ticks.length === 0) return;
+      if (hasFaults) cpuUse?.();
       onInterval(outcome.add(ticks));
     }
   };
-  let cpuUse: (() => CpuUse) | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
     await Promise.all(workers.map((worker) => worker.connect()));
@@ -54,7 +57,8 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
       passOn();
       return end;
     }));
-    outcome.cpu = cpuUse?.() ?? null;
+    const found = hasFaults && pids !== null ? plan.servers.map((server) => localProcessesOf([server])) : [];
+    outcome.cpu = cpuUse?.((await Promise.all(found)).flatMap((each) => each ?? [])) ?? null;
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {

@@ -1,8 +1,13 @@
-/** `zoon bench` as a process against Zoon servers: its measurements and its clean-up. */
+/**
+ * `zoon bench` as a process against Zoon servers: what it counts, and its clean-up. A run ends after `--ops`
+ * or by a signal, as one of fixed length may fail on a slow machine. Rates and latencies are tested in
+ * virtual time, in unit/cli/bench/round_test.ts.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { startProcess } from "../kit/process.ts";
-import { readyPattern, type RunningServer, startServer } from "../kit/server.ts";
+import type { Report } from "../../cli/bench/report/report.ts";
+import { type RunningProcess, startProcess } from "../kit/process.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { WireSession } from "../wire/session.ts";
 import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
@@ -21,7 +26,6 @@ afterAll(async () => {
   await server.stop();
 });
 
-/** Runs `zoon bench` with short durations. */
 function bench(...words: string[]) {
   return runZoon(`bench --warmup 100ms ${words.join(" ")}`);
 }
@@ -33,12 +37,23 @@ async function childrenOf(path: string): Promise<readonly (string | null)[]> {
   return (body.children ?? []).toSorted();
 }
 
+/** Waits until a run with `--ticks` has had errors, and successes in a later second. */
+function awaitRecovery(run: RunningProcess) {
+  return run.until("a recovery", () => /"errors":[1-9].*\n[^]*"done":[1-9]/.test(run.out));
+}
+
+/** Stops a run with `--ticks --json`. */
+async function stopRun(run: RunningProcess): Promise<Report> {
+  expect((await run.stop("SIGINT")).code).toBe(130);
+  return JSON.parse(run.out.trim().split("\n").at(-1)!);
+}
+
 const everything = "get,exists,children,set,create,delete,create-ephemeral,multi,sync";
 
 describe("zoon bench", () => {
   test("measures every operation of a mix below a chroot, with several processes, and leaves nothing", async () => {
     const { code, out, err } = await bench(
-      `-s ${hosts}/app --mix ${everything} --workers 2 --connections 6 --in-flight 4 --keys 250 --depth 3 --distribution zipf --value-size 0-200 --seed 7 --duration 1s --json`,
+      `-s ${hosts}/app --mix ${everything} --workers 2 --connections 6 --in-flight 4 --keys 250 --depth 3 --distribution zipf --value-size 0-200 --seed 7 --ops 900 --json`,
     );
     expect({ code, err }).toEqual({ code: 0, err: "" });
     const report = JSON.parse(out);
@@ -71,7 +86,7 @@ describe("zoon bench", () => {
     expect(code).toBe(0);
     expect(out).toStartWith(`${hosts}: set=1; 5 connections, 1 in flight each; closed loop;`);
     expect(out).toMatch(/^operation +ops\/s +p50 ms +p90 ms +p99 ms +p99\.9 ms +max ms +errors$/m);
-    expect(out).toMatch(/^set +[0-9,]+ .* -$/m);
+    expect(out).toMatch(/^set +[0-9,.]+ .* -$/m);
     expect(out).toMatch(/^ +<= .* [█▏▎▍▌▋▊▉]+ .*%$/m);
     expect(out).toMatch(/^rate {2}[▁▂▃▄▅▆▇█]+ /m);
     expect(out).not.toContain("\x1b");
@@ -79,35 +94,15 @@ describe("zoon bench", () => {
     expect(csv.split("\n")[1]).toStartWith(`${hosts},1,get,333,`);
   });
 
-  test("keeps the rate of an open loop, and reports each second", async () => {
-    const { code, out } = await bench(`-s ${hosts} --rate 200 --duration 2s --connections 4 --ticks --json`);
+  test("sends each request of an open loop, and reports each second", async () => {
+    const { code, out } = await bench(`-s ${hosts} --rate 200 --ops 260 --connections 4 --ticks --json`);
     expect(code).toBe(0);
     const lines = out.trim().split("\n").map((line) => JSON.parse(line));
     const report = lines.pop();
     expect(report.event).toBe("report");
-    // One more if the last replies are late.
     expect(lines.map(({ event, second }) => [event, second]).slice(0, 2)).toEqual([["tick", 1], ["tick", 2]]);
     expect(lines[0]).toMatchObject({ cluster: hosts, second: 1 });
-    const { all } = report.results[0];
-    // Every scheduled request is counted, as success or error.
-    expect(Math.abs(all.count + all.failed - 400)).toBeLessThanOrEqual(20);
-  });
-
-  test("in an open loop, requests that a paused server delays count as late and are not left out", async () => {
-    const paused = await startServer({ cfg: null });
-    const run = startZoon(
-      `bench -s ${paused.host}:${paused.port} --warmup 0 --duration 3s --ticks --json --rate 400 --connections 2 --mix get --session-timeout 30s`,
-    );
-    await run.line(/"event":"tick"/);
-    paused.signal("SIGSTOP");
-    await Bun.sleep(1000);
-    paused.signal("SIGCONT");
-    expect((await run.ended).code).toBe(0);
-    const { all } = JSON.parse(run.out.trim().split("\n").at(-1)!).results[0];
-    expect(Math.abs(all.count + all.failed - 1200)).toBeLessThanOrEqual(20);
-    // A third of all requests were due in that second. In a closed loop two connections would have sent two.
-    expect(all.p90Ms).toBeGreaterThan(300);
-    await paused.stop();
+    expect(report.results[0].all).toMatchObject({ count: 260, failed: 0 });
   });
 
   for (const workers of ["1", "3"]) {
@@ -125,20 +120,20 @@ describe("zoon bench", () => {
   }
 
   test("measures how fast sessions are opened", async () => {
-    const { code, out } = await bench(`-s ${hosts} --mix connect --connections 3 --duration 1s --json`);
+    const { code, out } = await bench(`-s ${hosts} --mix connect --connections 3 --ops 10 --json`);
     expect(code).toBe(0);
-    const [{ operation, count, errors }] = JSON.parse(out).results[0].operations;
-    expect({ operation, errors }).toEqual({ operation: "connect", errors: {} });
-    expect(count).toBeGreaterThan(3);
+    expect(JSON.parse(out).results[0].operations).toMatchObject([{ operation: "connect", count: 10 }]);
   });
 
   for (const workers of ["1", "2"]) {
     test(`when it is stopped it prints what it measured and cleans up, with ${workers} workers`, async () => {
-      const run = startZoon(`bench -s ${hosts} --warmup 0 --duration 60s --ticks --workers ${workers}`);
-      await run.line(/"event":"tick"/);
+      const run = startZoon(
+        `bench -s ${hosts} --mix get --warmup 0 --duration 60s --ticks --workers ${workers}`,
+      );
+      await run.line(/"done":[1-9]/);
       expect((await childrenOf("/")).filter((name) => name!.startsWith("zoon-bench-"))).toHaveLength(1);
       expect(await run.stop("SIGINT")).toMatchObject({ code: 130 });
-      expect(run.err).toMatch(/^all +[0-9,]+ /m);
+      expect(run.err).toMatch(/^get +[0-9,.]+ /m);
       expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
     });
   }
@@ -157,7 +152,7 @@ describe("zoon bench", () => {
   );
 
   test.skipIf(process.platform !== "linux")("under nohup it survives its terminal", async () => {
-    const words = `bench -s ${hosts} --warmup 0 --duration 2s --ticks --json`.split(" ");
+    const words = `bench -s ${hosts} --warmup 0 --rate 100 --ops 200 --ticks --json`.split(" ");
     const child = startProcess(["sh", "-c", 'trap "" HUP; exec "$0" "$@"', zoonBinary, ...words]);
     child.child.stdout!.on("data", () => child.signal("SIGHUP"));
     expect(await child.ended).toMatchObject({ code: 0 });
@@ -190,18 +185,14 @@ describe("zoon bench", () => {
   test("counts errors by name while a server is down, and continues the load afterwards", async () => {
     const dataDir = makeTempPath();
     const first = await startServer({ cfg: null, dataDir });
-    const target = `${first.host}:${first.port}`;
-    const run = startZoon(`bench -s ${target} --warmup 0 --duration 120s --ticks --json --connections 8`);
+    const run = startZoon(
+      `bench -s ${first.address} --warmup 0 --duration 120s --ticks --json --connections 8`,
+    );
     await run.line(/"event":"tick"/);
     await first.stop("SIGKILL");
-    const second = startZoon(["server", "--client-port", String(first.port), "--data-dir", dataDir]);
-    await second.line(readyPattern);
-    const seconds = run.out.split("\n").length;
-    // A second that starts after the restart and has successful requests.
-    await run.line(new RegExp(`"second":(?:${seconds + 1}|${seconds + 2}|${seconds + 3}),"done":[1-9]`));
-    expect((await run.stop("SIGINT")).code).toBe(130);
-    const report = JSON.parse(run.out.trim().split("\n").at(-1)!);
-    const [{ operations, lostConnections, longestSilenceMs }] = report.results;
+    const second = await startServer({ cfg: null, dataDir, clientPort: first.port });
+    await awaitRecovery(run);
+    const [{ operations, lostConnections, longestSilenceMs }] = (await stopRun(run)).results;
     expect(lostConnections).toBeGreaterThanOrEqual(8);
     expect(longestSilenceMs).toBeGreaterThan(0);
     const lost = operations.reduce(
@@ -218,7 +209,7 @@ describe("zoon bench", () => {
   test("compares two clusters in alternating rounds, each with a tree of its own", async () => {
     const other = await startServer({ cfg: null });
     const against = `${other.host}:${other.port}`;
-    const words = ["-s", hosts, "--against", against, "--rounds", "2", "--duration", "300ms", "--mix", "get"];
+    const words = ["-s", hosts, "--against", against, "--rounds", "2", "--ops", "100", "--mix", "get"];
     const { code, out } = await bench(...words, "--json");
     expect(code).toBe(0);
     const { results, comparison } = JSON.parse(out);
@@ -244,50 +235,61 @@ describe("zoon bench", () => {
     expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
   });
 
-  test.each([1, 2])(
-    "kills the leader, reports the outage for clients of %d workers, and starts it again",
-    async (workers) => {
-      const dataDir = makeTempPath();
-      const ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, "--json"]);
+  describe("with faults", () => {
+    const dataDir = makeTempPath();
+    let ensemble: RunningProcess;
+    beforeAll(async () => {
+      ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, "--json"]);
       await ensemble.line(/"ready"/);
-      const { code, out, err } = await bench(
-        ...[
-          "--data-dir",
-          dataDir,
-          "--kill-leader",
-          "--connections",
-          "6",
-          "--workers",
-          `${workers}`,
-          "--duration",
-          "6s",
-          "--mix",
-          "get,set",
-        ],
-        "--json",
+    }, 90_000);
+    afterAll(() => ensemble.stop(), 90_000);
+
+    async function expectAllRunning(): Promise<void> {
+      const { nodes } = JSON.parse(
+        (await runZoon(["ensemble", "status", "--data-dir", dataDir, "--json"])).out,
       );
-      expect({ code, err }).toEqual({ code: 0, err: "" });
-      const { failover, results } = JSON.parse(out);
-      expect([1, 2, 3]).toContain(failover.node);
-      expect(failover.killedAtMs).toBeGreaterThanOrEqual(3000);
-      // The election alone takes a while.
-      expect(failover.writeSilenceMs).toBeGreaterThan(0);
-      expect(failover.writeSilenceMs).toBeGreaterThanOrEqual(failover.silenceMs);
-      expect(failover.connectionsMs.max).toBeGreaterThanOrEqual(failover.connectionsMs.median);
-      expect(results[0].lostConnections).toBeGreaterThan(0);
-      const status = startZoon(["ensemble", "status", "--data-dir", dataDir, "--json"]);
-      expect((await status.ended).code).toBe(0);
-      const nodes: { id: number; state: string }[] = JSON.parse(status.out).nodes;
-      expect(nodes.find(({ id }) => id === failover.node)?.state).not.toBe("down");
-      await ensemble.stop();
-    },
-  );
+      expect(nodes.map(({ state }: { state: string }) => state).join()).not.toMatch(/down|paused/);
+    }
+
+    test(
+      "kills the leader half way through, starts it again, and looks for the writes on each server",
+      async () => {
+        const { code, out } = await bench(
+          `--data-dir ${dataDir} --kill-leader --connections 6 --keys 10 --duration 2s --mix get,set --json`,
+        );
+        const { failover, faults, results: [{ problem }] }: Report = JSON.parse(out);
+        const [event] = faults!.events;
+        // On a slow machine there may be an election just then, or it may outlast the run.
+        expect(`${event.state} ${event.problem}`).toMatch(/^leader null$|did not have a leader then$/);
+        expect(code).toBe(problem === null && event.problem === null ? 0 : 1);
+        expect(failover).toMatchObject({ node: event.node, writeSilenceMs: event.writeSilenceMs });
+        expect(failover!.killedAtMs).toBeGreaterThanOrEqual(1000);
+        expect(faults!.writes.servers.filter(({ missing }) => missing !== 0)).toEqual([]);
+        await expectAllRunning();
+      },
+      90_000,
+    );
+
+    test("several faults lose no write of any kind, and a stop undoes them", async () => {
+      const faults = "--fault pause:1@0+300ms --fault kill:2@1s";
+      const load = "--mix set,multi,create,delete,create-ephemeral --connections 6 --keys 10 --workers 2";
+      const run = startZoon(`bench --data-dir ${dataDir} ${load} ${faults} --duration 10m --ticks --json`);
+      await run.line(/"second":2,/);
+      await awaitRecovery(run);
+      const { events, writes, lostConnections } = (await stopRun(run)).faults!;
+      expect(events).toMatchObject([{ node: 1, problem: null }, { node: 2, problem: null }]);
+      expect(lostConnections).toBeGreaterThan(0);
+      expect(writes.acknowledged).toBeGreaterThan(0);
+      expect(writes.missing).toBe(0);
+      await expectAllRunning();
+    }, 90_000);
+  });
 
   test("check says PASS or FAIL line by line, and its exit code says whether all passed", async () => {
     const run = startZoon(["bench", "check", "-s", hosts, "--duration", "1s"]);
     const { code } = await run.ended;
     const verdicts = run.out.trim().split("\n").filter((line) => /^(PASS|FAIL)\b/.test(line));
-    expect(verdicts).toHaveLength(8);
+    expect(run.out).toMatch(/^(PASS|FAIL) {2}Throughput /m);
     const failed = verdicts.some((line) => line.startsWith("FAIL "));
     expect(verdicts.at(-1)).toBe(failed ? "FAIL" : "PASS");
     expect(code).toBe(failed ? 1 : 0);

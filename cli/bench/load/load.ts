@@ -145,6 +145,8 @@ export abstract class Load implements Worker {
       writeSilences: this.plan.mix.some(({ operation }) => isWrite(operation))
         ? this.#writeSilences.times
         : null,
+      waits: this.silences.waitTimes,
+      writeWaits: this.#writeSilences.waitTimes,
       lastSilenceMs: elapsedMs > 0 ? Math.max(0, timedMs - doneMs) : 0,
       silencesMs: [],
       served: [...this.served],
@@ -199,8 +201,8 @@ export abstract class Load implements Worker {
     // A closed loop's rate is that of the measured time alone.
     if (this.phase === "draining" && this.share.rate === null) this.counters.waited(tag, nowMs - sentMs);
     else this.counters.done(tag, nowMs - sentMs);
-    this.silences.end(nowMs);
-    if (isWriteTag(tag)) this.#writeSilences.end(nowMs);
+    this.silences.addSuccess(sentMs, nowMs);
+    if (isWriteTag(tag)) this.#writeSilences.addSuccess(sentMs, nowMs);
     return true;
   }
 
@@ -209,13 +211,28 @@ export abstract class Load implements Worker {
     if (!this.#counts(sentMs)) return;
     this.counters.failed(tag, name);
     if (nowMs !== undefined) this.counters.waited(tag, nowMs - sentMs);
+    this.#addFailure(tag, sentMs, nowMs ?? performance.now());
   }
 
   /** Counts a request that has no reply at the end of the run. */
   protected unanswered(tag: number, sentMs: number, nowMs: number): void {
-    if (!this.isCounting || nowMs - sentMs < overdueMs) return;
+    if (!this.isCounting) return;
+    this.#addFailure(tag, sentMs, nowMs);
+    if (nowMs - sentMs < overdueMs) return;
     this.counters.failed(tag, "NOTANSWERED");
     this.counters.waited(tag, nowMs - sentMs);
+  }
+
+  /** Counts requests that were due, and are not sent at the end of the run. */
+  protected unsent(tag: number, dueMs: number, nowMs: number, times: number): void {
+    this.#addFailure(tag, dueMs, nowMs);
+    this.counters.failed(tag, "NOTSENT", times);
+    this.counters.waited(tag, nowMs - dueMs, times);
+  }
+
+  #addFailure(tag: number, sentMs: number, nowMs: number): void {
+    this.silences.addFailure(sentMs, nowMs);
+    if (isWriteTag(tag)) this.#writeSilences.addFailure(sentMs, nowMs);
   }
 
   /** Ends the run if it has nothing more to send and nothing in flight. */

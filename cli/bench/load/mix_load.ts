@@ -219,11 +219,7 @@ export class MixLoad extends Load implements ConnectionHost {
 
   /** Requests that a connection could not send have waited, too. */
   #countUnsent({ index, waitsSinceMs }: Client, dueBeforeMs: number, nowMs: number): void {
-    const count = (dueMs: number, times: number) => {
-      const tag = this.#mix.choose();
-      this.counters.failed(tag, "NOTSENT", times);
-      this.counters.waited(tag, nowMs - dueMs, times);
-    };
+    const count = (dueMs: number, times: number) => this.unsent(this.#mix.choose(), dueMs, nowMs, times);
     const schedule = this.#schedule;
     if (schedule === null) return waitsSinceMs < dueBeforeMs ? count(waitsSinceMs, 1) : undefined;
     const [lane, lanes] = [schedule.lanes[index], schedule.lanes.length];

@@ -1,48 +1,52 @@
+/**
+ * Measures for how long a load had no success.
+ *
+ * A _silence_ is the time between two successes. With `--rate`, or with few writes in the mix, most of it is
+ * time in which nobody asked for anything. So each worker also records when its requests waited, and a
+ * silence counts only for that time.
+ */
 import { machineMs } from "./cue.ts";
 
 /**
- * Periods without a success, in order of time: silence `n` lasted from the number at `2 n` to the one after
- * it. Times of {@link machineMs}.
+ * Periods in order of time: period `n` lasted from the number at `2 n` to the one after it. Times of
+ * {@link machineMs}.
  */
-export type SilenceTimes = readonly number[];
+export type PeriodTimes = readonly number[];
 
-/** Shortest silence that is recorded, in ms, and the most that are recorded: the longest ones. */
+/** Shortest period that is recorded, in ms, and the most that are recorded: the longest ones. */
 const shortestMs = 1;
 const keptMax = 8192;
 
-/**
- * Records when a worker had no successful request. It keeps more than the longest silence: that of the whole
- * load is where the silences of all workers overlap. If there are too many, the shorter ones are dropped.
- */
-export class Silences {
-  #sinceMs = 0;
+/** Joins periods that overlap. If there are too many, the shorter ones are dropped. */
+class Periods {
   #leastMs = shortestMs;
   #times: number[] = [];
+  /** The newest period, which may still grow. */
+  #fromMs = 0;
+  #toMs = 0;
 
-  /** `performance.now()` at the last success. */
-  get sinceMs(): number {
-    return this.#sinceMs;
-  }
-
-  /** Starts the measurement. */
-  begin(nowMs: number): void {
-    this.#sinceMs = nowMs;
-    this.#times = [];
-  }
-
-  /** Records a success or the end of the measurement. */
-  end(nowMs: number): void {
-    if (nowMs - this.#sinceMs >= this.#leastMs) this.#keep(nowMs);
-    this.#sinceMs = nowMs;
-  }
-
-  get times(): SilenceTimes {
-    return this.#times.map(machineMs);
-  }
-
-  #keep(nowMs: number): void {
+  /** @param toMs Not before the end of the period that was added last. */
+  add(fromMs: number, toMs: number): void {
+    if (fromMs >= toMs) return;
+    if (fromMs < this.#toMs) fromMs = Math.min(fromMs, this.#fromMs);
+    else if (this.#toMs - this.#fromMs >= this.#leastMs) this.#keep();
     const times = this.#times;
-    times.push(this.#sinceMs, nowMs);
+    while (times.length > 0 && fromMs < times[times.length - 1]) {
+      times.pop();
+      fromMs = Math.min(fromMs, times.pop()!);
+    }
+    this.#fromMs = fromMs;
+    this.#toMs = Math.max(toMs, this.#toMs);
+  }
+
+  get times(): PeriodTimes {
+    const newest = this.#toMs - this.#fromMs >= this.#leastMs ? [this.#fromMs, this.#toMs] : [];
+    return [...this.#times, ...newest].map(machineMs);
+  }
+
+  #keep(): void {
+    const times = this.#times;
+    times.push(this.#fromMs, this.#toMs);
     if (times.length <= 2 * keptMax) return;
     const lengths: number[] = [];
     for (let at = 0; at < times.length; at += 2) lengths.push(times[at + 1] - times[at]);
@@ -53,27 +57,99 @@ export class Silences {
   }
 }
 
-/** A period without a success. */
+/**
+ * Records when a worker had no success, and when its requests waited. It keeps more than the longest
+ * silence: that of the whole load is where the silences of all workers overlap.
+ */
+export class Silences {
+  #sinceMs = 0;
+  /** Start of the first request that has failed since the last success. */
+  #failingSinceMs = Infinity;
+  #silences = new Periods();
+  #waits = new Periods();
+
+  /** `performance.now()` at the last success. */
+  get sinceMs(): number {
+    return this.#sinceMs;
+  }
+
+  /** Starts the measurement. */
+  begin(nowMs: number): void {
+    this.#sinceMs = nowMs;
+    this.#silences = new Periods();
+    this.#waits = new Periods();
+  }
+
+  addSuccess(sentMs: number, nowMs: number): void {
+    this.#waits.add(sentMs, nowMs);
+    this.#failingSinceMs = Infinity;
+    this.end(nowMs);
+  }
+
+  /** The time between two failures counts as a wait, too: servers that refuse at once do not serve either. */
+  addFailure(sentMs: number, nowMs: number): void {
+    this.#failingSinceMs = Math.min(this.#failingSinceMs, sentMs);
+    this.#waits.add(this.#failingSinceMs, nowMs);
+  }
+
+  /** Ends a silence, at a success or at the end of the measurement. */
+  end(nowMs: number): void {
+    this.#silences.add(this.#sinceMs, nowMs);
+    this.#sinceMs = nowMs;
+  }
+
+  get times(): PeriodTimes {
+    return this.#silences.times;
+  }
+
+  get waitTimes(): PeriodTimes {
+    return this.#waits.times;
+  }
+}
+
+/** The part of a silence in which a request waited. */
 export interface Silence {
   readonly fromMs: number;
   readonly ms: number;
 }
 
 /**
- * @returns The longest period in which all were silent, of those that end after `fromMs`. Only its part
- *   before `toMs` counts.
+ * @param silences Of each worker. Only a period in which all were silent counts.
+ * @param waits Only the time that lies in any of these counts.
+ * @returns The longest silence of those that end after `fromMs`. Only its part before `toMs` counts.
  */
-export function longestShared(all: readonly SilenceTimes[], fromMs = -Infinity, toMs = Infinity): Silence {
-  const shared = all.length === 0 ? [] : all.reduce(overlaps);
+export function findLongestSilence(
+  silences: readonly PeriodTimes[],
+  waits: readonly PeriodTimes[],
+  fromMs = -Infinity,
+  toMs = Infinity,
+): Silence {
+  const shared = silences.length === 0 ? [] : silences.reduce(intersect);
+  const waited = intersect(shared, unite(waits));
   let longest = { fromMs: 0, ms: 0 };
-  for (let at = 0; at < shared.length; at += 2) {
-    const ms = Math.min(shared[at + 1], toMs) - shared[at];
-    if (ms > longest.ms && shared[at + 1] > fromMs) longest = { fromMs: shared[at], ms };
+  for (let at = 0, part = 0; at < shared.length; at += 2) {
+    const silence = { fromMs: waited[part], ms: 0 };
+    for (; waited[part] < shared[at + 1]; part += 2) {
+      silence.ms += Math.max(0, Math.min(waited[part + 1], toMs) - waited[part]);
+    }
+    if (silence.ms > longest.ms && shared[at + 1] > fromMs) longest = silence;
   }
   return longest;
 }
 
-function overlaps(one: SilenceTimes, other: SilenceTimes): SilenceTimes {
+function unite(all: readonly PeriodTimes[]): PeriodTimes {
+  const periods = all.flatMap((times) =>
+    times.flatMap((ms, at) => at % 2 === 0 ? [[ms, times[at + 1]]] : [])
+  );
+  const united: number[] = [];
+  for (const [from, to] of periods.sort(([one], [other]) => one - other)) {
+    if (united.length > 0 && from <= united.at(-1)!) united.push(Math.max(united.pop()!, to));
+    else united.push(from, to);
+  }
+  return united;
+}
+
+function intersect(one: PeriodTimes, other: PeriodTimes): PeriodTimes {
   const shared: number[] = [];
   for (let at = 0, beside = 0; at < one.length && beside < other.length;) {
     const from = Math.max(one[at], other[beside]);

@@ -1,7 +1,7 @@
 /** What a worker reports. All of it passes between processes as JSON. */
 import type { LedgerShare } from "./ledger.ts";
 import { type OperationName, operationNames } from "./operations.ts";
-import type { SilenceTimes } from "./silences.ts";
+import type { PeriodTimes } from "./silences.ts";
 import { Tally, type TallyShare } from "./tally.ts";
 
 /** Length of the interval that a tick covers. The last tick of a run may be shorter. */
@@ -26,9 +26,12 @@ export interface WorkerEnd {
   /** Longest time in which the worker itself did not run. */
   readonly stallMs: number;
   /** Times without a success on any of its connections. */
-  readonly silences: SilenceTimes;
+  readonly silences: PeriodTimes;
   /** The same for writes; null if the mix has none. */
-  readonly writeSilences: SilenceTimes | null;
+  readonly writeSilences: PeriodTimes | null;
+  /** Times in which any of its requests waited, and any of its writes. */
+  readonly waits: PeriodTimes;
+  readonly writeWaits: PeriodTimes;
   /** Time from the last success to the end of the measurement. */
   readonly lastSilenceMs: number;
   /** The longest time without a success, of each connection. */

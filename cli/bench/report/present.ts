@@ -41,8 +41,7 @@ export function present(sides: readonly Side[], sources: Sources, report?: Repor
     ...body,
     remarks: [...sources.remarks ?? [], ...new Set(sides.flatMap(diskRemarks)), ...body.remarks],
     ...findAnswer(sides, verdicts, sources, report),
-    // The answer about a fault does not depend on the speed between faults.
-    bottleneck: sources.figure === "pauseMs" ? "" : describeBottlenecks(sides),
+    bottleneck: describeBottlenecks(sides),
   };
 }
 

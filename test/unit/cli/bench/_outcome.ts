@@ -18,6 +18,8 @@ export const end: WorkerEnd = {
   stallMs: 0,
   silences: [],
   writeSilences: null,
+  waits: [],
+  writeWaits: [],
   lastSilenceMs: 0,
   silencesMs: [],
   served: [1],

@@ -46,13 +46,23 @@ describe("a result", () => {
   });
 
   test("counts silence only if all workers are silent", () => {
-    const ends = [{ silences: [1000, 1030], writeSilences: [1000, 1040] }, {
+    const ends = [{ silences: [1000, 1030], writeSilences: [1000, 1040], writeWaits: [990, 1040] }, {
       silences: [990, 1010, 1025, 1200],
     }];
     expect(buildResult(outcomeOf(some, { ends }), [])).toMatchObject({
       longestSilenceMs: 10,
       longestWriteSilenceMs: 40,
     });
+  });
+
+  test("counts writes as stopped only while one waits, or a closed loop stands still", () => {
+    const end = { writeSilences: [1000, 1700], writeWaits: [1695, 1700], waits: [1100, 1400] };
+    const stoppedMs = (rate: number | null, silences: number[]) =>
+      buildResult(outcomeOf(some, { plan: { rate }, ends: [{ ...end, silences }] }), [])
+        .longestWriteSilenceMs;
+    expect(stoppedMs(50, [1000, 1400])).toBe(5);
+    expect(stoppedMs(null, [1000, 1002, 1002, 1004, 1004, 1006])).toBe(7);
+    expect(stoppedMs(null, [1100, 1400])).toBe(305);
   });
 
   test("has no latency without samples, in any format", () => {
@@ -87,6 +97,7 @@ describe("remarks", () => {
   test("tell of a silence, of a rate that was not reached, and of the generator", () => {
     const ends = [{
       silences: [1200, 1900],
+      waits: [1200, 1900],
       cpuShare: 0.95,
       stallMs: 600,
       lostConnections: 2,
@@ -141,6 +152,14 @@ describe("the line on what limited the run", () => {
       "",
       "",
     ]);
+  });
+
+  test("is the same in a run with faults", () => {
+    const outcome = outcomeOf(some);
+    outcome.cpu = { cores: 2, busy: 2, servers: 1.5, serversKernel: 0 };
+    const question = { ...readQuestion({}), figure: "pauseMs" } as const;
+    expect(runOf(question, [[roundOf(outcome, { faults: harmless })]]).presentation.bottleneck)
+      .toStartWith("Shared cores limited the run");
   });
 
   test("stands under the answer, and says how to measure without the disk", () => {

@@ -1,8 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import { longestShared, Silences } from "../../../../cli/bench/load/silences.ts";
+import { findLongestSilence, Silences } from "../../../../cli/bench/load/silences.ts";
 
 const lengths = (times: readonly number[]) =>
   times.flatMap((toMs, at) => at % 2 === 0 ? [] : [Math.round(toMs - times[at - 1])]);
+
+/** For a load in which a request waits at all times. */
+const longestShared = (all: number[][], fromMs?: number, toMs?: number) =>
+  findLongestSilence(all, [[-Infinity, Infinity]], fromMs, toMs);
 
 describe("Silences", () => {
   test("are the times between operations, from the start on, without very short ones", () => {
@@ -37,7 +41,55 @@ describe("Silences", () => {
   });
 });
 
-describe("longestShared", () => {
+describe("a silence counts only while a request waits", () => {
+  /** Each worker has its requests, in the order of their ends. */
+  function measure(...workers: [sentMs: number, endMs: number, hasFailed?: true][][]): number {
+    const all = workers.map((requests) => {
+      const silences = new Silences();
+      silences.begin(0);
+      for (const [sentMs, endMs, hasFailed] of requests) {
+        silences[hasFailed ? "addFailure" : "addSuccess"](sentMs, endMs);
+      }
+      silences.end(5000);
+      return silences;
+    });
+    return Math.round(
+      findLongestSilence(all.map(({ times }) => times), all.map(({ waitTimes }) => waitTimes)).ms,
+    );
+  }
+
+  test("so not between rare requests, nor after the last one", () => {
+    expect(measure([[100, 103], [810, 814], [900, 902]])).toBe(4);
+    expect(measure([])).toBe(0);
+  });
+
+  test("from the first request that waits, whichever is answered first", () => {
+    expect(measure([[100, 103], [900, 1000], [700, 1010]])).toBe(300);
+  });
+
+  test("but not beyond the success of another request", () => {
+    expect(measure([[190, 200], [340, 350], [100, 400]])).toBe(150);
+  });
+
+  test("a lost request counts until it fails, and the rest before the next one does not", () => {
+    expect(measure([[100, 130, true], [800, 810]])).toBe(40);
+  });
+
+  test("refusals count from the first to the last, however fast they come", () => {
+    expect(measure([[100, 100.2, true], [400, 400.2, true], [699.8, 700, true], [900, 905]])).toBe(605);
+  });
+
+  test("a request without a reply counts until the end", () => {
+    expect(measure([[100, 103], [4000, 7000, true]])).toBe(1000);
+  });
+
+  test("one worker's wait counts while the others rest, and ends with their success", () => {
+    expect(measure([[100, 600]], [[10, 12]])).toBe(500);
+    expect(measure([[100, 600]], [[398, 400]])).toBe(300);
+  });
+});
+
+describe("the silence of several workers", () => {
   test("is the longest time in which all were silent", () => {
     expect(longestShared([]).ms).toBe(0);
     expect(longestShared([[0, 5, 10, 30]]).ms).toBe(20);
