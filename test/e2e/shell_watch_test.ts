@@ -94,6 +94,16 @@ describe("zoon watch", () => {
     });
   });
 
+  test("without a command, --initial and --data print the first event with the data", async () => {
+    await zk.create("/shown", "two\nlines");
+    const flags = ["--initial", "--data", "--once"];
+    expect(await runProcess(words("/shown", ...flags)))
+      .toEqual({ code: 0, out: "Initial /shown two\\nlines\n", err: "" });
+    await zk.setData("/shown", new Uint8Array([255]));
+    expect(JSON.parse((await runProcess(words("/shown", "--json", ...flags))).out))
+      .toEqual({ event: "Initial", path: "/shown", zxid: null, data: "/w==", encoding: "base64" });
+  }, 60_000);
+
   test("runs no command with data that it may not read", async () => {
     await zk.create("/hidden", "secret");
     const acl = [{ perms: Perms.all, scheme: "ip", id: "192.0.2.1" }];

@@ -2,9 +2,9 @@ import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.t
 import { durationMs } from "../../lib/kit/flags.ts";
 
 const more = `
-Without a command it prints a line for each event. A command runs without a shell, and has the
-variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID. With --data, a missing znode gives the command empty
-input and ZOON_EXISTS=false.
+Without a command it prints a line for each event, which with --data ends with the data. A command
+runs without a shell, and has the variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID. With --data it gets
+the data on standard input; for a missing znode that is empty, and ZOON_EXISTS is false.
 
 ${serversHelp}
 
@@ -27,9 +27,9 @@ export function defineWatchCommand() {
     .option("-r, --recursive", "watch everything below it, too")
     .option("--once", "end after the first event")
     .option("--timeout <time>", "end after this time, such as 30s (default: never)", durationMs)
-    .option("--initial", "run the command at the start, too")
-    .option("--data", "give the command the data of the changed znode on standard input")
-    .option("--keep-going", "continue if the command fails")
+    .option("--initial", "begin with the event Initial, before any change")
+    .option("--data", "read the data of the znode at each event")
+    .option("--keep-going", "continue if the command or a read of --data fails")
     .option("--json", "print each event as one line of JSON")
     .addHelpText("after", more)
     .action(async (path, command, flags) => {

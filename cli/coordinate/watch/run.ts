@@ -19,7 +19,7 @@ import { openFlagged, reopenFlagged } from "../../lib/kit/connect/client_session
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
-import { showText } from "../../lib/kit/text/show.ts";
+import { escapeData, showText, toBase64, utf8Text } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon watch`. */
@@ -63,8 +63,8 @@ class Watch {
   readonly #end = Promise.withResolvers<number>();
   #client: ZooKeeper | null = null;
   #child: ChildCommand | null = null;
-  /** The newest change that no run of the command has seen. */
-  #pending: Change | null = null;
+  /** Changes that are not handled yet. A command runs only for the newest. */
+  readonly #pending: Change[] = [];
   #isRunning = false;
   #isStopping = false;
   #hasEnded = false;
@@ -84,9 +84,7 @@ class Watch {
     try {
       const stopped = await Promise.race([this.#addWatch(), this.#end.promise]);
       if (typeof stopped === "number") return stopped;
-      if (this.#flags.initial === true && this.#command.length > 0) {
-        this.#onChange({ event: "Initial", path: this.#path, zxid: -1 });
-      }
+      if (this.#flags.initial === true) this.#onChange({ event: "Initial", path: this.#path, zxid: -1 });
       return await this.#end.promise;
     } finally {
       this.#hasEnded = true;
@@ -150,26 +148,18 @@ class Watch {
   #onChange(change: Change): void {
     if (this.#hasEnded) return;
     this.#hasSeenChange = true;
-    if (this.#command.length === 0) {
-      writeOut(
-        this.#flags.json === true ? `${changeJson(change)}\n` : `${change.event} ${showText(change.path)}\n`,
-      );
-      if (this.#flags.once === true) this.#end.resolve(ExitCode.done);
-      return;
-    }
-    this.#pending = change;
+    if (this.#command.length > 0) this.#pending.length = 0;
+    this.#pending.push(change);
     if (!this.#isRunning) this.#runPending().catch((error) => this.#end.reject(error));
   }
 
   async #runPending(): Promise<void> {
     this.#isRunning = true;
-    while (this.#pending !== null && !this.#hasEnded) {
-      const change = this.#pending;
-      this.#pending = null;
-      const exitCode = await this.#runFor(change);
+    while (this.#pending.length > 0 && !this.#hasEnded) {
+      const exitCode = await this.#handle(this.#pending.shift()!);
       if (exitCode === null && !this.#isStopping) {
         // If no server answers until `--timeout`, this change was not handled.
-        this.#hasSeenChange = this.#pending !== null;
+        this.#hasSeenChange = this.#pending.length > 0;
         continue;
       }
       const isFailure = exitCode !== 0 && this.#flags.keepGoing !== true;
@@ -186,22 +176,26 @@ class Watch {
    *
    * @returns The exit code; null if the connection was lost. The event `Reconnected` follows then.
    */
-  async #runFor({ event, path, zxid }: Change): Promise<number | null> {
-    const env = { ZOON_EVENT: event, ZOON_PATH: path, ZOON_ZXID: String(zxid) };
-    if (this.#flags.data !== true) return await this.#runCommand(env);
+  async #handle(change: Change): Promise<number | null> {
+    if (this.#flags.data !== true) return await this.#report(change);
+    const { event, path } = change;
+    const hasCommand = this.#command.length > 0;
     let data: Uint8Array | null;
     try {
       data = await this.#readData(path);
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
-      writeErr(`zoon: the command was not run, because ${showText(path)} cannot be read: ${error.reason}\n`);
+      const skipped = hasCommand ? "the command was not run, because " : "";
+      writeErr(`zoon: ${skipped}${showText(path)} cannot be read: ${error.reason}\n`);
       const isLost = error instanceof ConnectionLossError || error instanceof SessionExpiredError;
       return isLost ? null : ExitCode.failed;
     }
     if (data === null && event === "Initial") {
-      writeErr(`zoon: ${showText(path)} does not exist, so the command gets no data\n`);
+      writeErr(
+        `zoon: ${showText(path)} does not exist${hasCommand ? ", so the command gets no data" : ""}\n`,
+      );
     }
-    return await this.#runCommand({ ...env, ZOON_EXISTS: String(data !== null) }, data ?? new Uint8Array());
+    return await this.#report(change, data);
   }
 
   /** @returns Null if the znode does not exist. */
@@ -214,7 +208,23 @@ class Watch {
     }
   }
 
-  async #runCommand(env: Record<string, string>, input?: Uint8Array): Promise<number> {
+  /**
+   * Prints a change, or runs the command for it.
+   *
+   * @param data Undefined without `--data`; null if the znode does not exist.
+   */
+  async #report(change: Change, data?: Uint8Array | null): Promise<number> {
+    if (this.#command.length === 0) {
+      writeOut(`${(this.#flags.json === true ? formatJson : formatLine)(change, data)}\n`);
+      return ExitCode.done;
+    }
+    const env = {
+      ZOON_EVENT: change.event,
+      ZOON_PATH: change.path,
+      ZOON_ZXID: String(change.zxid),
+      ...data !== undefined && { ZOON_EXISTS: String(data !== null) },
+    };
+    const input = data === null ? new Uint8Array() : data;
     using child = this.#child = new ChildCommand(this.#command, env, input);
     const exitCode = await child.ended;
     this.#child = null;
@@ -222,6 +232,17 @@ class Watch {
   }
 }
 
-function changeJson({ event, path, zxid }: Change): string {
-  return JSON.stringify({ event, path, zxid: zxid < 0 ? null : `0x${zxid.toString(16)}` });
+function formatLine({ event, path }: Change, data?: Uint8Array | null): string {
+  return `${event} ${showText(path)}${data?.length ? ` ${escapeData(data)}` : ""}`;
+}
+
+function formatJson({ event, path, zxid }: Change, data?: Uint8Array | null): string {
+  const text = data && utf8Text(data);
+  return JSON.stringify({
+    event,
+    path,
+    zxid: zxid < 0 ? null : `0x${zxid.toString(16)}`,
+    data: data && (text ?? toBase64(data)),
+    encoding: data && (text === null ? "base64" : "utf8"),
+  });
 }
