@@ -115,3 +115,9 @@ export function problemOf({ finding, monitor }: ServerStatus, leader?: ServerSta
         : finding.problem;
   }
 }
+
+/** True for a follower or observer that serves clients, which it does only while it has a leader. */
+export function isServingLearner(status: ServerStatus): boolean {
+  const mode = reportOf(status)?.mode;
+  return mode === "follower" || mode === "observer";
+}

@@ -3,6 +3,7 @@ import type { ServerReport } from "./server_report.ts";
 import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
 import {
   failedLookupsOf,
+  isServingLearner,
   leadersOf,
   problemOf,
   reportOf,
@@ -28,7 +29,7 @@ export async function askStatus(
   hosts: string,
   timeoutMs: number,
   voters?: readonly string[],
-): Promise<ServersAnswer & { readonly nothingListens: boolean }> {
+): Promise<ServersAnswer & { readonly nothingListens: boolean; readonly areAllLearners: boolean }> {
   const addresses = await distinctServers(readConnectionString(hosts).servers);
   const servers = seenTogether(await askAll(addresses, timeoutMs));
   const open = await openPorts(addresses, servers, timeoutMs);
@@ -36,6 +37,7 @@ export async function askStatus(
     text: ({ paint, width }) => statusText(servers, paint, width, voters) + openText(open ?? []),
     json: { ...statusJson(servers), ...(open && { openPorts: open }) },
     isGood: leadersOf(servers).length === 1,
+    areAllLearners: servers.every(isServingLearner),
     nothingListens: servers.every(({ finding }) => finding.kind === "unreachable" && finding.nothingListens),
   };
 }

@@ -10,6 +10,7 @@ import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
 import {
   failedLookupsOf,
+  isServingLearner,
   leadersOf,
   problemOf,
   reportOf,
@@ -197,12 +198,12 @@ export function diskProblem(code: string): string {
 
 /** @returns Why there is no leader. In most cases too few servers run. */
 function noLeaderText(servers: readonly ServerStatus[], listed?: readonly string[]): string {
-  const [first] = servers;
-  const mode = reportOf(first)?.mode;
-  if (servers.length === 1 && (mode === "follower" || mode === "observer")) {
-    return `${first.server} is ${
-      mode === "follower" ? "a" : "an"
-    } ${mode}: name the others with -s to see the leader.`;
+  if (servers.every(isServingLearner)) {
+    const role = reportOf(servers[0])?.mode === "follower" ? "a follower" : "an observer";
+    const state = servers.length === 1
+      ? `${servers[0].server} is ${role}`
+      : "These servers all follow a leader";
+    return `${state}: name the others with -s to see the leader.`;
   }
   const running = servers.filter(({ finding }) => finding.kind !== "unreachable");
   const nameOthers = "Name the others with -s to see which are missing.";

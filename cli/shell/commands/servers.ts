@@ -21,7 +21,7 @@ export const statusCommand = defineCommand({
     server: { short: "s", value: "hosts", about: "Servers to ask (default: those of this shell)" },
     timeout: { value: "time", read: timeUpTo(600_000), about: "Time limit for each server (default: 2s)" },
   },
-  details: "It fails unless exactly one server leads.",
+  details: "It fails unless exactly one server leads, or all of them follow a leader that was not asked.",
   examples: ["status", "status -s zk1:2181,zk2:2181,zk3:2181"],
   needsSession: false,
   async run({ flags: { server, timeout = 2_000 }, json }, shell) {

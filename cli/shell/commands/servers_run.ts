@@ -20,7 +20,9 @@ export async function runStatus(
   isJson: boolean,
   shell: Shell,
 ): Promise<Answer> {
-  return await print(await askStatus(hosts, timeoutMs), isJson, shell);
+  const answer = await askStatus(hosts, timeoutMs);
+  // A session needs only one server, so the shell's servers need not include the leader.
+  return await print({ ...answer, isGood: answer.isGood || answer.areAllLearners }, isJson, shell);
 }
 
 interface Order {

@@ -22,10 +22,12 @@ test("a certificate that ends within 30 days is in mntr, for Prometheus, and nam
   expect(textOf(-1)).toContain("a certificate for TLS has expired");
 });
 
-test("zoon status asks for the others if it knows only a follower", () => {
+test("zoon status asks for the others if it knows only followers", () => {
   const view = statusOf({ mode: "follower" });
   const status = { server: "a:1", finding: readSrvr(srvr(view)), monitor: readMntr(mntr(view)) };
   expect(statusText([status], plain, Infinity)).toEndWith(
     "\na:1 is a follower: name the others with -s to see the leader.\n",
   );
+  expect(statusText([status, { ...status, server: "b:1" }], plain, Infinity))
+    .toContain("These servers all follow a leader");
 });
