@@ -1,4 +1,5 @@
 import { ErrorCode, errorName } from "../protocol/error_code.ts";
+import { parentPath } from "../protocol/path.ts";
 
 /** Code of {@linkcode ClientClosedError}, local to the client as in the C library (ZCLOSING). */
 export const clientClosedCode = -116;
@@ -208,11 +209,11 @@ export class MultiError extends ZkError {
   constructor(
     index: number,
     codes: readonly number[],
-    failed: { readonly op: string; readonly path: string },
+    failed: { readonly op: string; readonly path: string; readonly reason?: string },
   ) {
     const code = codes[index];
     const place = `operation ${index + 1} of ${codes.length} (${failed.op})`;
-    const reason = `nothing was done, as ${place} failed: ${meaningOf(code, failed.op)}`;
+    const reason = `nothing was done, as ${place} failed: ${failed.reason ?? meaningOf(code, failed.op)}`;
     super(code, { op: "multi", path: failed.path, reason, cause: errorOf(code, failed) });
     this.index = index;
     this.codes = codes;
@@ -294,6 +295,26 @@ export function ifExists(error: unknown): null {
 export function ifMissing(error: unknown): null {
   if (error instanceof NoNodeError) return null;
   throw error;
+}
+
+/**
+ * @returns What the error for a server's refusal is about. For a missing znode it names the chroot, which may
+ *   be what is missing.
+ */
+export function describeRefusal<Path extends string | null>(
+  code: number,
+  op: string,
+  path: Path,
+  chroot: string,
+) {
+  if (code !== ErrorCode.noNode || chroot === "" || path === null) return { op, path };
+  const missing = op === "create" ? (path === "/" ? null : parentPath(path)) : path;
+  const reason = missing === null
+    ? `the parent of the chroot ${chroot} does not exist; connect without a chroot to create it`
+    : missing === "/"
+    ? `the chroot ${chroot} of the connection string does not exist; create("/") creates it`
+    : `${meaningOf(code, op)} below the chroot ${chroot}`;
+  return { op, path, reason };
 }
 
 function meaningOf(code: number, op: string | null): string {

@@ -2,7 +2,7 @@ import { JuteError, type JuteReader } from "../jute/reader.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { withChroot } from "./connection_string.ts";
-import { ConnectionLossError, errorOf, ZkError } from "./errors.ts";
+import { ConnectionLossError, describeRefusal, errorOf, ZkError } from "./errors.ts";
 import type { WatchListener } from "./types.ts";
 import type { WatchKind, WatchRegistry } from "./watch_registry.ts";
 
@@ -67,7 +67,10 @@ export class PendingRequest<T = unknown> {
       return this.#succeed(kind.ifMissing.value, kind.ifMissing.watch, watches);
     }
     if (code !== ErrorCode.ok) {
-      const error = errorOf(code, { op: kind.op, path });
+      const error = errorOf(
+        code,
+        describeRefusal(code, kind.op, path, kind.ignoresChroot ? "" : this.chroot),
+      );
       const retried = kind.retry?.(error, this);
       return retried === undefined ? this.#reject?.(error) : this.#resolve?.(retried);
     }

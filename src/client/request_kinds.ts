@@ -6,7 +6,7 @@ import { readMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../protocol/stat.ts";
 import { withoutChroot } from "./connection_string.ts";
-import { errorOf, MultiError } from "./errors.ts";
+import { describeRefusal, errorOf, MultiError } from "./errors.ts";
 import { ReadContent } from "./node_content.ts";
 import type { RequestKind } from "./pending_request.ts";
 import type {
@@ -95,7 +95,8 @@ export function multi(steps: readonly TransactionStep[]): RequestKind<Transactio
     });
     const index = codes.findIndex((code) => code !== ErrorCode.ok);
     if (index === -1) return results;
-    throw new MultiError(index, codes, steps[index]);
+    const { op, path } = steps[index];
+    throw new MultiError(index, codes, describeRefusal(codes[index], op, path, chroot));
   });
 }
 
@@ -104,9 +105,12 @@ export function multiRead(reads: readonly ReadOp[]): RequestKind<ReadResult[]> {
   return read(
     "multiRead",
     OpCode.multiRead,
-    (reader) =>
+    (reader, { chroot }) =>
       decodeParts(reader, reads, (type, { op, path }): ReadResult => {
-        if (type === OpCode.error) return { op: "error", path, error: errorOf(reader.int(), { op, path }) };
+        if (type === OpCode.error) {
+          const code = reader.int();
+          return { op: "error", path, error: errorOf(code, describeRefusal(code, op, path, chroot)) };
+        }
         if (type !== OpCode.getData) return { op: "getChildren", path, children: texts(reader) };
         return Object.assign(decodeContent(reader, { path }), { op: "getData" as const, path });
       }),

@@ -125,6 +125,23 @@ test("with a chroot, paths go out below it, but not those of getConfig() and get
   expect(connection.expect(OpCode.getEphemerals).body.string()).toBe("/app/x");
 });
 
+test.each(
+  [
+    ["create", "/a", 'the chroot /app of the connection string does not exist; create("/") creates it'],
+    ["create", "/", "the parent of the chroot /app does not exist; connect without a chroot to create it"],
+    ["create", "/a/b", "its parent does not exist below the chroot /app"],
+    ["getData", "/", 'the chroot /app of the connection string does not exist; create("/") creates it'],
+    ["getData", "/a", "there is no such znode below the chroot /app"],
+  ] as const,
+)("NONODE for %s %s names the chroot", async (op, path, reason) => {
+  const { world, client, connection } = await connectFake({ chroot: "/app" });
+  const failed = failure(op === "create" ? client.create(path, "") : client.getData(path));
+  await world.settle();
+  connection.reply(connection.expect(op === "create" ? OpCode.create2 : OpCode.getData), { code: -101 });
+  expect(await failed).toBeInstanceOf(NoNodeError);
+  expect(await failed).toMatchObject({ code: -101, op, path, reason });
+});
+
 test("ACLs, children, counts, identities and null data are read as they come", async () => {
   const { world, client, connection } = await connectFake();
   const acl = client.getAcl("/a");
