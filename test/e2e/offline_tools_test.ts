@@ -86,12 +86,18 @@ test("a server with zeros in its log does not start until a repair keeps all tha
   expect(zoon("txn-log", `${damaged}.fixed`).out).toMatch(/create '?\/c/);
 
   expect(zoon("backup", "repair", damagedDir).code).toBe(0);
+  expect(zoon("backup", "save", damagedDir, makeTempPath()).out).toStartWith("Saved ");
   const repaired = await startServer({ cfg: null, dataDir: damagedDir });
   const reader = await WireSession.open(repaired);
   expect((await reader.getChildren("/")).body.children?.sort()).toEqual(["a", "c", "d", "zookeeper"]);
   await reader.close();
   await repaired.stop();
   expect(zoon("backup", "repair", damagedDir).out).toContain("is whole: nothing was changed");
+  // This is how the directory looks if the server has run with a dataLogDir.
+  for (const name of readdirSync(join(damagedDir, "version-2")).filter((name) => name.includes("log."))) {
+    rmSync(join(damagedDir, "version-2", name));
+  }
+  expect(zoon("backup", "save", damagedDir, makeTempPath()).err).toContain("has snapshots and no txn log");
 });
 
 test("a repair that is killed leaves no half log that a server would load", async () => {

@@ -5,6 +5,7 @@ import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { joinPath, listDated, nextLogName } from "../../../src/storage/file_names.ts";
+import { readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
 import { otherFormat } from "../../../src/storage/snapshots/snapshot_format.ts";
 import { CliError, wrongUsage } from "../kit/errors.ts";
 import { howToStart } from "../kit/files/installed_config.ts";
@@ -102,11 +103,27 @@ export function noDataError(directory: string, config: ServerConfig): CliError {
  * @param word Names the server. @throws {CliError}
  */
 export function requireLog(word: string, { dirs, isConfigured }: ServerStorage): void {
-  if (isConfigured || (listDated(nodeDisk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0) === 0) return;
+  if (isConfigured) return;
+  const snapshot = listDated(nodeDisk, dirs.snapshots, "snapshot").at(-1);
+  if (snapshot === undefined || snapshot.zxid === 0) return;
   const hasLog = nodeDisk.exists(joinPath(dirs.logs, nextLogName)) ||
     listDated(nodeDisk, dirs.logs, "log").length > 0;
-  if (hasLog) return;
+  if (hasLog || isUnusedSinceDecision(dirs, snapshot)) return;
   throw wrongUsage(`${dirs.logs} has snapshots and no txn log. ${logElsewhere(word)}`);
+}
+
+/**
+ * True if a command such as `repair` or `restore` wrote the snapshot, and no server has run on it since: then
+ * no log exists. A Zoon server that runs changes the history. Apache's writes the snapshot again.
+ */
+function isUnusedSinceDecision(
+  dirs: DataDirs,
+  snapshot: { readonly path: string; readonly zxid: number },
+): boolean {
+  const [{ path, content }] = readHistoryFiles(nodeDisk, dirs.snapshots);
+  return typeof content !== "string" && content.isStopped && content.committed === snapshot.zxid &&
+    content.history.at(-1)?.decision?.begins === snapshot.zxid &&
+    statSync(snapshot.path).mtimeMs <= statSync(path).mtimeMs;
 }
 
 /** @returns What to do if the txn log of a server is not beside its snapshots. */
