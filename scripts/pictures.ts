@@ -59,8 +59,10 @@ async function takeBench(browser: Browser, directory: string): Promise<void> {
   await browser.resize({ width: 1040, height: 1200 });
   await browser.goTo(pathToFileURL(join(directory, file)).href);
   await browser.until(`document.readyState === "complete" && document.querySelector(".charts") !== null`);
-  const remarks = await browser.evaluate<string>(`document.querySelector(".remarks")?.innerText ?? ""`);
-  if (remarks !== "") throw new Error(`bench.png is unchanged, as the report has a warning: ${remarks}`);
+  const warnings = await browser.evaluate<string>(
+    `[...document.querySelectorAll(".remarks, .yellow, .red")].map((each) => each.innerText).join(" ").trim()`,
+  );
+  if (warnings !== "") throw new Error(`bench.png is unchanged, as the report has a warning: ${warnings}`);
   const height = await browser.evaluate<number>("Math.ceil(document.documentElement.offsetHeight)");
   await browser.resize({ width: 1040, height });
   await take(browser, "bench.png");
