@@ -1,34 +1,42 @@
-import { chownSync, existsSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { chownSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { selfCommand } from "../../lib/kit/self.ts";
-import { findUser } from "../../lib/kit/process/system_users.ts";
-import type { ImagePaths } from "./variables.ts";
+import { findUser, type SystemUser } from "../../lib/kit/process/system_users.ts";
+import type { Plan } from "./plan.ts";
 
 const imageUser = "zookeeper";
 
 /**
- * Gives the directories of a container that was started as root to the user `$ZOO_USER`, and starts this
- * program again as that user. So a new volume, which belongs to root, can be used. Returns if there is
- * nothing to change: another user started it, or the variable is not set.
- *
- * @throws {CliError} If there is no such user, or root may not become another user.
+ * @returns The user `$ZOO_USER`, if the container was started as root and the server is to run as that user.
+ * @throws {CliError} If there is no such user.
  */
-export function continueAsOwnUser({ confDir, dataDir, dataLogDir }: ImagePaths): void {
+export function findOwnUser(): SystemUser | undefined {
   const given = process.env.ZOO_USER;
-  if (process.getuid?.() !== 0 || given === undefined || given === "root") return;
+  if (process.getuid?.() !== 0 || given === undefined) return undefined;
   // An empty variable hides the one that the image sets. That must not leave the server running as root.
   const name = given || imageUser;
   const user = findUser((each) => each.name === name);
-  if (user === undefined && given === "") return;
-  if (user === undefined) throw wrongUsage(`ZOO_USER: /etc/passwd has no user "${name}"`);
-  const { uid, gid, home } = user;
+  if (user === undefined && given !== "" && given !== "root") {
+    throw wrongUsage(`ZOO_USER: /etc/passwd has no user "${name}"`);
+  }
+  return user?.uid === 0 ? undefined : user;
+}
+
+/**
+ * Gives the server's directories to a user, and starts the entry point again as that user. So a new volume,
+ * which belongs to root, can be used.
+ *
+ * @throws {CliError} If root may not become another user.
+ */
+export function continueAs(user: SystemUser, plan: Plan, command: readonly string[]): void {
+  const { name, uid, gid, home } = user;
   // A mounted zoo.cfg keeps its owner. If there is none, the server's user must be able to write one.
-  const ownConfDir = existsSync(join(confDir, "zoo.cfg")) ? undefined : confDir;
-  for (const directory of [dataDir, dataLogDir, process.env.ZOO_LOG_DIR, ownConfDir]) {
+  const confDir = plan.isSupplied ? undefined : dirname(plan.zooCfg);
+  for (const directory of [plan.dataDir, plan.dataLogDir, process.env.ZOO_LOG_DIR, confDir]) {
     if (directory === undefined || directory === "") continue;
     asFarAsAllowed(() => mkdirSync(directory, { recursive: true }));
-    giveTo(directory, uid, gid);
+    giveTo(directory, user);
   }
   try {
     process.setgroups!([gid]);
@@ -41,16 +49,16 @@ export function continueAsOwnUser({ confDir, dataDir, dataLogDir }: ImagePaths):
     );
   }
   const environment = { ...process.env as Record<string, string>, USER: name, HOME: home };
-  process.execve!(process.execPath, [...selfCommand(), "container"], environment);
+  process.execve!(process.execPath, [...selfCommand(), "container", ...command], environment);
 }
 
-/** Changes the owner of a directory and all in it. */
-function giveTo(path: string, uid: number, gid: number): void {
+/** Changes the owner of a file, or of a directory and all in it. */
+export function giveTo(path: string, user: SystemUser): void {
   const stat = lstatSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isSymbolicLink()) return;
   asFarAsAllowed(() => {
-    if (stat.uid !== uid) chownSync(path, uid, gid);
-    if (stat.isDirectory()) { for (const name of readdirSync(path)) giveTo(join(path, name), uid, gid); }
+    if (stat.uid !== user.uid) chownSync(path, user.uid, user.gid);
+    if (stat.isDirectory()) { for (const name of readdirSync(path)) giveTo(join(path, name), user); }
   });
 }
 

@@ -6,13 +6,13 @@
 import { prometheusProvider } from "../../../src/config/key_rows/monitoring.ts";
 import { knownKeyOf } from "../../../src/config/keys.ts";
 import { confluentLines } from "./confluent.ts";
+import type { DataDirs } from "./layout.ts";
 import { protectionOf } from "./security.ts";
 import { VariableError, type Variables } from "./variable_reader.ts";
 
 /** Files that a container's server starts from. */
 export interface ContainerFiles {
   readonly zooCfg: string;
-  readonly dataDir: string;
   readonly myId: string;
   /** The variable that `myId` comes from; undefined without one. */
   readonly idVariable: string | undefined;
@@ -23,10 +23,8 @@ export interface ContainerFiles {
 }
 
 /** Where an image has its files. */
-export interface ImagePaths {
+interface ImagePaths extends DataDirs {
   readonly confDir: string;
-  readonly dataDir: string;
-  readonly dataLogDir: string | undefined;
 }
 
 type LogLevel = "debug" | "info" | "warn" | "error";
@@ -137,7 +135,7 @@ export function containerFiles(
   const unread = variables.unread.filter((name) => !ownVariables.includes(name));
   if (unread.length > 0) warnings.push(`these variables have no effect: ${unread.join(", ")}`);
   const logLevel = logLevels[level] ?? "info";
-  return { zooCfg: `${lines.join("\n")}\n`, dataDir, ...id, logins: protection.logins, logLevel, warnings };
+  return { zooCfg: `${lines.join("\n")}\n`, ...id, logins: protection.logins, logLevel, warnings };
 }
 
 function keyOf(line: string): string {

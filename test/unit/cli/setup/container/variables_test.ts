@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { imagePaths, isServerCommand } from "../../../../../cli/setup/container/image.ts";
 import { containerFiles } from "../../../../../cli/setup/container/variables.ts";
 import { Variables } from "../../../../../cli/setup/container/variable_reader.ts";
 import { readJavaFlags } from "../../../../../src/config/java_flags.ts";
@@ -12,7 +11,8 @@ const variablesOf = (values: Record<string, string>) =>
 function filesOf(values: Record<string, string>) {
   const variables = variablesOf(values);
   const { entries } = readJavaFlags(undefined, values, { readFile: () => undefined });
-  return containerFiles(variables, imagePaths(variables, () => false), entries.map(({ key }) => key));
+  const paths = { confDir: "/conf", dataDir: "/data", dataLogDir: values.ZOO_DATA_LOG_DIR };
+  return containerFiles(variables, paths, entries.map(({ key }) => key));
 }
 
 function configOf(environment: Record<string, string>) {
@@ -138,37 +138,6 @@ describe("Bitnami's protection", () => {
   });
 });
 
-describe("a container's directories and command", () => {
-  const image: Record<string, string> = {
-    ZOO_CONF_DIR: "/conf",
-    ZOO_DATA_DIR: "/data",
-    ZOO_DATA_LOG_DIR: "/datalog",
-  };
-
-  test("are the official image's, or Bitnami's where its volume is mounted", () => {
-    expect(imagePaths(variablesOf(image), () => false)).toEqual({
-      confDir: "/conf",
-      dataDir: "/data",
-      dataLogDir: "/datalog",
-    });
-    expect(imagePaths(variablesOf(image), (path) => path === "/bitnami/zookeeper")).toEqual({
-      confDir: "/opt/bitnami/zookeeper/conf",
-      dataDir: "/bitnami/zookeeper/data",
-      dataLogDir: undefined,
-    });
-  });
-
-  test.each([
-    ["", true],
-    ["zkServer.sh start-foreground", true],
-    ["/run.sh", true],
-    ["zkServer.sh status", false],
-    ["zkCli.sh -server zk", false],
-  ])("%p is the server: %p", (command, expected) => {
-    expect(isServerCommand(command.split(" "))).toBe(expected);
-  });
-});
-
 describe("Confluent's variables", () => {
   const member = {
     ZOOKEEPER_SERVER_ID: "2",
@@ -200,23 +169,6 @@ describe("Confluent's variables", () => {
       4e6,
     ]);
   });
-
-  test("keep the data in the volumes of that image", () => {
-    const image = { ...member, ZOO_DATA_DIR: "/data", ZOO_DATA_LOG_DIR: "/datalog" };
-    const pathsWith = (...there: string[]) => imagePaths(variablesOf(image), (path) => there.includes(path));
-    const [home, log] = ["/var/lib/zookeeper", "/var/lib/zookeeper/log"];
-    expect(pathsWith(home, log)).toMatchObject({ dataDir: `${home}/data`, dataLogDir: log });
-    expect(pathsWith(home)).toMatchObject({ dataDir: `${home}/data`, dataLogDir: undefined });
-    expect(pathsWith(home, "/data/version-2")).toMatchObject({ dataDir: "/data", dataLogDir: "/datalog" });
-  });
-
-  test.each(["ZOOKEEPER_CLIENT_PORT", "ZOOKEEPER_SECURE_CLIENT_PORT"])(
-    "select those volumes even if %s is empty",
-    (name) => {
-      const paths = imagePaths(variablesOf({ [name]: "" }), (path) => path === "/var/lib/zookeeper");
-      expect(paths.dataDir).toBe("/var/lib/zookeeper/data");
-    },
-  );
 });
 
 test("a value that is neither yes nor no is refused", () => {

@@ -1,0 +1,29 @@
+/**
+ * A container's command may be a script that sets variables, such as the server's id, and then calls the
+ * entry point again. The files from the first call are only drafts then: they would hide those variables. So
+ * the first call lists its files in the environment, and the second removes those that nobody has changed.
+ */
+import { createHash } from "node:crypto";
+import { readFileSync, unlinkSync } from "node:fs";
+
+/** Has one line for each file: the hash of its content, a blank, and its path. */
+const draftsVariable = "ZOON_DRAFT_FILES";
+
+export function noteDrafts(paths: readonly string[]): void {
+  process.env[draftsVariable] = paths.map((path) => `${hashFile(path)} ${path}`).join("\n");
+}
+
+export function removeDrafts(): void {
+  for (const [, hash, path] of (process.env[draftsVariable] ?? "").matchAll(/^(\w+) (.+)$/gm)) {
+    try {
+      if (hashFile(path) === hash) unlinkSync(path);
+    } catch {
+      // The script has removed the file, or has changed to a user who may not remove it.
+    }
+  }
+  delete process.env[draftsVariable];
+}
+
+function hashFile(path: string): string {
+  return createHash("sha256").update(readFileSync(path)).digest("hex");
+}

@@ -1,0 +1,97 @@
+/**
+ * Chooses where a container has its zoo.cfg and its data. The three images that Zoon's replaces have
+ * different places for them, and a user may mix those places, so the two are chosen separately.
+ */
+import { resolve } from "node:path";
+import type { Variables } from "./variable_reader.ts";
+
+/** What the choice needs to know of the file system. */
+export interface Mounts {
+  exists(path: string): boolean;
+  isMountPoint(path: string): boolean;
+  isWritable(directory: string): boolean;
+}
+
+export interface ConfigChoice {
+  readonly zooCfg: string;
+  /** False if the file is to be written from the variables. */
+  readonly isSupplied: boolean;
+  /** Other zoo.cfg files that exist. */
+  readonly ignored: readonly string[];
+}
+
+export interface DataDirs {
+  readonly dataDir: string;
+  readonly dataLogDir: string | undefined;
+}
+
+/** Values that the image itself gives to the variables. */
+const ownValues = {
+  ZOO_CONF_DIR: "/conf",
+  ZOOCFGDIR: "/conf",
+  ZOO_DATA_DIR: "/data",
+  ZOO_DATA_LOG_DIR: "/datalog",
+} as const;
+const bitnamiConf = "/opt/bitnami/zookeeper/conf";
+const bitnamiData = "/bitnami/zookeeper/data";
+/** Confluent's image has its volumes `data` and `log` here. */
+const confluentVolumes = "/var/lib/zookeeper";
+
+/** @returns The value of a variable, unless it is the image's own. */
+function readUserValue(variables: Variables, name: keyof typeof ownValues): string | undefined {
+  const value = variables.get(name);
+  return value === ownValues[name] ? undefined : value;
+}
+
+/**
+ * Finds the zoo.cfg that the user has supplied, or else the place for a new one.
+ *
+ * @param file A path, or a name in the configuration directory.
+ */
+export function chooseConfig(variables: Variables, mounts: Mounts, file = "zoo.cfg"): ConfigChoice {
+  const { exists, isWritable } = mounts;
+  const ofUser = [readUserValue(variables, "ZOO_CONF_DIR"), readUserValue(variables, "ZOOCFGDIR")]
+    .filter((directory) => directory !== undefined);
+  const ofImages = exists("/bitnami/zookeeper") ? [bitnamiConf, "/conf"] : ["/conf", bitnamiConf];
+  // Outside the image, the zoo.cfg in /etc belongs to another server.
+  const ofDebian = variables.get("ZOO_CONF_DIR") === "/conf" ? ["/etc/zookeeper/conf"] : [];
+  const pathIn = (directory: string) => file.includes("/") ? resolve(file) : resolve(directory, file);
+  const [found, ...ignored] = new Set([...ofUser, ...ofImages, ...ofDebian].map(pathIn).filter(exists));
+  if (found !== undefined) return { zooCfg: found, isSupplied: true, ignored };
+
+  const places = [...ofUser, ...ofImages.filter((each) => each === "/conf" || exists(each))];
+  const zooCfg = pathIn(places.find((each) => !exists(each) || isWritable(each)) ?? places[0]);
+  // A file elsewhere should have been mounted. A new one in its place would hide that mistake.
+  return { zooCfg, isSupplied: !places.some((each) => zooCfg === resolve(each, "zoo.cfg")), ignored };
+}
+
+/**
+ * Chooses the data directories for a new zoo.cfg. They are in the volume of Bitnami's or Confluent's image if
+ * one is mounted, since data elsewhere would be lost with the container. A database in /data stays in use.
+ */
+export function chooseData(variables: Variables, mounts: Mounts): DataDirs {
+  const hasDatabase = (directory: string) => mounts.exists(`${directory}/version-2`);
+  const volume = hasDatabase("/data") && !hasDatabase(bitnamiData)
+    ? undefined
+    : findVolume(variables, mounts);
+  const dataDir = readUserValue(variables, "ZOO_DATA_DIR") ?? volume?.dataDir ?? "/data";
+  // Logs in /datalog without snapshots in /data belong to the snapshots of another directory.
+  const usesOwnLog = volume === undefined || (hasDatabase("/datalog") && !hasDatabase("/data"));
+  const dataLogDir = usesOwnLog
+    ? variables.get("ZOO_DATA_LOG_DIR")
+    : readUserValue(variables, "ZOO_DATA_LOG_DIR") ?? volume.dataLogDir;
+  return { dataDir, dataLogDir };
+}
+
+/** @returns The directories in the volume of Bitnami's or Confluent's image; undefined if none is mounted. */
+export function findVolume(variables: Variables, { exists, isMountPoint }: Mounts): DataDirs | undefined {
+  if (isMountPoint("/bitnami") || exists("/bitnami/zookeeper")) {
+    return { dataDir: bitnamiData, dataLogDir: undefined };
+  }
+  // Confluent's image does not start without one of these. An empty one counts, too: otherwise the server
+  // would start without the data in that image's volume.
+  const isConfluent = variables.has("ZOOKEEPER_CLIENT_PORT") || variables.has("ZOOKEEPER_SECURE_CLIENT_PORT");
+  if (!isConfluent || !exists(confluentVolumes)) return undefined;
+  const log = `${confluentVolumes}/log`;
+  return { dataDir: `${confluentVolumes}/data`, dataLogDir: exists(log) ? log : undefined };
+}

@@ -1,0 +1,63 @@
+import { existsSync, mkdirSync, unlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { failure } from "../../lib/kit/errors.ts";
+import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import type { Plan } from "./plan.ts";
+
+/**
+ * Writes zoo.cfg and the file with its logins unless a zoo.cfg is supplied, and myid unless it exists.
+ *
+ * @param options.check Runs after the files are written. If it throws, the new files are removed, or else
+ *   corrected variables would have no effect.
+ * @returns The paths of the new files.
+ * @throws {CliError} If a file cannot be written.
+ */
+export function writeFiles(
+  { zooCfg, isSupplied, dataDir, files }: Plan,
+  { skipsMyid = false, check }: { readonly skipsMyid?: boolean; readonly check?: () => void },
+): string[] {
+  const myid = join(dataDir, "myid");
+  const texts = new Map<string, string>();
+  if (!isSupplied) {
+    if (files.logins !== undefined) texts.set(join(dirname(zooCfg), "zoo_jaas.conf"), files.logins);
+    texts.set(zooCfg, files.zooCfg);
+  }
+  if (!skipsMyid && !existsSync(myid)) texts.set(myid, `${files.myId}\n`);
+  const written: string[] = [];
+  try {
+    for (const [path, text] of texts) {
+      writeNewFile(path, text, path === myid);
+      written.push(path);
+    }
+    check?.();
+    return written;
+  } catch (error) {
+    for (const path of written) unlinkSync(path);
+    throw error;
+  }
+}
+
+/** @param isData The directory must outlive the container. */
+function writeNewFile(path: string, text: string, isData: boolean): void {
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+    // It may hold passwords.
+    writeFileSync(path, text, { flag: "wx", mode: 0o600 });
+  } catch (error) {
+    const reason = explainFailedWrite(error as NodeJS.ErrnoException, dirname(path), isData);
+    throw failure(`cannot write ${path}: ${reason}`);
+  }
+}
+
+/** @returns The cause, and what to do. */
+function explainFailedWrite(error: NodeJS.ErrnoException, directory: string, isData: boolean): string {
+  const orOwn = isData ? "" : ", or mount your own zoo.cfg";
+  if (error.code === "EROFS") {
+    const volume = isData
+      ? `a writable, persistent volume at ${directory}`
+      : `a writable volume at ${directory} (an emptyDir in Kubernetes, "-v ${directory}" in Docker)`;
+    return `the file system is read-only; mount ${volume}${orOwn}`;
+  }
+  if (error.code !== "EACCES") return fileReason(error);
+  return `user ${process.getuid?.() ?? "?"} may not write there; mount a volume of that user${orOwn}`;
+}
