@@ -3,18 +3,19 @@
 # Build from the repository:  docker build -f packaging/container/Dockerfile -t zoon .
 
 # The executable is compiled here, so that it is for Linux and for this processor, on whichever system Docker
-# runs.
+# runs. build.sh replaces this stage by a directory with the same three files.
 FROM node:24-bookworm-slim AS build
 WORKDIR /zoon
 COPY . .
 RUN npm run build && node_modules/.bin/bun packaging/notices.ts > NOTICES.txt
 
 FROM debian:bookworm-slim
-# Probe scripts in wide use call bash, nc and grep.
-RUN apt-get update && apt-get install -y --no-install-recommends netcat-openbsd \
-  && rm -rf /var/lib/apt/lists/* \
-  && groupadd -g 1000 zookeeper && useradd -u 1000 -g zookeeper -m zookeeper \
-  && mkdir -p /conf /data /datalog /logs && chown zookeeper:zookeeper /conf /data /datalog /logs
+# Probes that were written for the other images call these programs.
+RUN apt-get update && apt-get install -y --no-install-recommends curl netcat-openbsd openssl procps wget \
+  && apt-get clean && rm -rf /var/lib/apt/lists/*
+# Docker and OpenShift put a user who is not in /etc/passwd into the group root.
+RUN groupadd -g 1000 zookeeper && useradd -u 1000 -g zookeeper -m zookeeper \
+  && install -d -o zookeeper -g root -m 775 /conf /data /datalog /logs
 COPY --from=build /zoon/dist/zoon /usr/local/bin/zoon
 COPY --from=build /zoon/LICENSE /zoon/NOTICES.txt /usr/share/doc/zoon/
 # The last line has the names that Bitnami's chart calls.

@@ -19,7 +19,6 @@ import { zipSync } from "fflate";
 import manifest from "../../package.json";
 import { buildFor, platformNames } from "../executable/build.ts";
 import { root } from "../repository.ts";
-import { buildImage } from "../container/image.ts";
 import { architectures, buildDebianPackage } from "../debian/build.ts";
 import { manualPage } from "../manual_page.ts";
 import { noticesName, noticesText } from "../notices.ts";
@@ -106,10 +105,10 @@ export async function buildRelease(
   for (const [architecture, platform] of Object.entries(architectures)) {
     print(await buildDebianPackage(architecture, join(root, "dist", `zoon-${platform}`), directory));
   }
-  const created = run("git", ["log", "-1", "--format=%cI"]).trim();
   for (const [architecture, platform] of Object.entries(architectures)) {
     const image = `zoon-${manifest.version}-image-${architecture}.tar`;
-    await buildImage(architecture, join(root, "dist", `zoon-${platform}`), join(directory, image), created);
+    const executable = join(root, "dist", `zoon-${platform}`);
+    run("bash", ["packaging/container/build.sh", architecture, executable, join(directory, image)]);
     print(image);
   }
   print(await packForNpm(directory));
@@ -183,7 +182,7 @@ checksums, notices, a list of parts, an install script, and what Homebrew, Scoop
 
   --url URL   where the files will be; by default the release v${manifest.version} of this clone's GitHub repository
 
-It needs a Debian or Ubuntu machine, and some minutes.`);
+It needs Debian or Ubuntu with the packages buildah, mmdebstrap, qemu-user-static and uidmap.`);
     process.exit(0);
   }
   try {
