@@ -149,7 +149,7 @@ test("a znode outlives its server", async () => {
 });
 `,
   );
-  expect(run("node", "--test", "servers.test.mjs")).toMatch(/^# pass 1$/m);
+  expect(run("node", "--test", "--test-reporter=tap", "servers.test.mjs")).toMatch(/^# pass 1$/m);
 });
 
 test("zoon/testing on Deno alone says what to install, and runs with the zoon executable", () => {
@@ -176,7 +176,7 @@ test("the example of a service passes its own tests", () => {
   cpSync(join(root, "examples", "service"), copy, { recursive: true });
   // What "npm install" would fetch.
   symlinkSync(join(root, "node_modules", "zod"), join(project, "node_modules", "zod"));
-  expect(run("node", "--test", join(copy, "service.test.js"))).toMatch(/^# pass 2$/m);
+  expect(run("node", "--test", "--test-reporter=tap", join(copy, "service.test.js"))).toMatch(/^# pass 2$/m);
 });
 
 test("npx zoon runs the program", () => {
