@@ -136,6 +136,7 @@ function filesOf(environment: Environment): Files | undefined {
 const missingChecks = {
   "ssl.context.supplier.class": "TLS by a Java class",
   "ssl.crl": "lists of revoked certificates",
+  "com.sun.net.ssl.checkRevocation": "lists of revoked certificates",
   "ssl.ocsp": "a check of certificates by OCSP",
 };
 
@@ -151,6 +152,8 @@ function filesOfApache(settings: ClientSettings): Files | undefined {
   for (const [name, what] of Object.entries(missingChecks)) {
     const asked = settings(name);
     if (asked === undefined || /^(?:false)?$/i.test(asked.value)) continue;
+    // Java's own flag is only the default of ssl.crl.
+    if (name.startsWith("com.sun.") && settings("ssl.crl") !== undefined) continue;
     throw wrongUsage(
       `${asked.where}: ${name}=${asked.value} asks for ${what}, which this command does not have: remove it to connect without that`,
     );

@@ -69,6 +69,11 @@ describe("TLS of commands", () => {
   test("is refused if Apache's settings ask for a check that is missing here", () => {
     const flags = (setting: string) => `-Dzookeeper.client.secure=true -Dzookeeper.${setting}`;
     expect(tlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
+    const JVMFLAGS = "-Dcom.sun.net.ssl.checkRevocation=true";
+    expect(tlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
+    expect(() => tlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.ocsp=false") })).toThrow(
+      "JVMFLAGS: com.sun.net.ssl.checkRevocation=true asks for lists of revoked certificates",
+    );
     expect(() => tlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=true") })).toThrow(
       "CLIENT_JVMFLAGS: ssl.crl=true asks for lists of revoked certificates",
     );
