@@ -35,7 +35,7 @@ test("a script's session and its ephemeral znode outlast each fault", async () =
   expect(leaders).toEqual(faults.map(() => expect.stringMatching(/^127/)));
   expect(results[1].results).toMatchObject([{ done: true, message: expect.stringMatching(/is killed/) }]);
   expect(results.at(-1)).toMatchObject({ data: "again" });
-}, 90_000);
+});
 
 test("the shell causes no fault in an ensemble that it does not use, and zkCli.sh causes none", async () => {
   const script = '"$ZOON" shell -s 127.0.0.1:1 ensemble kill 1; "$ZOON" shell --as-zkcli ensemble kill 1; ' +
@@ -44,7 +44,7 @@ test("the shell causes no fault in an ensemble that it does not use, and zkCli.s
   expect((await run.ended).code).toBe(0);
   expect(run.err).toContain("Cannot find a local ensemble for 127.0.0.1:1, which this shell uses");
   expect(run.out).toMatch(/code 127\n[^]*1 {2}standalone/);
-}, 60_000);
+});
 
 test.each([[[]], [["shell", "help"]]])("zoon %j fits the screen", async (words) => {
   const run = new TerminalRun([zoonBinary, ...words], { columns: 80, rows: 24 });
@@ -52,7 +52,7 @@ test.each([[[]], [["shell", "help"]]])("zoon %j fits the screen", async (words) 
   await run.end();
   expect(run.screen.lines.length).toBeLessThanOrEqual(22);
   expect(run.screen.lines).toContainEqual(expect.stringMatching(/^ {2}ensemble {2}\w/));
-}, 60_000);
+});
 
 /** The default ports are free only in a network of the test's own. */
 const ownNetwork = ["unshare", "--user", "--map-root-user", "--net", "sh", "-ec"];
@@ -82,4 +82,4 @@ test.if(hasOwnNetwork)("commands in another directory find the ensemble on the d
   const using = `zoon: using the ensemble in ${dataDir}\n`;
   const refusal = `zoon: there is no ensemble in ./zoon-ensemble: "${zoonBinary} ensemble" makes one\n`;
   expect(err).toBe(using.repeat(3) + refusal + using);
-}, 60_000);
+});

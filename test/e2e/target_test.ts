@@ -64,7 +64,7 @@ beforeAll(async () => {
     recursive: true,
   });
   cpSync(join(dirA, "ensemble.json"), join(dirStopped, "ensemble.json"));
-}, 120_000);
+});
 
 /** @returns The server whose data or address is in the output; "refused" if the command asks for a flag. */
 function readOutcome({ code, out, err }: Finished): string {
@@ -190,7 +190,7 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
       }
     }
     expect(found).toEqual(expected);
-  }, 120_000);
+  });
 
   test("beside a stopped ensemble, a script is told where its session goes", async () => {
     const way = { cwd: besideStopped };
@@ -201,12 +201,12 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     expect((await zoon("ensemble kill 1", way)).err).toMatch(
       /^zoon: the ensemble in .\/zoon-ensemble is not running: "\S*zoon ensemble" starts it\n$/,
     );
-  }, 60_000);
+  });
 
   test("the variable for a stopped ensemble does not lead to another one on its ports", async () => {
     const { code, err } = await zoon("shell get /name", { env: { ZOON_ENSEMBLE_DIR: dirStopped } });
     expect([code, err]).toEqual([1, expect.stringContaining("another ensemble has the address")]);
-  }, 60_000);
+  });
 
   test("servers and a directory that do not belong together are used with a warning", async () => {
     const { code, err } = await zoon("undelete /gone --dry-run FLAGS", { server: A, dataDir: `${dirB}/1` });
@@ -214,7 +214,7 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
       0,
       expect.stringContaining(`${A} is not served by the ensemble in ${dirB}`),
     ]);
-  }, 60_000);
+  });
 
   test("the data of a single server goes only to that server", async () => {
     const { undelete } = commands.both;
@@ -225,13 +225,13 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
       [{ dataDir: join(besideSingle, "zoon-data") }, "refused"],
     ];
     for (const [way, outcome] of expected) expect([way, await undelete(way)]).toEqual([way, outcome]);
-  }, 120_000);
+  });
 
   test("diff compares servers only with their own past", async () => {
     expect((await zoon(`diff now ${B} /name`, { cwd: besideB })).code).toBe(0);
     expect((await zoon(`diff now ${A} /name`, { cwd: besideB })).code).toBe(0);
     expect(readOutcome(await zoon(`diff now ${B} /name`))).toBe("refused");
-  }, 60_000);
+  });
 
   test("a suspended launcher stops no session, and gets no command for later", async () => {
     launcherA.signal("SIGSTOP");
@@ -247,5 +247,5 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     expect(elsewhere).toEqual({ code: 0, out: "of-A\n", err: advice });
     expect([down, downElsewhere]).toMatchObject([{ code: 1, err: advice }, { code: 1, err: advice }]);
     expect((await zoon("ensemble status")).code).toBe(0);
-  }, 60_000);
+  });
 });
