@@ -99,6 +99,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
   /** Events of its trace. */
   trace: TraceEvent[] = [];
   linked = false;
+  takesLeaderForApache = false;
   peer: LeaderPeer | FollowerPeer | null = null;
   role: LeaderRole | LearnerRole | null = null;
   readonly #group: PeerGroup;
@@ -190,6 +191,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
         electionPort: 3888,
       })),
       connectLimitTicks: 10,
+      opensPortLate: this.takesLeaderForApache,
       redialMs: 100,
       network: this.#group.network,
       requestNumbers: core.requestNumbers,

@@ -88,7 +88,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   readonly #sync: FollowerSync;
   /** "needs disk": it has ended because of a TRUNC or SNAP, as the disk was busy. */
   #status: "running" | "ended" | "needs disk" = "running";
-  /** Set once, when the connection opens. */
+  /** It does not change after LEADERINFO. */
   #link: QuorumLink | null = null;
   /** Set once, at UPTODATE. */
   #role: LearnerRole | null = null;
@@ -270,7 +270,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   onLinkClosed(reason: string): void {
-    this.#end(reason);
+    const isUnanswered = !this.#hasEnded && this.epoch === 0;
+    if (isUnanswered && this.#connector.retryClosed(reason)) this.#link = null;
+    else this.#end(reason);
   }
 
   // LearnerProtocolEffects: what the quorum protocol demands.
@@ -379,7 +381,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   #onConnected(socket: Socket): QuorumLink {
     const { host, trace, leader } = this.#parts;
-    assert(this.#link === null && !this.#hasEnded, "a follower connects once, and not after its end");
+    assert(this.#link === null && !this.#hasEnded, "a follower has one connection, and none after its end");
     const link = this.#link = new QuorumLink(host, socket, trace);
     link.peer = leader;
     link.setOwner(this);

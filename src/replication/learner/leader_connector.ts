@@ -13,6 +13,8 @@ export interface LeaderConnectorParts extends PeerParts {
   readonly connectLimitTicks: number;
   /** A shorter limit for all attempts, and for a leader's silence until this server is up to date, ms. */
   readonly joinTimeoutMs?: number;
+  /** True if the leader may be an Apache server. */
+  readonly opensPortLate: boolean;
   /** Wait between attempts after the first few, ms. */
   readonly redialMs: number;
 }
@@ -57,6 +59,20 @@ export class LeaderConnector {
     void this.#connect();
   }
 
+  /**
+   * The connection has closed before the leader answered. A proxy, such as Docker's, does that where the
+   * leader would refuse the connection. A new election would not help: this server would again be too early.
+   *
+   * @returns False if the leader's port should be open by now. Otherwise this counts as a refused attempt.
+   */
+  retryClosed(reason: string): boolean {
+    const { opensPortLate, clock } = this.#parts;
+    if (!opensPortLate || clock.monotonicMs() - this.#beganMs >= timeouts.join.openPortMs) return false;
+    this.#isDone = false;
+    this.#onRefused(reason);
+    return true;
+  }
+
   /** Gives up. Nothing follows. */
   close(): void {
     this.#isDone = true;
@@ -65,10 +81,9 @@ export class LeaderConnector {
 
   /** Tries all addresses at once. */
   async #connect(): Promise<void> {
-    const { leader, addresses, network, clock, logger, tickMs, connectLimitTicks, redialMs } = this.#parts;
-    const limitMs = Math.min(tickMs * connectLimitTicks, this.#parts.joinTimeoutMs ?? Infinity);
+    const { addresses, network, clock } = this.#parts;
     let reason = "the membership has no address for it";
-    const leftMs = this.#beganMs + limitMs - clock.monotonicMs();
+    const leftMs = this.#beganMs + this.#limitMs - clock.monotonicMs();
     try {
       await Promise.any(
         addresses.map(({ host, quorumPort }) =>
@@ -79,17 +94,25 @@ export class LeaderConnector {
             })
         ),
       );
-      return;
     } catch {
-      // Each address has failed. The last reason is logged below.
+      // Each address has failed.
+      if (!this.#isDone) this.#onRefused(reason);
     }
-    if (this.#isDone) return;
+  }
+
+  get #limitMs(): number {
+    const { tickMs, connectLimitTicks, joinTimeoutMs = Infinity } = this.#parts;
+    return Math.min(tickMs * connectLimitTicks, joinTimeoutMs);
+  }
+
+  #onRefused(reason: string): void {
+    const { leader, clock, logger, redialMs } = this.#parts;
     this.#attempts++;
     logger.debug("The leader cannot be reached yet", { server: leader, reason });
     const triedMs = clock.monotonicMs() - this.#beganMs;
     const mayListenSoon = this.#attempts < attemptsMax ||
       (triedMs < timeouts.join.openPortMs && this.#owner.isLeaderRunning());
-    if (triedMs >= limitMs || !mayListenSoon) {
+    if (triedMs >= this.#limitMs || !mayListenSoon) {
       this.#isDone = true;
       return this.#owner.onFailed(`the leader cannot be reached: ${reason}`);
     }

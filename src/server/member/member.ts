@@ -358,6 +358,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       addresses: this.members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
       joinTimeoutMs: hasHeartbeats && runsZoon ? this.#lifecycle.joinTimeoutMs : undefined,
+      opensPortLate: !runsZoon,
       redialMs: ensemble.leaderRedialMs,
     });
   }

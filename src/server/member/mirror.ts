@@ -121,6 +121,7 @@ export class Mirror extends Replica<FollowerPeer> {
       // A leader refuses learners with a newer configuration than its own.
       configVersion: 0,
       connectLimitTicks,
+      opensPortLate: false,
       redialMs: timeouts.mirror.redialMs,
     });
     peer.start();

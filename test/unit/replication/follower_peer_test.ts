@@ -6,7 +6,7 @@ import { encodeLeaderInfo, PacketType, writePacket } from "../../../src/protocol
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { FollowerPeer } from "../../../src/replication/learner/follower_peer.ts";
 import { dirs } from "../../kit/log_files.ts";
-import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
+import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/peer_group.ts";
 import { packetsIn } from "../../kit/zab.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
@@ -238,6 +238,29 @@ describe("a leader that cannot be reached", () => {
     await leader.lead();
     await group.pass(500);
     expect(follower.take().at(-1)).toBe("up to date in epoch 10");
+  });
+
+  test.each([
+    ["Apache", 500, "up to date in epoch 10"],
+    ["Apache", 3500, "over: the connection was closed"],
+    ["Zoon", 500, "over: the connection was closed"],
+  ])("behind a proxy, runs %s and listens after %d ms: %s", async (kind, lateMs, outcome) => {
+    const group = new PeerGroup();
+    const [leader, follower] = [group.server(1), group.server(2)];
+    const proxy = await group.network.listen("h1", quorumPortOf(1), (socket) => ({
+      onData: () => socket.end(),
+      onDrain() {},
+      onClose() {},
+    }));
+    follower.linked = true;
+    follower.takesLeaderForApache = kind === "Apache";
+    follower.follow(1);
+    await group.settle();
+    await group.pass(lateMs);
+    proxy.close();
+    await leader.lead();
+    await group.pass(500);
+    expect(follower.take().at(-1)).toBe(outcome);
   });
 
   test("is not followed if the connection succeeds after it was given up", async () => {
