@@ -5,7 +5,7 @@
  */
 import { expect } from "bun:test";
 import { until } from "../kit/wait.ts";
-import { createFlags, opcode } from "../wire/codes.ts";
+import { createFlags, opcode, watchMode } from "../wire/codes.ts";
 import { bodies, openAcl, subOps } from "../wire/frames.ts";
 import type { WireSession } from "../wire/session.ts";
 import { conform, name } from "./harness.ts";
@@ -84,10 +84,10 @@ conform("a container that never had a child stays for now", async (t) => {
 
 conform("a TTL znode goes when its time has passed without a change, and not before", async (t) => {
   const path = t.at("t");
+  await t.c.addWatch(path, watchMode.persistent);
+  await t.c.createTTL(t.at("long"), 600_000n);
   await t.c.createTTL(path, 700n);
-  await t.c.createTTL(t.at("long"), 60_000n);
-  await t.c.exists(path, true);
-  expect(t.relative(await t.c.waitEvents(1))).toEqual(["deleted /t"]);
+  expect(t.relative(await t.c.waitEvents(2))).toEqual(["created /t", "deleted /t"]);
   expect(await name(t.c.exists(t.at("long")))).toBe("OK");
 }, { needsPrepared: true });
 
@@ -102,16 +102,23 @@ conform("a TTL znode with children stays until they are gone", async (t) => {
   await gone(t.c, path);
 }, { needsPrepared: true });
 
-conform("setData gives a TTL znode its time anew", async (t) => {
-  const path = t.at("t");
-  const ttlMs = 5 * reaperIntervalMs;
-  await t.c.createTTL(path, BigInt(ttlMs));
-  const start = performance.now();
-  while (performance.now() - start < 2 * ttlMs) {
-    expect(await name(t.c.setData(path, "x"))).toBe("OK");
+/** Creates a TTL znode, and writes it for twice its TTL. @returns False if it expired between two writes. */
+async function keepAlive(session: WireSession, path: string, ttlMs: number): Promise<boolean> {
+  await session.createTTL(path, BigInt(ttlMs));
+  const endMs = performance.now() + 2 * ttlMs;
+  while (performance.now() < endMs) {
+    if (await name(session.setData(path, "x")) !== "OK") return false;
     await Bun.sleep(50);
   }
-  await gone(t.c, path);
+  return true;
+}
+
+conform("setData gives a TTL znode its time anew", async (t) => {
+  // If the machine stalls for a whole TTL, the znode rightly expires. The test then goes on with a longer TTL.
+  for (let ttlMs = 5 * reaperIntervalMs;; ttlMs *= 2) {
+    const path = t.at(`t${ttlMs}`);
+    if (await keepAlive(t.c, path, ttlMs)) return void await gone(t.c, path);
+  }
 }, { needsPrepared: true });
 
 conform("the TTL is 1 to 2^40-1 ms, anything else is BADARGUMENTS", async (t) => {

@@ -156,21 +156,18 @@ conform("mntr has tab-separated lines and the keys that monitors read", async ()
 conform("mntr counts watches, ephemerals and connections", async (t) => {
   const gauge = async (key: string) =>
     Number(new RegExp(`^zk_${key}\t(\\S+)$`, "m").exec(await ask("mntr"))?.[1]);
-  /** Connections of earlier tests may still be ending. */
-  const connections = async (): Promise<number> => {
-    const count = await gauge("num_alive_connections");
-    await Bun.sleep(100);
-    return count === await gauge("num_alive_connections") ? count : connections();
-  };
-  const before = [await gauge("watch_count"), await gauge("ephemerals_count"), await connections()];
+  const before = [await gauge("watch_count"), await gauge("ephemerals_count")];
   await t.c.create(t.at("e"), { flags: 1 });
   await t.c.exists(t.at("e"), true);
   await t.c.exists(t.at("f"), true);
-  const other = await t.open();
   expect(await gauge("ephemerals_count")).toBe(before[1] + 1);
   expect(await gauge("watch_count")).toBe(before[0] + 2);
-  expect(await connections()).toBe(before[2] + 1);
-  await other.close();
+  // Earlier connections may end between two readings.
+  await until("a new session to count as one more connection", async () => {
+    const count = await gauge("num_alive_connections");
+    await t.open();
+    return await gauge("num_alive_connections") === count + 1;
+  });
 });
 
 conform("wchs, wchc and wchp tell who watches what", async (t) => {

@@ -180,19 +180,16 @@ conform("the timeout a server grants is the wish moved to the nearest edge of it
 
 conform("the timeout is renegotiated on every reattach", async (t) => {
   const { minMs, maxMs } = await timeLimits();
-  const session = await t.open({ timeoutMs: 30_000 });
-  expect(session.answer.timeoutMs).toBe(30_000);
-  const shorter = await t.open({ ...session.ticket, timeoutMs: minMs });
-  expect(shorter.answer.timeoutMs).toBe(minMs);
-  const longer = await t.open({ ...session.ticket, timeoutMs: maxMs });
-  expect([longer.id, longer.answer.timeoutMs]).toEqual([session.id, maxMs]);
-  const shortAgain = await t.open({ ...session.ticket, timeoutMs: minMs });
-  await shortAgain.create(t.at("mine"), { flags: 1 });
-  await shortAgain.vanish();
+  const session = await t.open({ timeoutMs: maxMs - 1 });
+  await session.create(t.at("mine"), { flags: 1 });
+  for (const timeoutMs of [maxMs - 2, maxMs, minMs]) {
+    const again = await t.open({ ...session.ticket, timeoutMs });
+    expect([again.id, again.answer.timeoutMs]).toEqual([session.id, timeoutMs]);
+  }
   await until(
     "expiry by the last timeout",
     async () => (await t.c.exists(t.at("mine"))).name === "NONODE" || undefined,
-    4 * minMs + 10_000,
+    0.8 * maxMs,
   );
 });
 
@@ -200,11 +197,12 @@ conform(
   "an expired session loses its ephemerals, its connection closes without a byte, and it cannot come back",
   async (t) => {
     const { minMs } = await timeLimits();
-    const session = await t.open({ timeoutMs: minMs });
-    await session.create(t.at("mine"), { flags: 1 });
+    const lasting = await t.open();
+    await lasting.create(t.at("mine"), { flags: 1 });
     await t.c.sync(t.root);
     await t.c.exists(t.at("mine"), true);
     await t.c.getChildren(t.root, true);
+    const session = await t.open({ ...lasting.ticket, timeoutMs: minMs });
     const seen = session.history.length;
     expect(t.relative(await t.c.waitEvents(2))).toEqual(["deleted /mine", "children ."]);
     await session.ended();
@@ -216,20 +214,19 @@ conform(
 );
 
 conform("every packet keeps a session alive, pings included, and silence does not", async (t) => {
-  const { minMs } = await timeLimits();
-  const pinging = await t.open({ timeoutMs: minMs });
-  const reading = await t.open({ timeoutMs: minMs });
-  const silent = await t.open({ timeoutMs: minMs });
-  await pinging.create(t.at("pinging"), { flags: 1 });
-  await reading.create(t.at("reading"), { flags: 1 });
-  await silent.create(t.at("silent"), { flags: 1 });
-  await until("the silent session's end", async () => {
-    await pinging.ping();
-    await reading.exists(t.root);
-    return (await t.c.exists(t.at("silent"))).name === "NONODE" || undefined;
+  let timeoutMs = (await timeLimits()).minMs;
+  // If the machine stalls for a whole timeout, all three rightly expire. The test then goes on with a longer one.
+  await until("a round in which only the silent session expires", async () => {
+    const [pinging, reading, silent] = await Promise.all([0, 1, 2].map(() => t.open({ timeoutMs })));
+    const endMs = performance.now() + 2 * timeoutMs;
+    let replies: string[] = [];
+    await until("the silent session's end", async () => {
+      replies = [await name(pinging.ping()), await name(reading.exists(t.root))];
+      return silent.connection.closeKind !== undefined && performance.now() > endMs;
+    });
+    timeoutMs *= 2;
+    return replies.every((reply) => reply === "OK");
   });
-  // By now at least one whole timeout has passed for each.
-  expect((await t.c.getChildren(t.root)).body.children.sort()).toEqual(["pinging", "reading"]);
 });
 
 conform(

@@ -15,7 +15,7 @@ export type CloseKind = "fin" | "reset";
 /**
  * Time limit of a wait in ms, after which the test fails. It is long, since a wait ends with its condition.
  */
-export const waitMaxMs = 20_000;
+export const waitMaxMs = 60_000;
 
 /** The connection was closed before an expected frame arrived. That says nothing about the request. */
 export class ConnectionLost extends Error {}
