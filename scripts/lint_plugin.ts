@@ -3,6 +3,7 @@
  * - Inside src/ only io/ touches the clock, randomness, timers and the runtime.
  * - The product reads no file by `Bun.file()`.
  * - Tests use test/kit/failure.ts, not `expect().rejects` or `.resolves`.
+ * - Tests leave processes, temporary directories, proxies and waits to test/kit/.
  * - Comments keep to the formatter's line width. The formatter does not wrap them.
  */
 
@@ -27,11 +28,22 @@ interface Use {
   readonly property: { readonly name?: string; readonly value: string };
   readonly arguments: readonly Node[];
 }
+/** `while`, `do` or `for`. */
+interface Loop extends Node {
+  readonly type: string;
+  readonly test: Node | null;
+  readonly body: Node | null;
+}
 interface Context {
   readonly filename: string;
   readonly sourceCode: { readonly text: string; getAllComments(): readonly Pick<Node, "range">[] };
   report(finding: ({ readonly node: Node } | Pick<Node, "range">) & { readonly message: string }): void;
 }
+
+const processImport = /^import (?!type )[^"]*"(?:node:)?child_process"|(?:\bspawn|\$)[^"]*"bun"/;
+const temporaryImport = /\b(?:mkdtemp\w*|tmpdir)\b[^"]*"/;
+/** A listener that opens a connection for its client, or pipes the client's bytes on. */
+const proxyCall = /^(?:createServer|Bun\.listen)\b[^]*(?:\b(?:connect|createConnection|dial)|\.pipe)\(/;
 
 const plugin = {
   name: "zoon",
@@ -68,12 +80,55 @@ const plugin = {
           }),
       }),
     },
+    "use-the-kit": {
+      create(context: Context) {
+        const path = context.filename.replaceAll("\\", "/");
+        if (!/\/(?:test|scripts\/tests)\//.test(path) || path.includes("/test/kit/")) return {};
+        const read = ({ range }: Node) => context.sourceCode.text.slice(...range);
+        const report = (node: Node, job: string, file: string) =>
+          context.report({ node, message: `${job}: use test/kit/${file}` });
+        const checkLoop = (node: Loop) => {
+          if (waitsWithoutDeadline(node, read)) report(node, "this loop waits without a deadline", "wait.ts");
+        };
+        return {
+          ImportDeclaration(node: Node) {
+            if (processImport.test(read(node))) report(node, "this starts processes", "process.ts");
+            if (temporaryImport.test(read(node))) {
+              report(node, "this makes a temporary directory", "temporary.ts");
+            }
+          },
+          "MemberExpression[object.name='Bun'][property.name=/^(spawn|spawnSync|[$])$/]": (node: Node) =>
+            report(node, "this starts a process", "process.ts"),
+          CallExpression(node: Node) {
+            if (proxyCall.test(read(node))) report(node, "this is a proxy", "proxy.ts");
+          },
+          WhileStatement: checkLoop,
+          DoWhileStatement: checkLoop,
+          ForStatement: checkLoop,
+        };
+      },
+    },
     "comment-width": {
       create: (context: Context) => ({ Program: () => reportWideComments(context) }),
     },
   },
 };
 export default plugin;
+
+/**
+ * A loop waits if it sleeps, or only awaits its condition. It has a deadline if it reads the clock. A loop that
+ * counts, or does work until a flag changes, is no wait.
+ */
+function waitsWithoutDeadline(loop: Loop, read: (node: Node) => string): boolean {
+  const test = loop.test ? read(loop.test) : "true";
+  const body = loop.body ? read(loop.body) : "";
+  if (loop.type === "ForStatement" && loop.test) return false;
+  if (/\b(?:performance|Date)\.now\(\)/.test(read(loop))) return false;
+  const sleep = /await [^;]*\b(?:sleep\(|setTimeout|setImmediate)[^;]*;/;
+  if (!sleep.test(body)) return /\bawait\b/.test(test) && !/\w/.test(body);
+  const isFlag = test !== "true" && /^!?[\w.#]+$/.test(test);
+  return !(isFlag && /\w/.test(body.replace(sleep, "")));
+}
 
 function reportWideComments(context: Context): void {
   const { text } = context.sourceCode;

@@ -5,15 +5,19 @@ import { bin, root } from "../../packaging/repository.ts";
 import { runProcess } from "../../test/kit/process.ts";
 import { makeTempDir } from "../../test/kit/temporary.ts";
 
-/** Lints a file with these lines in src/tree/ and in src/io/. @returns The findings, as `folder:line`. */
-async function findings(rule: string, lines: readonly string[]): Promise<string[]> {
+/** Lints a file with these lines in each folder. @returns The findings, as `folder:line`. */
+async function findings(
+  rule: string,
+  lines: readonly string[],
+  folders = ["src/tree", "src/io"],
+): Promise<string[]> {
   const directory = makeTempDir();
   const plugins = [join(root, "scripts", "lint_plugin.ts")];
   const rules = { tags: [], include: [`zoon/${rule}`] };
   writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
-  for (const folder of ["tree", "io"]) {
-    mkdirSync(join(directory, "src", folder), { recursive: true });
-    writeFileSync(join(directory, "src", folder, "a.ts"), lines.join("\n"));
+  for (const folder of folders) {
+    mkdirSync(join(directory, folder), { recursive: true });
+    writeFileSync(join(directory, folder, "a.ts"), lines.join("\n"));
   }
   const config = join(directory, "deno.json");
   const { out } = await runProcess([bin("deno"), "lint", "--json", "--config", config, directory]);
@@ -72,4 +76,34 @@ test("the linter finds expect().rejects and .resolves", async () => {
   const lines = ["expect(a).rejects.toThrow();", "expect(a).resolves.toBe(1);", "expect(a.rejects).toBe(1);"];
   expect((await findings("no-rejects", lines)).filter((place) => place.startsWith("io:")))
     .toEqual(["io:1", "io:2"]);
+});
+
+test("the linter finds processes, temporary directories, proxies and endless waits, but in the kit", async () => {
+  const forbidden = [
+    'import { spawn } from "node:child_process";',
+    'import { $ } from "bun";',
+    'import { mkdtempSync } from "node:fs";',
+    'import { tmpdir } from "node:os";',
+    'Bun.spawn(["a"]);',
+    'Bun.spawnSync(["a"]);',
+    "Bun.$`a`;",
+    "createServer((client) => client.pipe(other));",
+    "createServer((client) => pass(client, connect(1)));",
+    "while (!isDone) await Bun.sleep(1);",
+    "while (a.length < 2) { look(); await new Promise((done) => setTimeout(done, 1)); }",
+    "while (!await look());",
+    "do await sleep(1); while (look());",
+    "for (;;) { if (look()) break; await Bun.sleep(1); }",
+    "while (true) { if (look()) break; await Bun.sleep(1); }",
+  ];
+  const harmless = [
+    'import type { ChildProcess } from "node:child_process";',
+    'createServer((client) => client.end("imok"));',
+    "while (performance.now() < endMs) await Bun.sleep(1);",
+    "while (isRunning) { await write(); await Bun.sleep(1); }",
+    "for (let round = 0; round < 3; round++) await Bun.sleep(1);",
+    "while (a.length > 0) await a.pop();",
+  ];
+  expect(await findings("use-the-kit", [...forbidden, ...harmless], ["test/e2e", "test/kit", "bench"]))
+    .toEqual(forbidden.map((_, index) => `e2e:${index + 1}`));
 });
