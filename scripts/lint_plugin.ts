@@ -41,7 +41,7 @@ interface Context {
 }
 
 const processImport = /^import (?!type )[^"]*"(?:node:)?child_process"|(?:\bspawn|\$)[^"]*"bun"/;
-const temporaryImport = /\b(?:mkdtemp\w*|tmpdir)\b[^"]*"/;
+const temporaryImport = /\bmkdtemp[^"]*"/;
 /** A listener that opens a connection for its client, or pipes the client's bytes on. */
 const proxyCall = /^(?:createServer|Bun\.listen)\b[^]*(?:\b(?:connect|createConnection|dial)|\.pipe)\(/;
 
@@ -116,18 +116,18 @@ const plugin = {
 export default plugin;
 
 /**
- * A loop waits if it sleeps, or only awaits its condition. It has a deadline if it reads the clock. A loop that
- * counts, or does work until a flag changes, is no wait.
+ * A loop waits if it sleeps, or only asks again. It has a deadline if it reads the clock. A loop that counts,
+ * or does work until a flag changes, is no wait.
  */
 function waitsWithoutDeadline(loop: Loop, read: (node: Node) => string): boolean {
   const test = loop.test ? read(loop.test) : "true";
   const body = loop.body ? read(loop.body) : "";
   if (loop.type === "ForStatement" && loop.test) return false;
   if (/\b(?:performance|Date)\.now\(\)/.test(read(loop))) return false;
-  const sleep = /await [^;]*\b(?:sleep\(|setTimeout|setImmediate)[^;]*;/;
-  if (!sleep.test(body)) return /\bawait\b/.test(test) && !/\w/.test(body);
-  const isFlag = test !== "true" && /^!?[\w.#]+$/.test(test);
-  return !(isFlag && /\w/.test(body.replace(sleep, "")));
+  const sleep = /await (?:(?:Bun\.)?sleep\(|new Promise\([^;]*set(?:Timeout|Immediate))/;
+  if (!sleep.test(body)) return /^!\(?await\b/.test(test) && !/\w/.test(body);
+  const isFlag = test !== "true" && /^!?[\w.#]+(?:\(\))?$/.test(test);
+  return !(isFlag && /\bawait\b/.test(body.replace(sleep, "")));
 }
 
 function reportWideComments(context: Context): void {

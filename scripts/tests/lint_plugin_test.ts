@@ -83,7 +83,6 @@ test("the linter finds processes, temporary directories, proxies and endless wai
     'import { spawn } from "node:child_process";',
     'import { $ } from "bun";',
     'import { mkdtempSync } from "node:fs";',
-    'import { tmpdir } from "node:os";',
     'Bun.spawn(["a"]);',
     'Bun.spawnSync(["a"]);',
     "Bun.$`a`;",

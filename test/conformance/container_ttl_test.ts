@@ -114,7 +114,7 @@ async function keepAlive(session: WireSession, path: string, ttlMs: number): Pro
 }
 
 conform("setData gives a TTL znode its time anew", async (t) => {
-  // If the machine stalls for a whole TTL, the znode rightly expires. The test then goes on with a longer TTL.
+  // If the machine stalls for a whole TTL, the znode rightly expires. The TTL is then doubled.
   for (let ttlMs = 5 * reaperIntervalMs;; ttlMs *= 2) {
     const path = t.at(`t${ttlMs}`);
     if (await keepAlive(t.c, path, ttlMs)) return void await gone(t.c, path);

@@ -215,7 +215,7 @@ conform(
 
 conform("every packet keeps a session alive, pings included, and silence does not", async (t) => {
   let timeoutMs = (await timeLimits()).minMs;
-  // If the machine stalls for a whole timeout, all three rightly expire. The test then goes on with a longer one.
+  // If the machine stalls for a whole timeout, all three rightly expire. The timeout is then doubled.
   await until("a round in which only the silent session expires", async () => {
     const [pinging, reading, silent] = await Promise.all([0, 1, 2].map(() => t.open({ timeoutMs })));
     const endMs = performance.now() + 2 * timeoutMs;

@@ -25,7 +25,7 @@ async function zoon(...words: string[]): Promise<{ code: number; out: string }> 
   return { code, out: out + err };
 }
 
-/** Starts servers that have the znode /a. The tests name zxids and files of epoch 1, so it must be that epoch. */
+/** Starts servers that have the znode /a. The epoch is 1, because the tests name its zxids and files. */
 async function begin(size = 3): Promise<void> {
   ensemble = await createEnsemble(alike("zoon", size));
   const leader = await ensemble.start();

@@ -12,7 +12,8 @@ const oneByte: Uint8Array[] = [Uint8Array.of(1)];
 /** Makes a write as soon as the thread has started. */
 async function write(thread: LogThread, descriptor: number, chunks = oneByte): Promise<WriteFailure> {
   const { promise, resolve } = Promise.withResolvers<WriteFailure>();
-  while (!thread.writeAndFsync(descriptor, chunks, 0, resolve)) await new Promise(setImmediate);
+  const offer = () => thread.writeAndFsync(descriptor, chunks, 0, resolve);
+  await until("the thread to take a write", () => Array.from({ length: 100 }).some(offer));
   return await promise;
 }
 
