@@ -51,7 +51,7 @@ export const dataFlags = {
 /** @throws {CliError} */
 export function decodeBase64(text: string): Uint8Array {
   const bytes = fromBase64(text);
-  if (bytes === null) throw wrongUsage(`${JSON.stringify(text.slice(0, 60))} is not base64`);
+  if (bytes === null) throw wrongUsage("The data is not base64");
   return bytes;
 }
 

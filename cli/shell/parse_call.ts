@@ -288,7 +288,7 @@ function placeOperands(
   const advice = parts.length < 2 ? "" : `; ${quotesAdvice(command.name, words, parts)}`;
   throw usage(
     command,
-    `${command.name} does not take ${JSON.stringify(excess.text)}${advice}`,
+    `${command.name} does not take ${excess.quoted}${advice}`,
   );
 }
 

@@ -86,6 +86,12 @@ export class Word {
     return this.source.uses.length > 0 || this.source.problem !== null;
   }
 
+  /** The word for a message. The value of a variable may be a secret, so it has only the name. */
+  get quoted(): string {
+    const [use] = this.source.uses;
+    return use === undefined ? JSON.stringify(this.text) : `the word with $${use.name}`;
+  }
+
   /** True if its text has a placeholder for a value that is not known yet. */
   get isPending(): boolean {
     return this.source.uses.some(({ value }) => value.isPending === true);

@@ -6,7 +6,7 @@ import { versionFlag } from "../operands.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { keeperSentence } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
-import { aclOperand } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults } from "./acl_operand.ts";
 import { grouped } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */
@@ -52,10 +52,9 @@ export const setAclCommand = defineCommand({
     "auth::cdrwa stands for all ids of this session.",
   examples: ["setAcl /a world:anyone:r", "setAcl -R /a auth::cdrwa,world:anyone:r"],
   check(call) {
-    const { acl, complaints } = parseAcl(call.text(1));
-    if (acl.length > 0) return;
+    if (parseAcl(call.text(1)).acl.length > 0) return;
     const path = call.text(0);
-    throw failure(complaints.join("\n"), {
+    throw failure(describeAclFaults(call.operands[1]), {
       code: "INVALIDACL",
       path,
       sentence: `Acl is not valid : ${path}`,

@@ -2,6 +2,12 @@ import { impossibleId } from "../../../src/protocol/acl.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
+import type { Word } from "../words.ts";
+
+/** @returns What is wrong with an ACL. A variable in it may hold a password, which the details would show. */
+export function describeAclFaults(word: Word): string {
+  return word.hasValue ? `Not a valid ACL: ${word.quoted}` : parseAcl(word.text).complaints.join("\n");
+}
 
 /**
  * An ACL is set whole or not at all. If none of its entries is valid, the command says so in Apache's words.
@@ -9,12 +15,12 @@ import type { OperandSpec } from "../shell_command.ts";
 export const aclOperand: OperandSpec = {
   name: "acl",
   kind: "text",
-  check({ text }) {
-    const { acl, complaints } = parseAcl(text);
+  check(word) {
+    const { acl, complaints } = parseAcl(word.text);
     if (acl.length === 0 || complaints.length === 0) return;
     throw wrongUsage(
       `${
-        complaints.join("\n")
+        describeAclFaults(word)
       }\nAn ACL is scheme:id:perms, several joined by commas; perms are letters of cdrwa`,
     );
   },

@@ -15,7 +15,7 @@ import { quotesAdvice } from "../parse_call.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
 import type { Word } from "../words.ts";
-import { aclOperand } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults } from "./acl_operand.ts";
 
 const flags = {
   sequential: { short: "s", about: "Append a sequence number" },
@@ -129,12 +129,10 @@ function optionsOf(call: CreateCall): CreateOptions {
 
 /** The ACL has no valid entry. In most cases data with blanks was typed without quotes. */
 function noAcl(call: CreateCall): CliError {
-  const [path, acl] = [0, 2].map((index) => call.text(index));
-  const problem = acl.includes(":") || call.flags.file !== undefined
-    ? parseAcl(acl).complaints.join("\n")
-    : `${JSON.stringify(acl)} is read as an ACL; ${
-      quotesAdvice("create", call.operands, call.operands.slice(1))
-    }`;
+  const [path, acl] = [call.text(0), call.operands[2]];
+  const problem = acl.text.includes(":") || call.flags.file !== undefined
+    ? describeAclFaults(acl)
+    : `${acl.quoted} is read as an ACL; ${quotesAdvice("create", call.operands, call.operands.slice(1))}`;
   return failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
 }
 

@@ -1,10 +1,10 @@
 /** Commands for scripts. Apache's shell has none of them. */
 import { MultiError, NoNodeError } from "../../../mod.ts";
-import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
 import { showData } from "../../lib/kit/text/show.ts";
-import { dataFlags, dataJson, sameData, waitMs, wholeNumber } from "../operands.ts";
+import { dataFlags, dataJson, waitMs, wholeNumber } from "../operands.ts";
 import { repeatRead } from "../repeat_reads.ts";
 import { type Answer, type Call, defineCommand } from "../shell_command.ts";
+import { compareData } from "./compare_data.ts";
 
 export const beginCommand = defineCommand({
   name: "begin",
@@ -74,20 +74,24 @@ export const expectCommand = defineCommand({
   ],
   details:
     "The exit code is 0 if it has, 1 if it has other data or does not exist, and 3 if the server could not be asked. " +
-    'A znode without data has the data "".',
+    'A znode without data has the data "". A failure shows only the size of data that not everybody may read, ' +
+    "or that comes from a variable or a file.",
   examples: ["expect /config green", "expect /app/config -f config.json"],
   isQuestion: true,
   sendsAtOnce: () => true,
   async run(call, { client }): Promise<Answer> {
     const path = call.text(0);
     try {
-      const { data } = await client.getData(path);
-      const matches = sameData(data, call.data);
-      const [found, wanted] = [data, call.data].map((bytes) => `"${dataExcerpt(bytes ?? new Uint8Array())}"`);
+      const isTyped = call.flags.file === undefined && !call.operands[1].hasValue;
+      const { found, isOpen, difference } = await compareData(client, path, { data: call.data, isTyped });
       return {
         text: null,
-        json: () => ({ path, matches, ...dataJson(data) }),
-        incomplete: matches ? undefined : `${path} has ${found}, not ${wanted}`,
+        json: () => ({
+          path,
+          matches: difference === null,
+          ...isOpen ? dataJson(found) : { protected: true },
+        }),
+        incomplete: difference === null ? undefined : `${path} ${difference}`,
       };
     } catch (error) {
       if (!(error instanceof NoNodeError)) throw error;

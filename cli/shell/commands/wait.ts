@@ -12,11 +12,11 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
 import { within } from "../../lib/kit/within.ts";
-import { sameData, waitMs, wholeNumber } from "../operands.ts";
+import { waitMs, wholeNumber } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";
+import { compareData } from "./compare_data.ts";
 import { nounFor } from "../../lib/kit/text/quantities.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
@@ -27,7 +27,7 @@ const flags = {
   gone: { about: "Until it does not exist" },
   data: {
     value: "text",
-    read: (word: Word) => word.data ?? new Uint8Array(),
+    read: (word: Word) => ({ data: word.data, isTyped: !word.hasValue }),
     about: "Until it has exactly this data",
   },
   children: {
@@ -164,9 +164,7 @@ class Waiting {
       if (children !== undefined && (children === 0 ? stat.numChildren > 0 : stat.numChildren < children)) {
         return `has ${stat.numChildren} ${nounFor(stat.numChildren, "child", "children")}, not ${children}`;
       }
-      if (data === undefined) return null;
-      const found = (await client.getData(path)).data ?? new Uint8Array();
-      return sameData(found, data) ? null : `has "${dataExcerpt(found)}", not "${dataExcerpt(data)}"`;
+      return data === undefined ? null : (await compareData(client, path, data)).difference;
     } catch (error) {
       // It was deleted after the first request, whose watch has fired.
       if (error instanceof NoNodeError) return "does not exist";

@@ -1,7 +1,19 @@
+import { counted } from "./quantities.ts";
 import { showData } from "./show.ts";
 
 /** Longer data is cut. */
 const shownCharacters = 60;
+
+/**
+ * Every message gets a znode's data from here.
+ *
+ * @param isShown False if not everybody may read the data, and nobody has asked for it.
+ * @returns An excerpt, or only the size.
+ */
+export function describeData(data: Uint8Array | null | undefined, isShown: boolean): string {
+  if (!data?.length) return "";
+  return isShown ? dataExcerpt(data) : `(protected: ${counted(data.length, "byte")})`;
+}
 
 /** @returns Data for one line of text, cut if it is long. */
 export function dataExcerpt(data: Uint8Array): string {

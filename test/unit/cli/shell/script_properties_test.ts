@@ -83,7 +83,7 @@ describe("whatever a value holds", () => {
       const joined = Uint8Array.from([0x2d, ...v, 0xff, ...w, ...Buffer.from("😀")]);
       expect(statement("set /a -${v}\\xff$w😀 # comment", { v, w }).call.data).toEqual(joined);
       expect(statement(`wait /a ${chance.pick(["--data $v", "--data=$v"])}`, { v }).call.flags.data).toEqual(
-        v,
+        { data: v, isTyped: false },
       );
     });
   });

@@ -1,0 +1,35 @@
+/** What `expect` and `wait --data` share. Their failures end up in the logs of CI, so they name no secret. */
+import type { ZooKeeper } from "../../../mod.ts";
+import { describeData } from "../../lib/kit/text/data_excerpt.ts";
+import { isProtected } from "../../lib/subtrees/acls.ts";
+import { sameData } from "../operands.ts";
+
+export interface ExpectedData {
+  readonly data: Uint8Array | null;
+  /** False if it comes from a variable or a file. */
+  readonly isTyped: boolean;
+}
+
+export interface Comparison {
+  readonly found: Uint8Array | null;
+  /** True if everybody may read the znode. */
+  readonly isOpen: boolean;
+  /** Such as `has "a", not "b"`; null if the znode has the expected data. */
+  readonly difference: string | null;
+}
+
+/** Sends all its requests at once. @throws {ZkError} */
+export async function compareData(
+  client: ZooKeeper,
+  path: string,
+  expected: ExpectedData,
+): Promise<Comparison> {
+  const [{ data: found }, isOpen] = await Promise.all([
+    client.getData(path),
+    client.getAcl(path).then(({ acl }) => !isProtected(acl), () => false),
+  ]);
+  const show = (data: Uint8Array | null, isShown: boolean) =>
+    isShown || !data?.length ? `"${describeData(data, true)}"` : describeData(data, false);
+  const difference = `has ${show(found, isOpen)}, not ${show(expected.data, isOpen && expected.isTyped)}`;
+  return { found, isOpen, difference: sameData(found, expected.data) ? null : difference };
+}
