@@ -5,8 +5,8 @@
 import type { ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
-import type { Change } from "../lib/subtrees/plan.ts";
-import { restoreSubtree } from "../lib/subtrees/restore_subtree.ts";
+import type { Plan } from "../lib/subtrees/plan.ts";
+import { applyRestore, checkRestore, planRestore } from "../lib/subtrees/restore_subtree.ts";
 import { readDeletedSubtree } from "./deleted_subtree.ts";
 import type { UndeletePlan } from "./messages.ts";
 import type { LogPlace } from "./znode_history.ts";
@@ -25,7 +25,7 @@ export async function planUndelete(
   path: string,
   signal: AbortSignal,
 ): Promise<UndeletePlan> {
-  return await planOf(client, path, await subtreeOf(place, path, signal), signal);
+  return describePlan(await planOf(client, path, await subtreeOf(place, path, signal), signal));
 }
 
 /**
@@ -40,10 +40,11 @@ export async function undelete(
 ): Promise<void> {
   const subtree = await subtreeOf(place, path, signal);
   const plan = await planOf(client, path, subtree, signal);
-  if (plan.znodes !== znodes) {
-    throw failure(`It would create ${plan.znodes} znodes now, not ${znodes}. Nothing was written.`);
+  const created = describePlan(plan).znodes;
+  if (created !== znodes) {
+    throw failure(`It would create ${created} znodes now, not ${znodes}. Nothing was written.`);
   }
-  await restore(client, path, subtree, false, signal);
+  await applyRestore(client, plan, { signal }).catch(addFullStop);
 }
 
 async function subtreeOf(
@@ -58,28 +59,23 @@ async function subtreeOf(
   );
 }
 
+/** Znodes that exist stay as they are. */
 async function planOf(
   client: ZooKeeper,
   path: string,
   subtree: readonly ZnodeContent[],
   signal: AbortSignal,
-): Promise<UndeletePlan> {
-  const steps = await restore(client, path, subtree, true, signal);
-  const created = steps.filter(({ action }) => action === "create").map((step) => step.path);
-  return { znodes: created.length, kept: steps.length - created.length, paths: created.slice(0, shownMax) };
+): Promise<Plan> {
+  const plan = await planRestore(client, subtree, path, { existing: "keep", signal }).catch(addFullStop);
+  await checkRestore(client, plan).catch(addFullStop);
+  return plan;
 }
 
-/** Znodes that exist stay as they are. */
-async function restore(
-  client: ZooKeeper,
-  path: string,
-  znodes: readonly ZnodeContent[],
-  dryRun: boolean,
-  signal: AbortSignal,
-): Promise<readonly Change[]> {
-  try {
-    return await Array.fromAsync(restoreSubtree(client, znodes, path, { dryRun, existing: "keep", signal }));
-  } catch (error) {
-    throw error instanceof CliError ? failure(`${error.message}.`) : error;
-  }
+function describePlan({ changes }: Plan): UndeletePlan {
+  const created = changes.filter(({ action }) => action === "create").map(({ path }) => path);
+  return { znodes: created.length, kept: changes.length - created.length, paths: created.slice(0, shownMax) };
+}
+
+function addFullStop(error: unknown): never {
+  throw error instanceof CliError ? failure(`${error.message}.`) : error;
 }

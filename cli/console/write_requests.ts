@@ -4,7 +4,7 @@ import type { Acl, ZooKeeper } from "../../mod.ts";
 import { parseAclEntry } from "../lib/kit/text/acl_text.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
-import { createSubtree, lastingZnodes, moveSubtree, readSubtree } from "../lib/subtrees/subtree_copy.ts";
+import { copySubtree, lastingZnodes, moveSubtree, readSubtree } from "../lib/subtrees/subtree_copy.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import type { SubtreeSize } from "./messages.ts";
 import { undelete } from "./undelete.ts";
@@ -141,7 +141,7 @@ async function copy(
   }
   const nodes = await readSubtree(client, from, signal);
   const lasting = lastingZnodes(nodes);
-  if (op === "copy") return await createSubtree(client, to, lasting, { signal });
+  if (op === "copy") return await copySubtree(client, { from, to, nodes: lasting }, { signal });
   if (lasting.length < nodes.length) {
     throw failure(`A part of ${from} belongs to sessions or has a time to live. Nothing was moved.`);
   }

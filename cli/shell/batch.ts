@@ -1,19 +1,18 @@
 /** What all shells without a prompt share: their output, and their end by a signal. */
 import { isatty } from "node:tty";
+import { exitCodeAfter } from "../lib/kit/process/interruption.ts";
+import { stopSignals } from "../lib/kit/process/stop_signals.ts";
 import { within } from "../lib/kit/within.ts";
 import { Output } from "./output.ts";
 import { currentScreen } from "./screen.ts";
 import type { RunnerSession } from "./shell_command.ts";
 import type { ShellHost, ShellState } from "./shell_state.ts";
 
-/** Exit code after Ctrl-C, as in shells: 128 plus the signal's number. */
-const interruptedExit = 130;
-
 /** After Ctrl-C, how long a reader may take for the last output, in ms. */
-const lastOutputMs = 200;
+const lastOutputMs = 1_000;
 
-/** After Ctrl-C, how long the server may take to close the session, in ms. */
-const lastCloseMs = 2_000;
+/** After a signal, how long the server may take to close the session, in ms. */
+export const lastCloseMs = 2_000;
 
 export interface BatchHost extends ShellHost {
   readonly output: Output;
@@ -37,14 +36,18 @@ export async function runBatch(
   end = (session: RunnerSession) => session.close(),
 ): Promise<number> {
   const stopped = Promise.withResolvers<number>();
-  const onSignal = () => {
-    stopped.resolve(interruptedExit);
-    shell.interrupt();
-  };
-  process.once("SIGINT", onSignal);
-  process.once("SIGTERM", onSignal);
+  let signalExit: number | undefined;
+  for (const signal of stopSignals()) {
+    process.on(signal, () => {
+      // SIGTERM has the exit code of Ctrl-C.
+      const exitCode = signalExit ??= exitCodeAfter(signal === "SIGTERM" ? "SIGINT" : signal);
+      shell.interrupt();
+      void shell.idle.then(() => stopped.resolve(exitCode));
+    });
+  }
   try {
-    return await Promise.race([stopped.promise, work()]);
+    const exitCode = await Promise.race([stopped.promise, work()]);
+    return signalExit ?? exitCode;
   } finally {
     void output.flush();
     // After a signal, a server that hangs must not keep the process.

@@ -6,6 +6,7 @@ import type {
   WatchListener,
   ZooKeeper,
 } from "../../mod.ts";
+import type { Interruption } from "../lib/kit/process/interruption.ts";
 import type { Json } from "../lib/kit/text/json.ts";
 import type { Progress } from "../lib/kit/text/progress.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
@@ -156,6 +157,8 @@ export interface Shell {
   readonly session: RunnerSession;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;
+  /** A command that must not be cut off delays it. The next command after a Ctrl-C gets another one. */
+  readonly interruption: Interruption;
   /** Null if the results go to a pipe or file. */
   readonly screen: Screen | null;
   /** True if a person types the commands. */

@@ -11,6 +11,7 @@ import type { Failure } from "../lib/kit/error_text.ts";
 import { explainRefusal } from "../lib/kit/explain_refusal.ts";
 import { fileReason } from "../lib/kit/files/file_reason.ts";
 import { pause } from "../lib/kit/pause.ts";
+import { interruptedTooLate, Interruption } from "../lib/kit/process/interruption.ts";
 import { Progress } from "../lib/kit/text/progress.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
@@ -23,6 +24,9 @@ import { checkDataSize, isLarge } from "../lib/kit/connect/large_requests.ts";
 
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;
+
+/** After the second interruption, how long a command may take to say what it leaves, in ms. */
+const lastWordsMs = 1_500;
 
 /** Where a shell runs. */
 export interface ShellHost {
@@ -63,11 +67,13 @@ export class ShellState implements Shell {
   hasWatched = false;
   /** True from a fault of a server until the connection has been tested. */
   mayBeDisconnected = false;
+  interruption = new Interruption((line) => this.warn(line));
+  /** Resolves when the running command has ended, or is not waited for any more. */
+  idle: Promise<void> = Promise.resolve();
   /** The session's client, and the one that commands use. */
   #client: { readonly plain: ZooKeeper; readonly used: ZooKeeper } | null = null;
   #writesSent = 0;
   #hasTakenStdin = false;
-  #abort = new AbortController();
   #progress: Progress | null = null;
   /** One of the ephemeral znodes that a script has created, and its session. */
   #ephemeral: { readonly path: string; readonly owner: ZooKeeper } | null = null;
@@ -84,7 +90,7 @@ export class ShellState implements Shell {
   }
 
   get signal(): AbortSignal {
-    return this.#abort.signal;
+    return this.interruption.signal;
   }
 
   get screen(): Screen | null {
@@ -116,9 +122,9 @@ export class ShellState implements Shell {
     if (this.isScript && name === "connect" && exitCode === ExitCode.usage) void this.session.close();
   }
 
-  /** Interrupts the running command. */
+  /** Interrupts the running command. Wait for {@link idle} before the process ends. */
   interrupt(): void {
-    this.#abort.abort();
+    this.interruption.request();
   }
 
   /** Runs a command, and waits for it until it is interrupted. @throws {CliError} @throws {ZkError} */
@@ -156,18 +162,30 @@ export class ShellState implements Shell {
     }
   }
 
-  /** Waits for `work` until it is interrupted. It may go on in the background then. */
+  /** Waits for `work` until it is interrupted, unless it delays that. It may go on in the background then. */
   async perform<T>(work: () => Promise<T>): Promise<T> {
-    if (this.signal.aborted) this.#abort = new AbortController();
-    const { signal } = this;
+    if (this.signal.aborted) this.interruption = new Interruption((line) => this.warn(line));
+    const { interruption, interruption: { signal, abandon } } = this;
     const aborted = Promise.withResolvers<never>();
-    const onAbort = () => aborted.reject(interrupted());
+    const idle = Promise.withResolvers<void>();
+    this.idle = idle.promise;
+    const stopWaiting = () => aborted.reject(interrupted());
+    const onAbort = () => interruption.isDelayed || stopWaiting();
+    const onAbandon = () => setTimeout(stopWaiting, lastWordsMs).unref();
     signal.addEventListener("abort", onAbort);
+    abandon.addEventListener("abort", onAbandon);
     try {
-      return await Promise.race([work(), aborted.promise]);
+      const result = await Promise.race([work(), aborted.promise]);
+      if (signal.aborted && interruption.isDelayed) this.warn(interruptedTooLate);
+      return result;
     } finally {
       signal.removeEventListener("abort", onAbort);
+      abandon.removeEventListener("abort", onAbandon);
+      interruption.isDelayed = false;
       this.#progress?.end();
+      // The command's result or error is printed first.
+      if (signal.aborted) setImmediate(idle.resolve);
+      else idle.resolve();
     }
   }
 

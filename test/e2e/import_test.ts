@@ -195,12 +195,12 @@ describe("an ACL that differs from the JSON", () => {
     const command = "import -f /acl DIR/acl.json";
     const check = (flags = "") => run(`${command} --dry-run --exit-code ${flags}`, login);
     expect((await check()).out).toContain(
-      "to replace data  /acl/pw\n(protected: 3 bytes -> 7 bytes)\n" +
+      "to replace data  /acl/pw  (everybody can read it)\n(3 bytes -> 7 bytes)\n" +
         "to keep another ACL  /acl/pw  world:anyone:cdrwa, the source has auth::cdrwa\n",
     );
     expect((await check("--show-data")).out).toContain("+hunter2");
     expect((await run(command, login)).err).toMatch(
-      /^These znodes keep an ACL.*--acls.*: \/acl\/other, \/acl\/pw\n$/,
+      /^These znodes keep an ACL.*--acls.*: \/acl\/other, \/acl\/pw\nEverybody can read.*: \/acl\/pw\n$/,
     );
     expect([(await check()).code, (await check("--no-acls")).code]).toEqual([1, 0]);
     expect(await run(`${command} --acls`)).toMatchObject({
@@ -267,13 +267,6 @@ test.each(["digest:ci:hash:cdrwa,world:anyone:r", "world:everyone:r", "ip:localh
     }
   },
 );
-
-test("a dry run warns of a password in place of its hash", async () => {
-  writeFileSync(join(directory, "plain.json"), toJson({ acl: ["digest:ci:secret:cdrwa"] }));
-  const { out, err } = await runReported("import --dry-run /plain DIR/plain.json");
-  expect(err).toMatch(/lets nobody in.*: \/plain\n/);
-  expect(out + err).not.toContain("secret");
-});
 
 test("a large import says that it is not atomic and what it wrote, and a second run completes it", async () => {
   const large = "x".repeat(400_000);

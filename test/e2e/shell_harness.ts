@@ -66,7 +66,7 @@ export function useShellFixture(): ShellFixture {
 /** @returns The result without the lines of stderr that name what a command has changed. */
 export function withoutReport(finished: Finished): Finished {
   const done = "(?:created|deleted|data replaced|ACL replaced|counter advanced|written with the same data)";
-  const line = new RegExp(`^(?:${done}  .*|… and .* more changes?|\\d+ ${done}.*)\\n`, "gm");
+  const line = new RegExp(`^(?:${done}  .*|… and .* more changes?|Dry run on .*|\\d+ ${done}.*)\\n`, "gm");
   return { ...finished, err: finished.err.replace(line, "") };
 }
 

@@ -350,7 +350,7 @@ test("set -p, create --if-missing, ls -1, du and deleteall of several paths", as
   expect(await run(["-k"], { input: script })).toEqual({
     code: 1,
     out: "Created /du/b\na\nb\n10\t4\t/du\n7\t1\t/du/b\n3\t2\t/du/a\n/du/a\n/du/a/x\n/du/b\n",
-    err:
+    err: `Dry run on ${fixture.server.address}, without a chroot\n` +
       "Node does not exist: /du/nope\nFailed at line 8: deleteall /du/a/x /du/a /du/nope /du/b\n1 of 8 lines failed\n",
   });
   expect((await fixture.zk.getChildren("/du")).children).toEqual([]);

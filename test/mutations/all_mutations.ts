@@ -11,6 +11,7 @@ import { recipes } from "./recipes.ts";
 import { rest } from "./rest.ts";
 import { sessions } from "./sessions.ts";
 import { storage } from "./storage.ts";
+import { subtrees } from "./subtrees.ts";
 
 /** By area. */
 export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
@@ -25,5 +26,6 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   health,
   recipes,
   permissions,
+  subtrees,
   "ClickHouse": clickHouse,
 };

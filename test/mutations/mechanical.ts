@@ -47,7 +47,6 @@ const testsByPath: Readonly<Record<string, readonly string[]>> = {
   "cli/lib/subtrees/": [
     "test/unit/cli/lib/subtrees/",
     "test/unit/cli/shell/",
-    "test/e2e/restore_subtree_test.ts",
     "test/e2e/plan_properties_test.ts",
     "test/e2e/import_test.ts",
     "test/e2e/shell_subtree_test.ts",

@@ -14,7 +14,7 @@ export const testMsMax = 300_000;
 const seedsMsMax = 120_000;
 
 /** These run the commands from the sources. Their executable is only a server, so any build will do. */
-const testsInOneProcess = ["test/e2e/plan_properties_test.ts", "test/e2e/restore_subtree_test.ts"];
+const testsInOneProcess = ["test/e2e/plan_properties_test.ts"];
 
 /** The kinds of seeds, by their names as tests. */
 export const seedOptions = new Map<string, SeedOptions>([

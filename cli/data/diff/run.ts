@@ -1,9 +1,9 @@
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { LineOutput } from "../../lib/kit/output.ts";
-import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
+import { dataExcerpt, describeData } from "../../lib/kit/text/data_excerpt.ts";
 import { showText, toBase64 } from "../../lib/kit/text/show.ts";
 import { showAclChange } from "../../lib/subtrees/acls.ts";
-import { diffData, diffSizes, excerptData, fitsExcerpt } from "../../lib/subtrees/text_diff.ts";
+import { diffData, diffSizes, fitsExcerpt } from "../../lib/subtrees/text_diff.ts";
 import type { Difference, ZnodeState } from "./compare_trees.ts";
 import { findDifferences, type FoundDifference } from "./find_differences.ts";
 import type { SideFlags } from "./load_side.ts";
@@ -44,7 +44,7 @@ export function formatDifference(difference: FoundDifference, showsData: boolean
   let diff: string[] = [];
   if (before === null || after === null) {
     const { data, isEphemeral } = (before ?? after)!;
-    parts.push(isEphemeral ? "(ephemeral)" : "", excerptData(data, isShown));
+    parts.push(isEphemeral ? "(ephemeral)" : "", describeData(data, isShown));
   } else {
     if (hasOtherData) {
       const both = [before.data, after.data] as const;

@@ -37,8 +37,9 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
       }`,
     );
   }
+  const servers = await serversOf(flags);
   // The backup has the paths of the server.
-  const { chroot } = readConnectionString(await serversOf(flags));
+  const { chroot } = readConnectionString(servers);
   // Read before the session is opened, which could expire meanwhile.
   const { tree } = readExactBackup(file);
   const oldPath = withChroot(chroot, path);
@@ -47,7 +48,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   }
   const client = await openFlagged(flags);
   try {
-    await restorePath(client, tree, { path, to }, {
+    await restorePath(client, tree, { servers, path, to }, {
       existing: flags.missing ? "keep" : "replace",
       deleteOthers: flags.delete === true,
     }, flags);

@@ -39,7 +39,7 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   if (znodeOf(tree, top, "") === null) throw ephemeral(oldPath);
   const client = await openFlagged(flags);
   try {
-    await restorePath(client, tree, { path, to }, { existing: "keep" }, flags);
+    await restorePath(client, tree, { servers, path, to }, { existing: "keep" }, flags);
   } finally {
     await client.close();
   }

@@ -126,8 +126,9 @@ export function failureOf(error: unknown): Failure {
 function plainFailureOf(error: unknown): Failure {
   if (error instanceof CliError) {
     const { message, code, path, sentence } = error;
+    const [firstLine] = sentence.split("\n");
     return {
-      message: sentence === message ? message : `${sentence.split("\n")[0]}\n${message}`,
+      message: message.split("\n")[0] === firstLine ? message : `${firstLine}\n${message}`,
       exitCode: error.exitCode,
       json: { code, path, message: sentence },
     };

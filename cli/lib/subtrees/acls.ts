@@ -2,6 +2,7 @@
 import { type Acl, type NodeAcl, openAcl, Perms, type ZooKeeper } from "../../../mod.ts";
 import { hasUserAndHash } from "../../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../../src/auth/ip_auth.ts";
+import { impossibleId } from "../../../src/protocol/acl.ts";
 import { hasHiddenHash, permsText } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Logins } from "./logins.ts";
@@ -78,6 +79,31 @@ export function showAclChange(
 ): string {
   const [old, now] = [before, after].map((acl) => showAcl(acl, showsHashes));
   return `${old}${separator}${now}${old === now ? " (another password)" : ""}`;
+}
+
+export const hiddenHashProblem = "has x in place of a password's hash: export it with the permission a";
+
+/**
+ * Servers accept an entry that no client can match, such as a password in place of its hash. That is refused
+ * if the entry is new in the ACL of a znode that exists, or if only a super user could correct it.
+ *
+ * @param oldAcl Absent for a new znode.
+ * @returns What is wrong, to follow "The ACL"; undefined if nothing is. It never has the id.
+ */
+export function findLockout(acl: readonly Acl[], oldAcl?: readonly Acl[]): string | undefined {
+  if (acl.length > 0 && acl.every(({ perms }) => perms === 0)) {
+    return "lets nobody in: no entry has a permission";
+  }
+  const hasAdmin = acl.some((entry) =>
+    (entry.perms & Perms.admin) !== 0 && impossibleId(entry) === undefined
+  );
+  const wrong = acl.find((entry) =>
+    impossibleId(entry) !== undefined && (!hasAdmin || oldAcl?.every(({ id }) => id !== entry.id))
+  );
+  if (wrong === undefined) return undefined;
+  return hasHiddenHash([wrong])
+    ? hiddenHashProblem
+    : `has an entry that lets nobody in: ${impossibleId(wrong)}`;
 }
 
 /** @returns The form that every server demands of this entry, if the entry does not have it. */

@@ -4,175 +4,216 @@
  * A batch is sent only after the one before it has succeeded. So what a failed run has written is a prefix of
  * the plan, and a new plan has the rest.
  *
- * A multi cannot set an ACL. So each ACL that changes is set before the multi of its batch, to one that is
- * safe for both the old and the new data and that this client can take back. The final ACL follows later.
+ * A multi cannot set an ACL, so a batch has three steps:
+ *
+ * 1. Each ACL that changes gets an interim ACL, which is safe for both the old and the new data and which
+ *    this client can take back. If the data changes too, it locks out the znode's readers.
+ * 2. The multi is committed.
+ * 3. The final ACLs are set. Parents keep entries for this client until the whole plan is written.
+ *
+ * A failure or an interruption before step 2 brings the old ACLs back. After it, step 3 is finished first. If
+ * the fate of the multi is unknown, neither ACL is safe, and the error names the znodes that stay locked.
  */
-import { type Acl, MultiError, type Transaction, ZkError, type ZooKeeper } from "../../../mod.ts";
+import { MultiError, type Transaction, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { isFateUnknown } from "../kit/error_text.ts";
-import { interrupted } from "../kit/errors.ts";
+import { CliError, interrupted } from "../kit/errors.ts";
 import { LimitedParents } from "./limited_parents.ts";
 import type { PendingWrites } from "./pending_writes.ts";
-import {
-  type AclChange,
-  type Change,
-  checkPlan,
-  isInMulti,
-  makeCreateOptions,
-  measureChange,
-  type Plan,
-} from "./plan.ts";
+import { type Change, checkPlan, isInMulti, makeCreateOptions, measureChange, type Plan } from "./plan.ts";
 import { advanceCounters, type Counter } from "./sequence_counters.ts";
-import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
+import { type LeftAcls, TemporaryAcls } from "./temporary_acls.ts";
 import { multiBytesMax } from "./write_sizes.ts";
 
-/** A batch is written to its end, so that no ACL stays half changed. */
 const neverAborted = new AbortController().signal;
 
-/** A plan was not written to its end. */
+/** How far an apply has come. */
+export interface ApplyState extends LeftAcls {
+  /** How many of the plan's changes are committed. If all are, counters and ACLs may not be final. */
+  readonly done: number;
+  /** The changes that `onWritten` has received. */
+  readonly written: readonly Change[];
+  /** True if the last multi was sent, and has no reply. */
+  readonly isMultiUnanswered: boolean;
+}
+
+/** A plan was not written to its end. `explain_apply.ts` has the message for the user. */
 export class ApplyError extends Error {
   override name = "ApplyError";
-  /** How many of the plan's changes are done. If all are, sequence counters and ACLs may not be final. */
-  readonly done: number;
-  /** What the server refused, or why the request has no reply. */
-  readonly refusal: ZkError;
-  /** Znodes of the failed batch that may have neither their old ACL nor the new one. */
-  readonly interimAcls: readonly string[];
+  /** What the server refused, or why the request has no reply. Null after an interruption. */
+  readonly refusal: ZkError | null;
+  readonly plan: Plan;
+  readonly state: ApplyState;
 
-  constructor(done: number, cause: ZkError, interimAcls: readonly string[] = []) {
+  constructor(cause: ZkError | CliError, plan: Plan, state: ApplyState) {
     super(cause.message, { cause });
-    this.done = done;
-    this.refusal = cause instanceof MultiError ? cause.cause : cause;
-    this.interimAcls = interimAcls;
+    this.refusal = cause instanceof MultiError ? cause.cause : cause instanceof ZkError ? cause : null;
+    this.plan = plan;
+    this.state = state;
   }
 }
 
 export interface ApplyOptions {
+  /** Stops the apply once the current batch is finished or undone. */
   readonly signal: AbortSignal;
+  /** Stops it at once, after `signal`. */
+  readonly abandon?: AbortSignal;
+  /** Takes changes that are complete. That of an ACL is complete when the final ACL is set. */
+  readonly onWritten?: (changes: readonly Change[]) => void;
   /** Takes a sentence about what the result lacks. */
   readonly onLoss?: (sentence: string) => void;
   readonly onAdvanced?: (counter: Counter) => void;
 }
 
-/**
- * @returns Each batch, once it is written. The caller must consume them to the end.
- * @throws {ApplyError} @throws {CliError} The plan was refused, or the apply interrupted.
- */
-export async function* applyPlan(
-  client: ZooKeeper,
-  plan: Plan,
-  options: ApplyOptions,
-): AsyncGenerator<readonly Change[], void, void> {
-  let done = 0;
-  const interim = new Set<AclChange>();
-  try {
+/** @throws {ApplyError} @throws {CliError} The plan was refused before its first write. */
+export function applyPlan(client: ZooKeeper, plan: Plan, options: ApplyOptions): Promise<void> {
+  const apply = new Apply(client, plan, options);
+  return apply.run(async () => {
     await checkPlan(client, plan);
-    for (const batch of plan.batches) {
-      if (options.signal.aborted) throw interrupted();
-      const aclChanges = batch.filter((change): change is AclChange => change.action === "setAcl");
-      await setInterimAcls(client, plan, aclChanges, interim);
-      if (batch.some(isInMulti)) {
-        const multi = client.multi();
-        await addChanges(multi, plan, batch, plan.batches.length === 1 && needsChecks(plan, 0));
-        await multi.commit();
-      }
-      interim.clear();
-      done += batch.length;
-      yield batch;
-      await setAclsOfNewData(client, plan, aclChanges);
-    }
-  } catch (error) {
-    if (!(error instanceof ZkError)) throw error;
-    // The old ACL must not come back if the new data may be there.
-    if (!isFateUnknown(error)) await restoreAcls(client, interim);
-    throw new ApplyError(done, error, [...interim].map(({ path }) => path));
-  }
-  await finishPlan(client, plan, options);
+    for (const batch of plan.batches) await apply.writeBatch(batch);
+  });
 }
 
 /**
- * Adds a plan that replaces no ACL to a transaction. Call {@link finishPlan} after its commit.
+ * Adds a plan that replaces no ACL to a transaction.
  *
+ * @returns What to call after the commit. It may throw an {@link ApplyError}.
  * @throws {CliError} The plan was refused. @throws {ZkError}
  */
-export async function joinTransaction(client: ZooKeeper, plan: Plan, multi: PendingWrites): Promise<void> {
-  await checkPlan(client, plan);
-  for (const change of plan.changes) {
-    if (change.action === "setAcl") plan.parents.limitLater(change.path, change.znode.acl, change.aclVersion);
-  }
-  await addChanges(multi, plan, plan.changes, needsChecks(plan, (await multi.measure()).txnBytes));
-}
-
-/** Advances the sequence counters, and gives the parents their final ACLs. @throws {ApplyError} */
-export async function finishPlan(
+export async function joinTransaction(
   client: ZooKeeper,
   plan: Plan,
-  { signal, onLoss, onAdvanced = () => {} }: ApplyOptions,
-): Promise<void> {
-  try {
-    for (const loss of await advanceCounters(client, plan.counters, signal, onAdvanced)) onLoss?.(loss);
-    await plan.parents.limit(signal);
-  } catch (error) {
-    throw error instanceof ZkError ? new ApplyError(plan.changes.length, error) : error;
+  multi: PendingWrites,
+): Promise<(options: ApplyOptions) => Promise<void>> {
+  await checkPlan(client, plan);
+  const withChecks = needsChecks(plan, (await multi.measure()).txnBytes);
+  const extended = await addChanges(multi, plan, plan.changes, withChecks);
+  return (options) => {
+    const apply = new Apply(client, plan, options);
+    return apply.run(() => apply.finishBatch(plan.changes, extended));
+  };
+}
+
+class Apply {
+  readonly #client: ZooKeeper;
+  readonly #plan: Plan;
+  readonly #options: ApplyOptions;
+  readonly #abandon: AbortSignal;
+  readonly #acls: TemporaryAcls;
+  readonly #written: Change[] = [];
+  /** Committed changes that wait for their final ACL, or for the end of their batch. */
+  #unreported: Change[] = [];
+  #done = 0;
+  /** A reply may still come after an abandonment, but nothing is reported after the error. */
+  #hasStopped = false;
+  #step: "interimAcls" | "multi" | "finalAcls" = "interimAcls";
+  /** The parents that the multi in flight creates with entries for this client. */
+  #newParents: readonly Change[] = [];
+
+  constructor(client: ZooKeeper, plan: Plan, options: ApplyOptions) {
+    this.#client = client;
+    this.#plan = plan;
+    this.#options = options;
+    this.#abandon = options.abandon ?? neverAborted;
+    this.#acls = new TemporaryAcls(client, plan.parents, this.#abandon);
+  }
+
+  /** Writes the batches, advances the sequence counters, and gives the parents their final ACLs. */
+  async run(writeBatches: () => Promise<void>): Promise<void> {
+    try {
+      await this.#unlessAbandoned(writeBatches().then(() => this.#finishPlan()));
+    } catch (error) {
+      const isInterruption = error instanceof CliError && error.code === interrupted().code;
+      if (!(error instanceof ZkError) && !isInterruption) throw error;
+      // What this cannot clean up is named in the error.
+      await this.#unlessAbandoned(this.#cleanUp()).catch(() => {});
+      throw new ApplyError(error, this.#plan, this.#stop());
+    }
+    this.#report();
+  }
+
+  async writeBatch(batch: readonly Change[]): Promise<void> {
+    const { signal } = this.#options;
+    const multi = this.#client.multi();
+    const withChecks = this.#plan.batches.length === 1 && needsChecks(this.#plan, 0);
+    const newParents = await addChanges(multi, this.#plan, batch, withChecks);
+    this.#step = "interimAcls";
+    await this.#acls.setInterim(batch, signal);
+    if (signal.aborted) throw interrupted();
+    if (batch.some(isInMulti)) {
+      [this.#step, this.#newParents] = ["multi", newParents];
+      await multi.commit().catch((error: unknown) => {
+        // The old ACLs must not come back if the new data may be there.
+        if (!isFateUnknown(error)) this.#step = "interimAcls";
+        throw error;
+      });
+    }
+    await this.finishBatch(batch, newParents);
+  }
+
+  async finishBatch(batch: readonly Change[], newParents: readonly Change[]): Promise<void> {
+    this.#step = "finalAcls";
+    this.#done += batch.length;
+    this.#unreported = this.#unreported.concat(batch);
+    await this.#acls.setFinal(batch, newParents);
+    this.#report();
+  }
+
+  /** The first signal does not stop this: after a move, no second run could do it. */
+  async #finishPlan(): Promise<void> {
+    const { onLoss, onAdvanced = () => {} } = this.#options;
+    for (const loss of await advanceCounters(this.#client, this.#plan.counters, this.#abandon, onAdvanced)) {
+      onLoss?.(loss);
+    }
+    await this.#acls.limitParents();
+  }
+
+  async #cleanUp(): Promise<void> {
+    if (this.#step === "interimAcls") await this.#acls.restoreOld();
+    if (this.#step !== "multi") await this.#acls.limitUnneeded(this.#plan.changes.slice(0, this.#done));
+  }
+
+  #stop(): ApplyState {
+    this.#report();
+    this.#hasStopped = true;
+    const isMultiUnanswered = this.#step === "multi";
+    const left = this.#acls.listLeft(isMultiUnanswered ? this.#newParents : []);
+    return { ...left, done: this.#done, written: this.#written, isMultiUnanswered };
+  }
+
+  #report(): void {
+    const { complete = [], waiting = [] } = Object.groupBy(
+      this.#unreported,
+      (change) => change.action !== "setAcl" || this.#acls.isFinal(change) ? "complete" : "waiting",
+    );
+    this.#unreported = waiting;
+    for (const change of complete) this.#written.push(change);
+    if (complete.length > 0 && !this.#hasStopped) this.#options.onWritten?.(complete);
+  }
+
+  #unlessAbandoned(work: Promise<void>): Promise<void> {
+    const abandon = this.#abandon;
+    const { promise, reject } = Promise.withResolvers<never>();
+    const onAbort = () => reject(interrupted());
+    if (abandon.aborted) onAbort();
+    abandon.addEventListener("abort", onAbort);
+    return Promise.race([work, promise]).finally(() => abandon.removeEventListener("abort", onAbort));
   }
 }
 
-/** @param interim Gets each change whose ACL was set, or may have been. */
-async function setInterimAcls(
-  client: ZooKeeper,
-  { parents }: Plan,
-  changes: readonly AclChange[],
-  interim: Set<AclChange>,
-): Promise<void> {
-  const errors: unknown[] = [];
-  await forEachPipelined(changes, walkRequestsMax, neverAborted, async (change) => {
-    const { path, znode, oldAcl, aclVersion, hasNewData, isUnfinished } = change;
-    if (errors.length > 0) return;
-    if (isUnfinished) return parents.limitLater(path, znode.acl, aclVersion);
-    // The readers of the old data must not see the new data, nor the other way round.
-    const acl =
-      await (hasNewData ? parents.between(oldAcl, znode.acl) : parents.open(path, znode.acl, aclVersion + 1));
-    interim.add(change);
-    // The other requests in flight are awaited, so that all can be taken back.
-    await client.setAcl(path, acl, aclVersion).catch((error: unknown) => {
-      errors.push(error);
-      if (!isFateUnknown(error)) interim.delete(change);
-    });
-  });
-  if (errors.length > 0) throw errors[0];
-}
-
-function setAclsOfNewData(
-  client: ZooKeeper,
-  { parents }: Plan,
-  changes: readonly AclChange[],
-): Promise<void> {
-  const withData = changes.filter(({ hasNewData, isUnfinished }) => hasNewData && !isUnfinished);
-  return forEachPipelined(withData, walkRequestsMax, neverAborted, async (change) => {
-    const { path, znode, isParent, aclVersion } = change;
-    const acl: readonly Acl[] = isParent ? await parents.open(path, znode.acl, aclVersion + 2) : znode.acl;
-    await client.setAcl(path, acl, aclVersion + 1);
-  });
-}
-
-/** Takes the ACLs of a failed batch back. Those for which that fails stay in `interim`. */
-function restoreAcls(client: ZooKeeper, interim: Set<AclChange>): Promise<void> {
-  return forEachPipelined([...interim], walkRequestsMax, neverAborted, async (change) => {
-    await client.setAcl(change.path, change.oldAcl, change.aclVersion + 1)
-      .then(() => interim.delete(change), () => {});
-  });
-}
-
+/** @returns The creates of parents that get entries for this client. */
 async function addChanges(
   multi: Transaction,
   { parents }: Plan,
   changes: readonly Change[],
   withChecks: boolean,
-): Promise<void> {
+): Promise<Change[]> {
+  const extended: Change[] = [];
   for (const change of changes) {
     const { action, path } = change;
     if (action === "create") {
       const { znode } = change;
-      const acl = LimitedParents.needsEntries(change) ? await parents.open(path, znode.acl, 0) : znode.acl;
+      const acl = LimitedParents.needsEntries(change) ? await parents.extend(znode.acl) : znode.acl;
+      if (acl !== znode.acl) extended.push(change);
       multi.create(path, znode.data, makeCreateOptions(znode, acl));
     } else if (action === "setData" || action === "rewrite") {
       // The source's data would turn null data into empty data, which a directory cannot tell apart.
@@ -184,6 +225,7 @@ async function addChanges(
       multi.check(path, change.version);
     }
   }
+  return extended;
 }
 
 /**

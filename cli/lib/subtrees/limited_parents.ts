@@ -10,10 +10,11 @@
  */
 import { type Acl, NoAuthError, Perms, type ZooKeeper } from "../../../mod.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
+import { hasHiddenHash } from "../kit/text/acl_text.ts";
 import { isAuthEntry } from "./acls.ts";
 import { type Logins, readLogins } from "./logins.ts";
 import { ownLogin, ownUser } from "./own_login.ts";
-import { forEachPipelined, walkRequestsMax, type ZnodeContent } from "./subtree.ts";
+import type { ZnodeContent } from "./subtree.ts";
 
 /**
  * Each login gets one entry for each of these sets of permissions. The split is unusual, so a later call
@@ -25,22 +26,22 @@ const addedPerms: readonly number[] = [Perms.create | Perms.delete | Perms.write
 const ownEntries: readonly Acl[] = addedPerms.map((perms) => ({ scheme: "auth", id: "", perms }));
 
 /** No password has this hash. An ACL without entries is refused. */
-const forNobody: Acl = { scheme: "digest", id: "nobody:nobody", perms: Perms.admin };
+const forNobody: Acl = { scheme: "digest", id: `nobody:${"A".repeat(27)}=`, perms: Perms.admin };
 
 /** What it takes to advance the sequence counter of a znode. */
 const counterPerms = Perms.create | Perms.delete | Perms.read;
 
-interface LimitedParent {
-  readonly path: string;
-  readonly acl: readonly Acl[];
-  /** Version of the ACL with the additional entries. */
-  readonly version: number;
+/** A server checks the ids of these schemes as `findMissedForm` does. It may not know any other scheme. */
+const checkedSchemes: readonly (string | null)[] = ["world", "digest", "ip", "auth"];
+
+interface Source {
+  readonly znode: ZnodeContent;
+  readonly isParent: boolean;
 }
 
-/** The parents that have additional entries for now. */
+/** Makes and recognises the ACLs with additional entries. */
 export class LimitedParents {
   readonly #client: ZooKeeper;
-  readonly #parents: LimitedParent[] = [];
   #logins: Promise<Logins> | undefined;
   /** Whether an ACL limits this client. If so, it has a login. */
   #isLimited: Promise<boolean> | undefined;
@@ -52,27 +53,18 @@ export class LimitedParents {
   }
 
   /** True if a new znode needs the additional entries, so that this client can create its children. */
-  static needsEntries(
-    { znode, isParent }: { readonly znode: ZnodeContent; readonly isParent: boolean },
-  ): boolean {
+  static needsEntries({ znode, isParent }: Source): boolean {
     return isParent && !allows(znode.acl, znode.sequence === undefined ? Perms.create : counterPerms);
   }
 
-  /**
-   * Call it before an ACL is written that may shut this client out.
-   *
-   * @param version The version that the ACL will have.
-   * @returns The ACL to write for now.
-   */
-  async open(path: string, acl: readonly Acl[], version: number): Promise<readonly Acl[]> {
-    if (allows(acl, Perms.all) || !await this.#logIn()) return acl;
-    this.limitLater(path, acl, version);
-    return withOwnEntries(acl);
+  /** True if the additional entries name {@link ownLogin}. */
+  get hasOwnLogin(): boolean {
+    return this.#hasOwnLogin;
   }
 
-  /** Takes a znode that has the additional entries, and the ACL that {@link limit} gives it. */
-  limitLater(path: string, acl: readonly Acl[], version: number): void {
-    this.#parents.push({ path, acl, version });
+  /** @returns The ACL with the additional entries; the same object if it cannot shut this client out. */
+  async extend(acl: readonly Acl[]): Promise<readonly Acl[]> {
+    return allows(acl, Perms.all) || !await this.#logIn() ? acl : withOwnEntries(acl);
   }
 
   /**
@@ -83,23 +75,43 @@ export class LimitedParents {
     const both = [
       ...after.filter((entry) => letsRead(before, entry)),
       ...before.filter((entry) => letsRead(after, entry)),
+      // If the server will refuse the final ACL, it must refuse this one, before the data is written.
+      ...after.filter(({ scheme }) => !checkedSchemes.includes(scheme)).map((entry) => ({
+        ...entry,
+        perms: 0,
+      })),
     ];
     return [...both, ...(await this.#logIn() ? ownEntries : [forNobody])];
   }
 
   /**
-   * Removes the additional entries, those of the topmost parent last. After an interruption a later call can
-   * then still list that parent, and knows that any subtree closed to it is complete.
+   * True if this client can read these znodes under their final ACLs, and create and delete their children.
+   *
+   * @param extendedPath A znode with the additional entries. Only they tell the ids of this client.
    */
-  async limit(signal: AbortSignal): Promise<void> {
-    await forEachPipelined(
-      this.#parents.toReversed(),
-      walkRequestsMax,
-      signal,
-      async ({ path, acl, version }) => {
-        await this.#client.setAcl(path, acl, version);
-      },
+  async keepsAccess(extendedPath: string, sources: readonly Source[]): Promise<boolean> {
+    const ids = listOwnEntries((await this.#client.getAcl(extendedPath)).acl);
+    return sources.every(({ znode, isParent }) =>
+      allows(znode.acl, isParent ? counterPerms : Perms.read, ids)
     );
+  }
+
+  /**
+   * True if an apply with a login of this client was interrupted. A server tells a client its user name but
+   * not its hash. So the proof is an ACL in which only the ids of the additional entries can have let it in.
+   *
+   * @param acls Those that this client could read.
+   */
+  async findsOwnEntries(acls: readonly (readonly Acl[])[]): Promise<boolean> {
+    const ids = new Set(
+      acls.filter((acl) => !hasHiddenHash(acl)).flatMap(listOwnEntries).map(({ id }) => id),
+    );
+    if (ids.size === 0) return false;
+    const logins = await this.#readLogins();
+    const mayLetIn = ({ scheme, id }: Acl) =>
+      scheme === "world" || scheme === "ip" ||
+      (logins?.some((login) => login.scheme === scheme && `${id}:`.startsWith(`${login.user}:`)) ?? true);
+    return acls.some((acl) => acl.every((entry) => ids.has(entry.id) || !mayLetIn(entry)));
   }
 
   /** @returns The logins that the user has given this client. */
@@ -171,6 +183,10 @@ export function withoutOwnEntries(acl: readonly Acl[]): readonly Acl[] {
   return first > 0 && acl.slice(first).every((entry) => isOwnEntry(acl, entry)) ? acl.slice(0, first) : acl;
 }
 
+function listOwnEntries(acl: readonly Acl[]): Acl[] {
+  return acl.filter((entry) => isOwnEntry(acl, entry));
+}
+
 function isOwnEntry(acl: readonly Acl[], { id, perms: own }: Acl): boolean {
   return addedPerms.includes(own) &&
     addedPerms.every((perms) => acl.some((entry) => entry.id === id && entry.perms === perms));
@@ -184,9 +200,14 @@ function letsRead(acl: readonly Acl[], { scheme, id }: Acl): boolean {
   );
 }
 
-/** @returns True if the client that writes this ACL is sure to have all these permissions. */
-function allows(acl: readonly Acl[], needed: number): boolean {
+/**
+ * @param ids Those that the client is known to have.
+ * @returns True if the client that writes this ACL is sure to have all these permissions.
+ */
+function allows(acl: readonly Acl[], needed: number, ids: readonly Acl[] = []): boolean {
   return acl.some((entry) =>
-    (entry.scheme === "world" || isAuthEntry(entry)) && (entry.perms & needed) === needed
+    (entry.perms & needed) === needed &&
+    (entry.scheme === "world" || isAuthEntry(entry) ||
+      ids.some(({ scheme, id }) => scheme === entry.scheme && id === entry.id))
   );
 }

@@ -8,7 +8,7 @@ import { checkRequestSize } from "../kit/connect/large_requests.ts";
 import { type CliError, failure } from "../kit/errors.ts";
 import { hasHiddenHash } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
-import { findMissedForm, isAuthEntry } from "./acls.ts";
+import { findMissedForm, hiddenHashProblem, isAuthEntry } from "./acls.ts";
 import { LimitedParents, withOwnEntries } from "./limited_parents.ts";
 import type { TargetZnode } from "./pending_writes.ts";
 import { type Counter, planCounters } from "./sequence_counters.ts";
@@ -63,6 +63,8 @@ export interface Plan {
   readonly counters: readonly Counter[];
   /** Sentences about what the result will lack. */
   readonly warnings: readonly string[];
+  /** The znodes whose data may be a secret, and that everybody will be able to read. */
+  readonly exposed?: ReadonlyMap<string, unknown>;
   /** Present if the plan cannot be written. Its size is left to {@link checkPlan}. */
   readonly refusal?: CliError;
   /** The write that needs the largest `jute.maxbuffer`. */
@@ -121,7 +123,7 @@ export async function completePlan(
   const { changes } = draft;
   const hasAuthEntries = changes.some((change) => findLargestAcl(change)?.some(isAuthEntry));
   const sizes = new WriteSizes(client, hasAuthEntries ? await parents.predictLogins() : []);
-  const refusal = draft.refusal ?? await findUnusableAcl(changes, parents);
+  const refusal = await findUnusableAcl(changes, parents) ?? draft.refusal;
   let largest = { bytes: 0, path: "" };
   const lengths = changes.map((change) => {
     const size = measureChange(change, sizes);
@@ -137,13 +139,18 @@ export function findWrittenAcl(change: Change): readonly Acl[] {
   return change.action === "create" || change.action === "setAcl" ? change.znode.acl : [];
 }
 
+export function refuseAcl({ path }: Change, problem: string): CliError {
+  return failure(`The ACL for ${showText(path)} ${problem}. Nothing was written`, {
+    code: "INVALIDACL",
+    path,
+  });
+}
+
 async function findUnusableAcl(changes: readonly Change[], parents: LimitedParents) {
-  const refuse = ({ path }: Change, problem: string) =>
-    failure(`The ACL for ${showText(path)} ${problem}. Nothing was written`, { code: "INVALIDACL", path });
   for (const change of changes) {
     const form = findWrittenAcl(change).map(findMissedForm).find((each) => each !== undefined);
     if (form !== undefined) {
-      return refuse(
+      return refuseAcl(
         change,
         `has an entry that is not ${form}. Each entry is a text of its own, without commas`,
       );
@@ -151,11 +158,11 @@ async function findUnusableAcl(changes: readonly Change[], parents: LimitedParen
   }
   const hidden = changes.find((change) => change.action === "setAcl" && hasHiddenHash(change.znode.acl));
   if (hidden !== undefined) {
-    return refuse(hidden, "has x in place of a password's hash: export it with the permission a");
+    return refuseAcl(hidden, hiddenHashProblem);
   }
   const withAuth = changes.find((change) => findWrittenAcl(change).some(isAuthEntry));
   return withAuth !== undefined && (await parents.readUsers())?.length === 0
-    ? refuse(withAuth, "has an auth entry, which needs a login: --auth digest:user:password")
+    ? refuseAcl(withAuth, "has an auth entry, which needs a login: --auth digest:user:password")
     : undefined;
 }
 

@@ -8,7 +8,8 @@ import { type CliError, failure, wrongUsage } from "../kit/errors.ts";
 import { isServersOwn } from "../kit/explain_refusal.ts";
 import { hasHiddenHash, isOpenAcl } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
-import { fetchAcl, findMissedForm, isAuthEntry, isSameAcl } from "./acls.ts";
+import { fetchAcl, findLockout, findMissedForm, isAuthEntry, isSameAcl } from "./acls.ts";
+import { type Exposure, exposures, findExposed } from "./exposed_data.ts";
 import { hasOwnEntries, LimitedParents, withoutOwnEntries } from "./limited_parents.ts";
 import type { Logins } from "./logins.ts";
 import { newZnode, type PendingWrites, type TargetZnode, toTargetZnode } from "./pending_writes.ts";
@@ -19,6 +20,7 @@ import {
   placeAll,
   type Plan,
   planCreate,
+  refuseAcl,
   type SourceZnode,
 } from "./plan.ts";
 import { listSome } from "./plan_text.ts";
@@ -61,6 +63,8 @@ export interface PlanOptions {
    * missing parents of the target are created.
    */
   readonly isDirectory?: boolean;
+  /** Refuse an ACL that lets nobody in. A copy of what servers had gets only a warning. */
+  readonly refusesLockout?: boolean;
   /** Read the data and ACLs of what the plan replaces or deletes, to show them. */
   readonly isShown?: boolean;
   /** Earlier operations of the transaction that the plan will join. */
@@ -99,6 +103,9 @@ class Planner {
   readonly #childless = new Set<string>();
   /** Znodes whose ACL this session may not see in full. */
   readonly #hiddenAcls: string[] = [];
+  /** Znodes of the source that this session may not read. An interrupted run may have completed them. */
+  readonly #closed = new Map<string, NoAuthError>();
+  readonly #readAcls: (readonly Acl[])[] = [];
   #batches: ReadBatches | null = null;
   #users: Logins = null;
   /** Children that the Stats of the target count, less those that were compared. */
@@ -115,20 +122,23 @@ class Planner {
   }
 
   async plan(znodes: readonly ZnodeContent[]): Promise<Plan> {
-    const { deleteOthers, acls } = this.#options;
+    const { deleteOthers, acls, signal } = this.#options;
     const sources = placeAll(this.#target, znodes).filter(({ path }) => !this.#isSpared(path));
     this.#batches = batchesFor(this.#client, sources.length);
     // Before any other read is in flight.
     if (znodes.some(({ acl }) => acl.some(isAuthEntry))) this.#users = await this.#parents.readUsers();
     let changes = await this.#listChanges(sources);
     if (deleteOthers) this.#refuseEmptySource(znodes, changes);
+    const refusal = this.#findChildOfEphemeral(changes) ?? this.#findLockout(changes);
     if (acls === "inherit") changes = await this.#inheritAcls(changes);
     const { counters, warnings } = planCounters(sources, changes, this.#foundParents);
+    const exposed = await findExposed(sources, changes, (path) => this.#peekAcl(path), signal);
     return await completePlan(this.#client, {
       changes,
       counters,
-      warnings: [...this.#listWarnings(changes), ...warnings],
-      refusal: this.#findChildOfEphemeral(changes),
+      exposed,
+      warnings: [...this.#listWarnings(changes, exposed, refusal !== undefined), ...warnings],
+      refusal,
     }, this.#parents);
   }
 
@@ -143,11 +153,28 @@ class Planner {
     if (existing === "refuse") throw errorOf(ErrorCode.nodeExists, { op: "create", path: target });
     const compared = new Array<Change[]>(sources.length);
     await forEachPipelined([...sources.keys()], 2 * walkRequestsMax, signal, async (at) => {
-      compared[at] = await this.#compare(sources[at]);
+      const { path } = sources[at];
+      compared[at] = await this.#compare(sources[at]).catch((error: unknown) => {
+        if (!(error instanceof NoAuthError) || this.#options.acls !== "replace") throw error;
+        this.#closed.set(path, error);
+        return [{ action: "keep", path }];
+      });
       this.#options.onCompared?.(++this.#compared);
     });
+    await this.#refuseClosed();
     const hasOthers = this.#options.pending !== undefined || this.#unmatchedChildren !== 0;
     return compared.flat().concat(deleteOthers && hasOthers ? await this.#planDeletes(sources) : []);
+  }
+
+  /**
+   * An interrupted run could read all znodes with this login, so it has completed those that are closed now.
+   * They must not keep this run from repairing the others.
+   *
+   * @throws {NoAuthError} Nothing shows such a run.
+   */
+  async #refuseClosed(): Promise<void> {
+    const [refusal] = this.#closed.values();
+    if (refusal !== undefined && !await this.#parents.findsOwnEntries(this.#readAcls)) throw refusal;
   }
 
   /** An empty source is usually a wrong directory, or a volume that was not mounted. */
@@ -176,7 +203,22 @@ class Planner {
     );
   }
 
-  #listWarnings(changes: readonly Change[]): string[] {
+  #findLockout(changes: readonly Change[]): CliError | undefined {
+    for (const change of this.#options.refusesLockout ? changes : []) {
+      const problem = findLockout(
+        findWrittenAcl(change),
+        change.action === "setAcl" ? change.oldAcl : undefined,
+      );
+      if (problem !== undefined) return refuseAcl(change, problem);
+    }
+  }
+
+  #listWarnings(
+    changes: readonly Change[],
+    exposed: ReadonlyMap<string, Exposure>,
+    isRefused: boolean,
+  ): string[] {
+    const byExposure = Map.groupBy(exposed.keys(), (path) => exposed.get(path)!);
     const listKept = (kind: string) =>
       changes.filter((change) => (change.action === "keep" ? change.reason : change.action) === kind)
         .map(({ path }) => path);
@@ -186,8 +228,17 @@ class Planner {
       "These znodes keep an ACL that differs from the source; --acls applies it, --no-acls ignores it":
         listKept("keepAcl"),
       "ACLs not compared in full, as that needs the permission a": this.#hiddenAcls.sort(),
+      "Not compared, as this login may not read them; the interrupted run has completed them": [
+        ...this.#closed.keys(),
+      ].sort(),
       'These ACLs have an entry that lets nobody in. A digest needs the hash that "zoon shell digest" prints':
-        changes.filter((change) => findWrittenAcl(change).some(letsNobodyIn)).map(({ path }) => path),
+        changes.filter((change) => !isRefused && findWrittenAcl(change).some(letsNobodyIn)).map(({ path }) =>
+          path
+        ),
+      ...Object.fromEntries([...byExposure].map(([kind, paths]) => [
+        `Everybody can read the data of these znodes, since ${exposures[kind]}`,
+        paths,
+      ])),
     }).filter(([, paths]) => paths.length > 0).map(([text, paths]) => `${text}: ${listSome(paths)}`);
   }
 
@@ -240,6 +291,7 @@ class Planner {
     const changes = [hasNewData && isShown ? { ...change, old: { ...old, acl: found?.oldAcl } } : change];
     if (found === undefined || !comparesAcl) return changes;
     const { oldAcl } = found;
+    if (acls === "replace") this.#readAcls.push(oldAcl);
     // An interrupted run has left its entries. They are removed whatever the flags say.
     const isUnfinished = hasOwnEntries(oldAcl) &&
       isSameAcl(znode.acl, withoutOwnEntries(oldAcl), this.#users);
@@ -295,6 +347,14 @@ class Planner {
     }
   }
 
+  /** @returns Undefined if this session may not read it, or the znode was deleted. */
+  async #peekAcl(path: string): Promise<readonly Acl[] | undefined> {
+    return this.#options.pending?.findAcl(path) ?? await fetchAcl(this.#client, path).then(
+      ({ acl }) => acl,
+      (error: unknown) => error instanceof NoAuthError ? undefined : ifMissing(error) ?? undefined,
+    );
+  }
+
   async #planDeletes(sources: readonly SourceZnode[]): Promise<Change[]> {
     const { isShown = false, signal } = this.#options;
     const wanted = new Set(sources.map(({ path }) => path));
@@ -331,9 +391,8 @@ class Planner {
     const onError = collectForbidden(closed);
     const listed = await listSubtree(this.#client, this.#target, { signal, onError }).catch(ifMissing);
     for (const path of closed) {
-      if (this.#isSpared(path) || this.#isHidden(path) || await this.#parents.isBelowUnfinished(path)) {
-        continue;
-      }
+      if (this.#isSpared(path) || this.#isHidden(path) || this.#closed.has(path)) continue;
+      if (await this.#parents.isBelowUnfinished(path)) continue;
       // Its error is the reason for the user.
       await this.#client.getChildren(path);
     }

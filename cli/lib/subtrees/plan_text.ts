@@ -32,7 +32,18 @@ export type Tense = "planned" | "done";
 
 /** @returns Such as `to create  /a`. */
 export function formatStep({ action, path }: Step, tense: Tense): string {
-  return `${words[action][tense]}  ${showText(path).replaceAll("\n", "\\n")}`;
+  return `${words[action][tense]}  ${showPath(path)}`;
+}
+
+/** @returns The path on one line, safe for a terminal. */
+export function showPath(path: string): string {
+  return showText(path).replaceAll("\n", "\\n");
+}
+
+/** @returns The line on stderr with which a dry run names its servers and its chroot. */
+export function describeDryRun(connectionString: string, chroot: string): string {
+  const servers = connectionString.replace(/(?<![:/])\/.*/, "");
+  return showText(`Dry run on ${servers}, ${chroot === "" ? "without a chroot" : `in the chroot ${chroot}`}`);
 }
 
 /** @returns Such as `2 created, 1 deleted`. */
@@ -89,11 +100,6 @@ export class ApplyReport {
 export function listSome(names: readonly string[], max = namedMax): string {
   const more = names.length - max;
   return names.slice(0, max).map(showText).join(", ") + (more > 0 ? ` and ${grouped(more)} more` : "");
-}
-
-/** @returns The sentence for the znodes of {@link ApplyError.interimAcls}. */
-export function describeInterimAcls(paths: readonly string[]): string {
-  return `These znodes may have a temporary ACL, until the same command completes: ${listSome(paths)}`;
 }
 
 /** @returns What happened to a znode since the plan was made; null if the refusal has another cause. */

@@ -1,19 +1,24 @@
 import type { ZooKeeper } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { LineOutput, writeErr } from "../kit/output.ts";
+import { CliError } from "../kit/errors.ts";
+import { LineOutput, writeErr, writeOut } from "../kit/output.ts";
+import { exitCodeAfter, interruptedTooLate, Interruption } from "../kit/process/interruption.ts";
+import { stopSignals } from "../kit/process/stop_signals.ts";
 import { counted } from "../kit/text/quantities.ts";
 import { progressLine } from "../kit/text/reading_progress.ts";
 import type { Change, Plan } from "./plan.ts";
 import { formatPlanId, identifyPlan, requireReviewed } from "./plan_id.ts";
-import { formatStep, summarizeSteps } from "./plan_text.ts";
-import { type RestoreOptions, restoreSubtree } from "./restore_subtree.ts";
+import { describeDryRun, formatStep, summarizeSteps } from "./plan_text.ts";
+import { applyRestore, checkRestore, planRestore, type RestoreOptions } from "./restore_subtree.ts";
 import { showSteps } from "./show_plan.ts";
 import type { ZnodeContent } from "./subtree.ts";
 import { znodeOf, znodesOf } from "./tree_znodes.ts";
 
 /** A subtree to restore. Both paths are without the client's chroot. */
 export interface RestoredPath {
+  /** The connection string of the client. */
+  readonly servers: string;
   readonly path: string;
   /** The new path; undefined for the old one. */
   readonly to: string | undefined;
@@ -36,7 +41,7 @@ export interface PlanFlags {
 export async function restorePath(
   client: ZooKeeper,
   tree: DataTree,
-  { path, to }: RestoredPath,
+  { servers, path, to }: RestoredPath,
   rules: Pick<RestoreOptions, "existing" | "deleteOthers">,
   flags: PlanFlags,
 ): Promise<void> {
@@ -45,38 +50,68 @@ export async function restorePath(
   const znodes = withParents(tree, client.chroot, parents, path, (to ?? path).slice(first.length));
   const { dryRun = false, json } = flags;
   const output = new LineOutput();
-  const note = (sentence: string) => {
-    progressLine.clear();
+  if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);
+  const plan = await planRestore(client, znodes, first, {
+    ...rules,
+    isShown: dryRun && !json,
+    signal: new AbortController().signal,
+    onCompared: (count) => progressLine.update(() => `${counted(count, "znode")} compared`),
+  }).finally(() => progressLine.clear());
+  for (const warning of plan.warnings) note(warning);
+  requireReviewed(flags.plan, () => identifyPlan(plan));
+  if (dryRun) {
+    for (const line of showPlan(plan, flags)) output.print(line);
     output.end();
-    writeErr(`zoon: ${sentence}\n`);
-  };
+    return await checkRestore(client, plan);
+  }
   const changes: Change[] = [];
-  try {
-    const written = restoreSubtree(client, znodes, first, {
-      ...rules,
-      dryRun,
-      isShown: dryRun && !json,
-      onCompared: (count) => progressLine.update(() => `${counted(count, "znode")} compared`),
-      onPlan(plan) {
-        progressLine.clear();
-        requireReviewed(flags.plan, () => identifyPlan(plan));
-        if (dryRun) { for (const line of showPlan(plan, flags)) output.print(line); }
-      },
+  await delaySignals(async (interruption) => {
+    await applyRestore(client, plan, {
+      ...interruption.delay(),
+      wasReviewed: flags.plan !== undefined,
       onLoss: note,
       onAdvanced: (counter) => note(formatStep(counter, "done")),
+      onWritten(written) {
+        for (const change of written) {
+          const { action, path } = change;
+          changes.push(change);
+          if (json) output.print(`${JSON.stringify({ action, path })}\n`);
+          else if (action !== "same") output.print(`${formatStep(change, "done")}\n`);
+        }
+        output.end();
+      },
     });
-    for await (const change of written) {
-      if (dryRun) continue;
-      const { action, path } = change;
-      changes.push(change);
-      if (json) output.print(`${JSON.stringify({ action, path })}\n`);
-      else if (action !== "same") output.print(`${formatStep(change, "done")}\n`);
-    }
-    if (!json && !dryRun) output.print(`${summarizeSteps(changes, "done")}\n`);
+    if (!json) writeOut(`${summarizeSteps(changes, "done")}\n`);
+  });
+}
+
+/** Lets a signal end the process only after `work` has stopped, and has said what it leaves. */
+async function delaySignals(work: (interruption: Interruption) => Promise<void>): Promise<void> {
+  const interruption = new Interruption(note);
+  const signals = stopSignals();
+  let received: NodeJS.Signals | undefined;
+  const onSignal = (signal: NodeJS.Signals) => {
+    received ??= signal;
+    interruption.request();
+  };
+  for (const signal of signals) process.on(signal, onSignal);
+  try {
+    await work(interruption);
+    if (received !== undefined) note(interruptedTooLate);
+  } catch (error) {
+    if (received === undefined || !(error instanceof CliError)) throw error;
+    note(error.message);
   } finally {
-    progressLine.clear();
-    output.end();
+    for (const signal of signals) process.off(signal, onSignal);
   }
+  if (received === undefined) return;
+  process.kill(process.pid, received);
+  // The first process of a container does not die of a signal.
+  process.exit(exitCodeAfter(received));
+}
+
+function note(sentence: string): void {
+  writeErr(`zoon: ${sentence}\n`);
 }
 
 function* showPlan(plan: Plan, { json, showData }: PlanFlags): Generator<string> {
@@ -89,7 +124,10 @@ function* showPlan(plan: Plan, { json, showData }: PlanFlags): Generator<string>
     return;
   }
   const steps = [...plan.changes, ...plan.counters];
-  yield* showSteps(steps.filter(({ action }) => action !== "same"), { showsData: showData === true });
+  yield* showSteps(steps.filter(({ action }) => action !== "same"), {
+    showsData: showData === true,
+    exposed: plan.exposed,
+  });
   yield `${formatPlanId(id)}\n${summarizeSteps(steps, "planned")}\n`;
 }
 

@@ -16,6 +16,8 @@ export interface ZnodeContent {
   readonly data: Uint8Array | null;
   /** Empty if the source has no ACLs. */
   readonly acl: readonly Acl[];
+  /** True if the source has ACLs, but none for this znode. Its ACL is the open one then. */
+  readonly hasDefaultAcl?: true;
   /** Absent if it is not known: the znode is then created as a persistent one. */
   readonly kind?: LastingKind;
   /** The number of its next sequential child. May be absent if that is just the number of its children. */

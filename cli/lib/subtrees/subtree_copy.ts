@@ -2,19 +2,13 @@
  * Reads whole subtrees, and copies or moves them. The reads are no snapshot: changes that other clients make
  * meanwhile may be missing.
  */
-import {
-  ConnectionLossError,
-  MultiError,
-  NodeExistsError,
-  NoNodeError,
-  type Stat,
-  type ZooKeeper,
-} from "../../../mod.ts";
+import { MultiError, NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { failure } from "../kit/errors.ts";
-import { zkErrorSentence } from "../kit/error_text.ts";
 import { isServersOwn } from "../kit/explain_refusal.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
 import { fetchAcl } from "./acls.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
+import { type ApplyContext, explainApply } from "./explain_apply.ts";
 import { toTargetZnode } from "./pending_writes.ts";
 import { type Change, completePlan, type Plan, planCreation } from "./plan.ts";
 import { batchesFor } from "./read_batches.ts";
@@ -33,9 +27,12 @@ import { kindOf, readKinds } from "./znode_kind.ts";
 const groupPathsMax = 32;
 const groupsInFlight = 8;
 
-export interface CopyOptions extends ApplyOptions {
-  /** Called with each batch that is written. */
-  readonly onWritten?: (changes: readonly Change[]) => void;
+/** A subtree that was read at `from`, and its new place. */
+export interface Copy<Znode = ZnodeContent> {
+  readonly from: string;
+  readonly to: string;
+  /** Parents before their children. */
+  readonly nodes: readonly Znode[];
 }
 
 export interface ZnodeCopy extends ZnodeContent {
@@ -97,99 +94,87 @@ export function lastingZnodes(nodes: readonly ZnodeCopy[]): ZnodeCopy[] {
 }
 
 /**
- * Creates a subtree below a parent that exists.
+ * Creates a copy below a parent that exists.
  *
- * @param nodes Parents before their children.
  * @throws {CliError} Something was refused; if the subtree is large, a part of it may exist now.
  * @throws {ZkError} The root was refused.
  */
-export async function createSubtree(
-  client: ZooKeeper,
-  root: string,
-  nodes: readonly ZnodeContent[],
-  options: CopyOptions,
-): Promise<void> {
-  try {
-    await write(client, await planCreation(client, root, nodes), options);
-  } catch (error) {
-    if (!(error instanceof ApplyError)) throw error;
-    if (error.done === nodes.length) throw explainUnfinished(error, root);
-    const { refusal, done, cause } = error;
-    const state = `A part of ${root} was created`;
-    if (!(cause instanceof MultiError)) throw done > 0 ? lostWith(cause, state) : cause;
-    const isTaken = refusal instanceof NodeExistsError;
-    if (refusal.path === root && !isTaken) throw refusal;
-    const reason = isTaken ? `${refusal.path} already exists` : `${refusal.path}: ${refusal.reason}`;
-    throw failure(done > 0 ? `${reason}. ${state}` : reason, {
-      code: isTaken ? "NODEEXISTS" : "PARTIAL",
-      path: refusal.path ?? root,
-      cause,
-    });
-  }
+export async function copySubtree(client: ZooKeeper, copy: Copy, options: ApplyOptions): Promise<void> {
+  const plan = await planCreation(client, copy.to, copy.nodes);
+  await write(client, plan, options, { remedy: describeCompletion(copy) }).catch((error: unknown) => {
+    throw explainTarget(error, copy.to, "");
+  });
 }
 
 /**
  * Moves a subtree: in one transaction if it fits, else by a copy and then deletes that check the versions.
  *
- * @param nodes The subtree at `from`, as {@link readSubtree} gave it.
  * @throws {CliError} Somebody changed it meanwhile, or something was refused.
+ * @throws {ZkError} The new root was refused.
  */
 export async function moveSubtree(
   client: ZooKeeper,
-  { from, to, nodes }: { readonly from: string; readonly to: string; readonly nodes: readonly ZnodeCopy[] },
-  options: CopyOptions,
+  move: Copy<ZnodeCopy>,
+  options: ApplyOptions,
 ): Promise<void> {
+  const { from, to, nodes } = move;
   const deletes = nodes.toReversed().map(({ relativePath, stat }): Change => (
     { action: "delete", path: placeIn(from, relativePath), old: toTargetZnode(stat) }
   ));
   const whole = await planCreation(client, to, nodes, deletes);
   const isAtomic = whole.batches.length === 1;
+  const advice = isAtomic
+    ? {
+      remedy: `If ${from} still exists, move it again`,
+      aclRemedy: "setAcl removes the extra entries, which are the last ones",
+    }
+    : { remedy: `${from} is unchanged. ${describeCompletion(move)}; deleteall ${shellWord(from)}` };
   // The copy gets its counters and final ACLs before anything is deleted.
-  if (!isAtomic) await createSubtree(client, to, nodes, options);
-  const plan = isAtomic
-    ? whole
-    : await completePlan(client, { changes: deletes, counters: [], warnings: [] });
-  try {
-    await write(client, plan, options);
-  } catch (error) {
-    if (!(error instanceof ApplyError)) throw error;
-    if (error.done === plan.changes.length) throw explainUnfinished(error, to);
-    const { refusal: { path, reason }, cause } = error;
-    const state = isAtomic ? "nothing was moved" : `${to} is complete, and ${from} still has the rest`;
-    if (!(cause instanceof MultiError)) throw isAtomic ? cause : lostWith(cause, state);
-    throw error.refusal instanceof NodeExistsError
-      ? failure(`${path} already exists; ${state}`, { code: "NODEEXISTS", path: path ?? to, cause })
-      : failure(`Cannot move ${from} to ${to}: ${path}: ${reason}; ${state}`, {
-        code: "PARTIAL",
-        path: from,
-        cause,
-      });
-  }
+  const first = isAtomic ? whole : await planCreation(client, to, nodes);
+  await write(client, first, options, advice).catch((error: unknown) => {
+    throw explainTarget(error, to, "; nothing was moved");
+  });
+  if (isAtomic) return;
+  await write(client, await completePlan(client, { changes: deletes, counters: [], warnings: [] }), options, {
+    remedy: `${to} is complete, and ${from} still has the rest. deleteall ${shellWord(from)} deletes that, ` +
+      "with what other clients have written there meanwhile",
+    earlier: first.changes,
+  });
 }
 
-async function write(client: ZooKeeper, plan: Plan, options: CopyOptions): Promise<void> {
-  for await (const batch of applyPlan(client, plan, options)) options.onWritten?.(batch);
+/** A second `cp` or `mv` would refuse the target, which exists now. */
+function describeCompletion({ from, to }: Copy): string {
+  return `To complete the copy, run in zoon shell: export ${shellWord(from)} FILE; ` +
+    `import -f --if-different ${shellWord(to)} FILE`;
+}
+
+async function write(
+  client: ZooKeeper,
+  plan: Plan,
+  options: ApplyOptions,
+  context: ApplyContext,
+): Promise<void> {
+  try {
+    await applyPlan(client, plan, options);
+  } catch (error) {
+    if (!(error instanceof ApplyError)) throw error;
+    const isPartial = error.cause instanceof MultiError && !(error.refusal instanceof NodeExistsError);
+    throw await explainApply(client, error, { ...context, code: isPartial ? "PARTIAL" : undefined });
+  }
   for (const warning of plan.warnings) options.onLoss?.(warning);
 }
 
-function explainUnfinished({ cause }: ApplyError, root: string): unknown {
-  return lostWith(
-    cause,
-    `All znodes of ${root} are there, but its sequence counters and ACLs may not be final`,
-  );
+/** If the first create is refused, nothing is written, and the fault is in the destination. */
+function explainTarget(error: unknown, to: string, more: string): unknown {
+  const stop = (error as Error).cause;
+  if (!(stop instanceof ApplyError) || !(stop.cause instanceof MultiError) || stop.refusal?.path !== to) {
+    return error;
+  }
+  return stop.refusal instanceof NodeExistsError
+    ? failure(`${to} already exists${more}`, { code: "NODEEXISTS", path: to })
+    : stop.refusal;
 }
 
 function relativeTo(root: string, path: string): string {
   return root === "/" ? (path === "/" ? "" : path) : path.slice(root.length);
-}
-
-/** Adds to the error of a broken connection what was done before. */
-export function lostWith(error: unknown, state: string): unknown {
-  if (!(error instanceof ConnectionLossError)) return error;
-  const sentence = zkErrorSentence(error);
-  return failure(`The connection broke. ${state}`, {
-    code: "CONNECTIONLOSS",
-    sentence,
-    cause: error,
-  });
 }

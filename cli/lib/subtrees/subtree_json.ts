@@ -21,7 +21,7 @@
  */
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import * as z from "zod/mini";
-import { type Acl, openAcl } from "../../../mod.ts";
+import { openAcl } from "../../../mod.ts";
 import { decodeText, LineError } from "../../../src/base/text.ts";
 import { nearest } from "../../../src/base/nearest.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
@@ -38,6 +38,8 @@ const version = 1;
 
 /** Bytes that tell JSON from a snapshot. */
 const startBytes = 256;
+
+const defaultAcl = { acl: openAcl, hasDefaultAcl: true } as const;
 
 const encoder = new TextEncoder();
 
@@ -172,14 +174,14 @@ function readZnodes(root: unknown): ZnodeContent[] {
   const waiting: [string, unknown, Keys][] = [["", root, ["znode"]]];
   for (const [relativePath, value, keys] of waiting) {
     if (isTextLeaf(value)) {
-      nodes.push({ relativePath, data: readData(value, keys), acl: openAcl, kind: "persistent" });
+      nodes.push({ relativePath, data: readData(value, keys), ...defaultAcl, kind: "persistent" });
       continue;
     }
     const znode = checked(znodeSchema, value, keys);
     nodes.push({
       relativePath,
       data: readData(znode, keys),
-      acl: readAcl(znode, keys),
+      ...readAcl(znode, keys),
       kind: readKind(znode, keys),
       ...readSequence(znode),
     });
@@ -211,12 +213,12 @@ function readData({ data }: JsonZnode, keys: Keys): Uint8Array | null {
   return data.isWellFormed() ? encoder.encode(data) : wrong(keys, "data", "it has half a character");
 }
 
-function readAcl({ acl: entries }: JsonZnode, keys: Keys): readonly Acl[] {
+function readAcl({ acl: entries }: JsonZnode, keys: Keys): Pick<ZnodeContent, "acl" | "hasDefaultAcl"> {
   // ClickHouse Keeper reports the open ACL as an empty one.
-  if (entries === undefined || entries.length === 0) return openAcl;
+  if (entries === undefined || entries.length === 0) return defaultAcl;
   const complaints: string[] = [];
   const acl = entries.flatMap((entry) => parseAclEntry(entry, complaints) ?? []);
-  return complaints.length === 0 ? acl : wrong(keys, "acl", complaints[0]);
+  return complaints.length === 0 ? { acl } : wrong(keys, "acl", complaints[0]);
 }
 
 function readKind({ container, ttlMs }: JsonZnode, keys: Keys): ZnodeContent["kind"] {

@@ -43,15 +43,9 @@ export function diffData(before: Uint8Array | null, after: Uint8Array | null): s
   ]);
 }
 
-/** @returns The line that takes the place of a diff of protected data. */
-export function diffSizes(before: Uint8Array | null, after: Uint8Array | null): string {
-  return `(protected: ${describe(before)} -> ${describe(after)})`;
-}
-
-/** @returns The data or its size, for the line of a znode that is created or deleted. */
-export function excerptData(data: Uint8Array | null | undefined, isShown: boolean): string {
-  if (!data?.length) return "";
-  return isShown ? dataExcerpt(data) : `(protected: ${describe(data)})`;
+/** @returns The line that takes the place of a diff of data that may be a secret. */
+export function diffSizes(before: Uint8Array | null, after: Uint8Array | null, isProtected = true): string {
+  return `(${isProtected ? "protected: " : ""}${describe(before)} -> ${describe(after)})`;
 }
 
 /** True if an excerpt shows all of the data, and each of its characters. */

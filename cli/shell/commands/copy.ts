@@ -1,20 +1,19 @@
 import { ConnectionLossError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { zkErrorSentence } from "../../lib/kit/error_text.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
 import { hasHiddenHash } from "../../lib/kit/text/acl_text.ts";
-import { type ApplyReport, stepsToJson } from "../../lib/subtrees/plan_text.ts";
+import { stepsToJson } from "../../lib/subtrees/plan_text.ts";
 import { placeIn, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import {
-  type CopyOptions,
-  createSubtree,
+  copySubtree,
   lastingZnodes,
-  lostWith,
   moveSubtree,
   readSubtree,
   type ZnodeCopy,
 } from "../../lib/subtrees/subtree_copy.ts";
-import { reportChanges } from "./plan_report.ts";
+import { reportChanges, reportTo } from "./plan_report.ts";
 import { moveQuota } from "./quota.ts";
 import { grouped } from "../../lib/kit/text/quantities.ts";
 
@@ -37,7 +36,7 @@ export const copyCommand = defineCommand({
   examples: ["cp /app /backup/app"],
   async run(call, shell): Promise<Answer> {
     const [from, to] = [call.text(0), call.text(1)];
-    const { client } = shell;
+    const { client, interruption } = shell;
     const all = await readWithProgress(client, from, shell);
     const lasting = lastingZnodes(all);
     if (lasting.length === 0) {
@@ -48,7 +47,12 @@ export const copyCommand = defineCommand({
     const quotas = await findQuotas(client, from);
     const { steps } = await reportChanges(
       shell,
-      (report) => createSubtree(client, to, lasting, reportTo(report, lasting.length, shell)),
+      (report) =>
+        copySubtree(
+          client,
+          { from, to, nodes: lasting },
+          reportTo(report, lasting.length, shell, interruption),
+        ),
     );
     noteQuotas(from, quotas, shell);
     noteEphemerals(skipped, shell);
@@ -79,7 +83,7 @@ export const moveCommand = defineCommand({
   },
   async run(call, shell): Promise<Answer> {
     const [from, to] = [call.text(0), call.text(1)];
-    const { client } = shell;
+    const { client, interruption } = shell;
     const nodes = await readWithProgress(client, from, shell);
     const ephemeral = nodes.find(({ stat }) => stat.ephemeralOwner !== 0n);
     if (ephemeral !== undefined) {
@@ -94,7 +98,7 @@ export const moveCommand = defineCommand({
         moveSubtree(
           client,
           { from, to, nodes: lastingZnodes(nodes) },
-          reportTo(report, 2 * nodes.length, shell),
+          reportTo(report, 2 * nodes.length, shell, interruption),
         ),
     );
     for (const path of quotas) await takeQuota(placeIn(from, path), placeIn(to, path), shell);
@@ -111,8 +115,13 @@ async function takeQuota(from: string, to: string, shell: Shell): Promise<void> 
     await moveQuota(shell, from, to);
   } catch (error) {
     if (error instanceof CliError) return notMoved(error.message);
-    if (!(error instanceof ZkError) || error instanceof ConnectionLossError) {
-      throw lostWith(error, `All znodes were moved, but maybe not the quota of ${from}`);
+    if (!(error instanceof ZkError)) throw error;
+    if (error instanceof ConnectionLossError) {
+      throw failure(`The connection broke. All znodes were moved, but maybe not the quota of ${from}`, {
+        code: "CONNECTIONLOSS",
+        sentence: zkErrorSentence(error),
+        cause: error,
+      });
     }
     notMoved(error.reason);
   }
@@ -133,20 +142,6 @@ export function readWithProgress(client: ZooKeeper, path: string, shell: Shell):
     shell.signal,
     (count) => progress.update(() => `${grouped(count)} znodes read`),
   );
-}
-
-/** @param writes The number of all writes, for the progress line. */
-function reportTo(report: ApplyReport, writes: number, shell: Shell): CopyOptions {
-  const progress = shell.progress();
-  return {
-    signal: shell.signal,
-    onLoss: (loss) => shell.warn(loss),
-    onAdvanced: (counter) => report.add([counter]),
-    onWritten(changes) {
-      report.add(changes);
-      progress.update(() => `${grouped(report.steps.length)} of ${grouped(writes)} znodes written`);
-    },
-  };
 }
 
 export function noteEphemerals(skipped: number, shell: Shell): void {

@@ -7,6 +7,7 @@ import { deleteSubtree } from "../../lib/subtrees/subtree_delete.ts";
 import { walk } from "../../lib/subtrees/walk.ts";
 import { ifExistsFlag, wholeNumber } from "../operands.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
+import { noteDryRun } from "./plan_report.ts";
 import { counted, grouped } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's DeleteAllCommand, ZKUtil.deleteRecursive */
@@ -34,6 +35,7 @@ export const deleteAllCommand = defineCommand({
     const paths = call.operands.map(({ text }) => text);
     const isDry = call.flags["dry-run"];
     if (paths.includes("/") && shell.client.chroot === "") throw rootStays();
+    if (isDry) noteDryRun(shell);
     const done: { path: string; deleted: number }[] = [];
     const missing: string[] = [];
     const { signal } = shell;

@@ -12,7 +12,7 @@ import { isHidden, placeIn, type ZnodeContent } from "../../lib/subtrees/subtree
 import { lastingZnodes } from "../../lib/subtrees/subtree_copy.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { hiddenAclText, noteEphemerals, noteQuotas, readWithProgress } from "./copy.ts";
-import { loadPlanId, reportChanges, reviewFlags } from "./plan_report.ts";
+import { loadPlanId, noteDryRun, reportChanges, reviewFlags } from "./plan_report.ts";
 
 const flags = {
   delete: { about: "Delete the files of the directory that the subtree lacks" },
@@ -54,6 +54,7 @@ export const exportCommand = defineCommand({
   async run(call, shell): Promise<Answer> {
     const [path, file] = [call.text(0), call.text(1)];
     const { client } = shell;
+    if (call.flags["dry-run"]) noteDryRun(shell);
     const all = await readWithProgress(client, path, shell);
     // Sorted, so that two exports can be compared line by line.
     const nodes = lastingZnodes(all).sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);

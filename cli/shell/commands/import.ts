@@ -1,24 +1,18 @@
-import { BadArgumentsError, errorName, MultiError, NodeExistsError, ZkError } from "../../../mod.ts";
+import { BadArgumentsError, MultiError, NodeExistsError, ZkError } from "../../../mod.ts";
 import { decodeText } from "../../../src/base/text.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
-import { failureOf, isFateUnknown, zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { failureOf } from "../../lib/kit/error_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { explainRefusal, isServersOwn } from "../../lib/kit/explain_refusal.ts";
+import type { Interruption } from "../../lib/kit/process/interruption.ts";
 import { counted, grouped } from "../../lib/kit/text/quantities.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import {
-  ApplyError,
-  type ApplyOptions,
-  applyPlan,
-  finishPlan,
-  joinTransaction,
-} from "../../lib/subtrees/apply_plan.ts";
+import { ApplyError, applyPlan, joinTransaction } from "../../lib/subtrees/apply_plan.ts";
+import { explainApply } from "../../lib/subtrees/explain_apply.ts";
 import { type Change, checkPlan, isDrift, isWrite, type Plan } from "../../lib/subtrees/plan.ts";
 import { planChanges, type PlanOptions } from "../../lib/subtrees/plan_changes.ts";
 import {
   type ApplyReport,
-  describeInterimAcls,
-  describeRace,
   listSome,
   type Step,
   stepsToJson,
@@ -28,7 +22,7 @@ import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { ifDifferentFlag } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { namesDirectory } from "./export.ts";
-import { loadPlanId, reportChanges, reviewFlags } from "./plan_report.ts";
+import { loadPlanId, noteDryRun, reportChanges, reportTo, reviewFlags } from "./plan_report.ts";
 
 /** Loaded at the first use, as they make the start of every command slower. */
 const loadJson = () => import("../../lib/subtrees/subtree_json.ts");
@@ -102,27 +96,29 @@ export const importCommand = defineCommand({
     if (bytes !== null) (await loadJson()).subtreeFromJson(decodeText(bytes));
   },
   async run(call, shell): Promise<Answer> {
+    const { interruption } = shell;
     const source = await readSource(call, shell);
     if (call.flags["dry-run"]) return await showPlan(call, source, shell);
     await shell.connect();
-    return await answer(call, shell, (report) => writePlan(call, source, report, shell));
+    return await answer(call, shell, (report) => writePlan(call, source, report, shell, interruption));
   },
   inTransaction: {
     without: ["dry-run", "acls"],
     async join(call, pending, shell) {
+      const { interruption } = shell;
       const plan = await makePlan(call, await readSource(call, shell), shell, { pending });
-      await joinTransaction(shell.client, plan, pending);
+      const finish = await joinTransaction(shell.client, plan, pending);
+      interruption.delay();
       return () =>
-        answer(call, shell, async (report) => {
-          report.add(plan.changes.filter(isWrite));
-          await finishPlan(shell.client, plan, makeApplyOptions(report, shell)).catch(
-            async (error: unknown) => {
-              throw error instanceof ApplyError
-                ? await explainStop(call, error, plan, report.steps, shell)
-                : error;
-            },
-          );
-        });
+        answer(
+          call,
+          shell,
+          (report) =>
+            finish(reportTo(report, plan.changes.filter(isWrite).length, shell, interruption))
+              .catch(async (error: unknown) => {
+                throw error instanceof ApplyError ? await explainStop(call, error, [], shell) : error;
+              }),
+        );
     },
   },
 });
@@ -175,6 +171,7 @@ function compare(call: ImportCall, source: Source, shell: Shell, more: Partial<P
     acls: source.isDirectory || noAcls ? "inherit" : acls ? "replace" : "compare",
     deleteOthers: call.flags.delete,
     isDirectory: source.isDirectory,
+    refusesLockout: true,
     signal: shell.signal,
     onCompared: (count) => progress.update(() => `${counted(count, "znode")} compared`),
     ...more,
@@ -189,32 +186,25 @@ function alreadyExists(path: string): CliError {
   });
 }
 
-function makeApplyOptions(report: ApplyReport, shell: Shell): ApplyOptions {
-  return {
-    signal: shell.signal,
-    onLoss: (loss) => shell.warn(loss),
-    onAdvanced: (counter) => report.add([counter]),
-  };
-}
-
 /** @throws {CliError} Says what was written. */
-async function writePlan(call: ImportCall, source: Source, report: ApplyReport, shell: Shell): Promise<void> {
+async function writePlan(
+  call: ImportCall,
+  source: Source,
+  report: ApplyReport,
+  shell: Shell,
+  interruption: Interruption,
+): Promise<void> {
   let plan = await makePlan(call, source, shell);
   warnIfNotAtomic(plan, shell);
   for (;;) {
-    const progress = shell.progress();
-    let done = 0;
+    const earlier = [...report.steps];
+    const writes = earlier.length + plan.changes.filter(isWrite).length;
     try {
-      for await (const batch of applyPlan(shell.client, plan, makeApplyOptions(report, shell))) {
-        done += batch.length;
-        report.add(batch.filter(isWrite));
-        progress.update(() => `${grouped(done)} of ${grouped(plan.changes.length)} znodes written`);
-      }
-      return;
+      return await applyPlan(shell.client, plan, reportTo(report, writes, shell, interruption));
     } catch (error) {
       if (!(error instanceof ApplyError)) throw error;
-      const rest = await planRest(call, source, plan, error, shell);
-      if (rest === null) throw await explainStop(call, error, plan, report.steps, shell);
+      const rest = await planRest(call, source, error, shell);
+      if (rest === null) throw await explainStop(call, error, earlier, shell);
       plan = rest;
     }
   }
@@ -229,15 +219,14 @@ async function writePlan(call: ImportCall, source: Source, report: ApplyReport, 
 async function planRest(
   call: ImportCall,
   source: Source,
-  plan: Plan,
-  { cause, done, refusal }: ApplyError,
+  { cause, plan, state }: ApplyError,
   shell: Shell,
 ): Promise<Plan | null> {
   if (!call.flags.force || !(cause instanceof MultiError)) return null;
   const identify = (change: Change) =>
     `${change.action} ${"old" in change && change.old.mzxid} ${change.path}`;
-  const unwritten = plan.changes.slice(done).filter(isWrite);
-  const allowed = new Set(unwritten.filter(({ path }) => path !== refusal.path).map(identify));
+  const unwritten = plan.changes.slice(state.done).filter(isWrite);
+  const allowed = new Set(unwritten.filter(({ path }) => path !== cause.cause.path).map(identify));
   if (allowed.size === unwritten.length) return null;
   // If this fails, the refusal is the better message.
   const rest = await compare(call, source, shell, { existing: "update" }).catch(() => null);
@@ -252,43 +241,21 @@ function warnIfNotAtomic({ batches: { length: transactions } }: Plan, shell: She
   );
 }
 
-/** @returns The error of an import that has stopped: why, what is written, and what to do. */
-async function explainStop(
-  call: ImportCall,
-  { refusal, cause, done, interimAcls }: ApplyError,
-  plan: Plan,
-  writes: readonly Step[],
+function explainStop(
+  { flags: { force, plan }, operands: [{ text: path }] }: ImportCall,
+  error: ApplyError,
+  earlier: readonly Step[],
   shell: Shell,
-): Promise<CliError> {
-  const path = refusal.path ?? call.text(0);
-  if (!call.flags.force && refusal instanceof NodeExistsError && path === call.text(0)) {
+): Promise<CliError> | CliError {
+  if (!force && error.refusal instanceof NodeExistsError && error.refusal.path === path) {
     return alreadyExists(path);
   }
-  const race = describeRace(refusal);
-  const explained = race === null ? await explainRefusal(refusal, shell.session.ready) : null;
-  const reason = explained instanceof CliError
-    ? explained.message
-    : `${showText(path)}: ${race ?? refusal.reason}`;
-  const again = `Run the import again${call.flags.force ? "" : " with -f"} to complete it`;
-  let state = "Nothing was written";
-  if (done === plan.changes.length) {
-    state = `All znodes are written, but sequence counters and ACLs may not be final. ${again}`;
-  } else if (writes.length > 0) {
-    const last = showText(writes.at(-1)!.path);
-    state = `A part was written, in the order of --dry-run up to ${last}: ${
-      summarizeSteps(writes, "done")
-    }. ${again}`;
-  } else if (isFateUnknown(cause)) {
-    state = again;
-  }
-  if (interimAcls.length > 0) state += `\n${describeInterimAcls(interimAcls)}`;
-  return failure(`${reason}\n${state}`, {
-    code: writes.length > 0 && !call.flags.force && cause instanceof MultiError
-      ? "PARTIAL"
-      : errorName(refusal.code),
-    path,
-    sentence: zkErrorSentence(refusal),
-    cause,
+  return explainApply(shell.client, error, {
+    remedy: `Run the import again${force ? "" : " with -f"} to complete it`,
+    wasReviewed: plan !== undefined,
+    earlier,
+    path: error.refusal === null ? undefined : error.refusal.path ?? path,
+    code: !force && error.state.done > 0 && error.cause instanceof MultiError ? "PARTIAL" : undefined,
   });
 }
 
@@ -321,18 +288,23 @@ async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise
   const fail = async (error: unknown): Promise<never> => {
     throw isQuestion ? asUnanswered(await explainRefusal(error, shell.session.ready)) : error;
   };
-  const plan = await shell.connect().then(() => makePlan(call, source, shell, { isShown: true })).catch(fail);
+  await shell.connect().catch(fail);
+  noteDryRun(shell);
+  const plan = await makePlan(call, source, shell, { isShown: true }).catch(fail);
   const refused = await findRefusal(plan, shell).catch(fail);
   if (refused === undefined) warnIfNotAtomic(plan, shell);
-  const [{ showDiff, showSteps }, { formatPlanId, identifyPlan }] = await Promise.all([
+  const [{ isExposing, showDiff, showSteps }, { formatPlanId, identifyPlan }] = await Promise.all([
     loadPlanText(),
     loadPlanId(),
   ]);
   const id = identifyPlan(plan);
+  const options = { showsData, exposed: plan.exposed, paint: shell.screen?.paint };
   const drift = plan.changes.filter(isDrift);
   const steps = [...plan.changes.filter((change) => isWrite(change) || isDrift(change)), ...plan.counters];
   if (!call.json) {
-    await shell.printAll(showSteps([...drift, ...plan.counters], { showsData, paint: shell.screen?.paint }));
+    await shell.printAll(
+      showSteps([...drift, ...plan.counters], options),
+    );
   }
   if (isQuestion && refused !== undefined) shell.warn(refused);
   const difference = drift.length > 0 ? `${call.text(0)} differs from the source` : undefined;
@@ -345,7 +317,8 @@ async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise
       changes: drift.map((change) => ({
         action: change.action,
         path: change.path,
-        ...(change.action === "setData" ? { diff: showDiff(change, showsData).join("\n") } : {}),
+        ...(change.action === "setData" ? { diff: showDiff(change, options).join("\n") } : {}),
+        ...(isExposing(change, plan.exposed) ? { readableByAll: true } : {}),
       })),
       ...(refused === undefined ? {} : { refused }),
     }),

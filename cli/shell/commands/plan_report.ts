@@ -1,5 +1,9 @@
 /** What the commands that write subtrees share: their flags for a review, and their report on stderr. */
-import { ApplyReport } from "../../lib/subtrees/plan_text.ts";
+import type { Interruption } from "../../lib/kit/process/interruption.ts";
+import { grouped } from "../../lib/kit/text/quantities.ts";
+import type { ApplyOptions } from "../../lib/subtrees/apply_plan.ts";
+import { isWrite } from "../../lib/subtrees/plan.ts";
+import { ApplyReport, describeDryRun } from "../../lib/subtrees/plan_text.ts";
 import type { FlagTable, Shell } from "../shell_command.ts";
 
 /** Loaded at the first use, as it makes the start of every command slower. */
@@ -30,4 +34,33 @@ export async function reportChanges(
     report.end(withSummary);
   }
   return report;
+}
+
+/**
+ * Connects an apply to the shell. From now on an interruption waits for the command.
+ *
+ * @param writes The number of all writes, for the progress line.
+ * @param interruption That of the command's start: the shell may have gone on to the next command since.
+ */
+export function reportTo(
+  report: ApplyReport,
+  writes: number,
+  shell: Shell,
+  interruption: Interruption,
+): ApplyOptions {
+  const progress = shell.progress();
+  return {
+    ...interruption.delay(),
+    onLoss: (loss) => shell.warn(loss),
+    onAdvanced: (counter) => report.add([counter]),
+    onWritten(changes) {
+      report.add(changes.filter(isWrite));
+      progress.update(() => `${grouped(report.steps.length)} of ${grouped(writes)} changes written`);
+    },
+  };
+}
+
+/** A plan looks the same for any servers, so a dry run names them. */
+export function noteDryRun(shell: Shell): void {
+  shell.warn(describeDryRun(shell.session.servers, shell.client.chroot));
 }

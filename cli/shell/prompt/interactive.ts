@@ -2,9 +2,12 @@ import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor 
 import { isatty } from "node:tty";
 import { failureOf } from "../../lib/kit/error_text.ts";
 import { namedDataDir } from "../../lib/kit/local_ensemble.ts";
+import { exitCodeAfter } from "../../lib/kit/process/interruption.ts";
 import { isInForeground } from "../../lib/kit/process/job_control.ts";
+import { stopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { within } from "../../lib/kit/within.ts";
+import { lastCloseMs } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
 import { withoutSecret } from "../find_command.ts";
 import type { LineRunner } from "../line_runner.ts";
@@ -68,6 +71,9 @@ class Terminal implements ShellOutput {
   /** True if the last output did not end its line, as that of `get --raw`. The prompt would overwrite it. */
   #endsInLine = false;
   readonly #end = Promise.withResolvers<void>();
+  readonly #signalled = Promise.withResolvers<void>();
+  /** The first signal that has asked this process to end. */
+  #signal: NodeJS.Signals | undefined;
   /** Line for which the shell asked whether to print a long list of completions. */
   #askedAbout: string | null = null;
 
@@ -141,6 +147,9 @@ class Terminal implements ShellOutput {
       this.isLost = true;
       this.#readline.close();
     });
+    // A closed terminal must not end the process while a command finishes its writes.
+    for (const stream of [process.stdin, process.stderr, this.#readline]) stream.on("error", () => {});
+    for (const signal of stopSignals()) process.on(signal, () => this.#onSignal(signal));
     this.#readline.on("history", (lines) => this.#lines = lines);
     this.#readline.on("line", (line) => void this.#onLine(line));
     this.#readline.on("SIGINT", () => this.#onInterrupt());
@@ -162,9 +171,9 @@ class Terminal implements ShellOutput {
     this.#nextPrompt();
     await this.#end.promise;
     if (this.#runner.isInTransaction) this.print("There was no commit, so the transaction wrote nothing\n");
-    await this.#session.close();
-    await this.keepUp();
-    return 0;
+    const closed = this.#session.close().then(() => this.keepUp());
+    await Promise.race([closed, this.#signalled.promise.then(() => within(closed, lastCloseMs))]);
+    return this.#signal === undefined ? 0 : exitCodeAfter(this.#signal);
   }
 
   async #onLine(line: string): Promise<void> {
@@ -180,6 +189,7 @@ class Terminal implements ShellOutput {
   }
 
   #nextPrompt(): void {
+    if (this.#ended) return;
     this.#busy = false;
     this.#prompt(false);
     this.#keys.release();
@@ -218,13 +228,21 @@ class Terminal implements ShellOutput {
     this.#redraw();
   }
 
-  /** Ctrl-D, `quit`, or a closed terminal. */
+  #onSignal(signal: NodeJS.Signals): void {
+    this.#signal ??= signal;
+    this.#signalled.resolve();
+    this.#shell.interrupt();
+    this.#readline.close();
+  }
+
+  /** Ctrl-D, `quit`, a closed terminal, or a signal. */
   #onEnd(): void {
     if (this.#ended) return;
     this.#ended = true;
     if (!this.#shell.quitting && this.#session.started) this.print("\n");
-    this.#shell.interrupt();
-    this.#end.resolve();
+    // The end of the input is no second interruption.
+    if (!this.#shell.signal.aborted) this.#shell.interrupt();
+    void this.#shell.idle.then(this.#end.resolve);
   }
 
   /** Asks before a long list covers the screen: the next Tab on the same line prints it. */

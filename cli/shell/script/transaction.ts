@@ -1,6 +1,6 @@
 import { BadArgumentsError, ErrorCode, errorName, MultiError, type TransactionResult } from "../../../mod.ts";
 import { zkErrorSentence } from "../../lib/kit/error_text.ts";
-import { failure } from "../../lib/kit/errors.ts";
+import { failure, interrupted } from "../../lib/kit/errors.ts";
 import { explainRefusal } from "../../lib/kit/explain_refusal.ts";
 import { grouped } from "../../lib/kit/text/quantities.ts";
 import { PendingWrites } from "../../lib/subtrees/pending_writes.ts";
@@ -57,6 +57,7 @@ export class OpenTransaction {
  * @throws {ZkError} No step is at fault.
  */
 export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<Answer[]> {
+  const { signal } = shell;
   const multi = new PendingWrites(shell.client);
   /** For each step: the number of operations up to its last one, and how it gets its answer. */
   const added: { end: number; finish: (results: TransactionResult[]) => Promise<Answer> | Answer }[] = [];
@@ -75,6 +76,7 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   let results: TransactionResult[];
   try {
     await checkSize(multi, shell);
+    if (signal.aborted) throw interrupted();
     results = await multi.commit();
   } catch (error) {
     if (!(error instanceof MultiError)) throw await explainRefusal(error, shell.session.ready);

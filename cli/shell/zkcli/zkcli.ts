@@ -7,6 +7,7 @@
 import type { ClientState } from "../../../mod.ts";
 import { CliError, failure, isWrongUsage, wrongUsage } from "../../lib/kit/errors.ts";
 import { failureOf } from "../../lib/kit/error_text.ts";
+import { ApplyError } from "../../lib/subtrees/apply_plan.ts";
 import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer, Call, ShellCommand } from "../shell_command.ts";
@@ -160,7 +161,9 @@ export class ZkCli implements LineRunner {
         ? message
         : message.split("\n")[0];
       // Advice is for a person. A script may compare all of stderr.
-      shell.warn(shell.host.showsProgress ? message : sentence);
+      // What an apply has left is no advice.
+      const isOfApply = error instanceof CliError && error.cause instanceof ApplyError;
+      shell.warn(shell.host.showsProgress || isOfApply ? message : sentence);
       this.exitCode = apache?.forgiven?.test(sentence) === true ? 0 : 1;
       if (error instanceof Uncaught && !shell.isPrompt) shell.quit();
     }

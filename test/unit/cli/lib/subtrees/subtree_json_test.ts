@@ -16,6 +16,7 @@ test("names that objects have by themselves, and the kinds of znodes, come back 
       relativePath,
       data: Uint8Array.of(0xef, 0xbb, 0xbf),
       acl: openAcl,
+      hasDefaultAcl: true as const,
       kind,
     }));
   expect(subtreeFromJson(subtreeToJson("/a", nodes))).toEqual({ path: "/a", znodes: nodes });

@@ -1,25 +1,22 @@
-/** Writes subtrees into a running server, as `zoon undelete` and `zoon restore` do. */
-import { afterAll, beforeAll, expect, test } from "bun:test";
-import { type RestoreOptions, restoreSubtree } from "../../cli/lib/subtrees/restore_subtree.ts";
-import { createSubtree, readSubtree } from "../../cli/lib/subtrees/subtree_copy.ts";
-import { connect, openAcl, type ZooKeeper } from "../../mod.ts";
-import { type TestServer, testServer } from "./shell_harness.ts";
-import type { ZnodeContent } from "../../cli/lib/subtrees/subtree.ts";
-import { expectFailure } from "../kit/failure.ts";
+/** Writes subtrees into a server, as `zoon undelete` and `zoon restore` do. */
+import { expect, test } from "bun:test";
+import type { Change } from "../../../../../cli/lib/subtrees/plan.ts";
+import {
+  applyRestore,
+  planRestore,
+  type RestoreOptions,
+} from "../../../../../cli/lib/subtrees/restore_subtree.ts";
+import type { ZnodeContent } from "../../../../../cli/lib/subtrees/subtree.ts";
+import { copySubtree, readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
+import { openAcl, type ZooKeeper } from "../../../../../mod.ts";
+import { OpCode } from "../../../../../src/protocol/op_code.ts";
+import { expectFailure } from "../../../../kit/failure.ts";
+import { ImportServer, inflateWrites } from "./imports.ts";
 
-let server: TestServer;
-let zk: ZooKeeper;
+const server = new ImportServer();
+const zk = await server.connect();
 
-beforeAll(async () => {
-  server = await testServer();
-  zk = await connect(server.address);
-});
-afterAll(async () => {
-  await zk?.close();
-  await server?.stop();
-});
-
-const keep: RestoreOptions = { dryRun: false, existing: "keep", signal: new AbortController().signal };
+const keep: RestoreOptions = { existing: "keep", signal: new AbortController().signal };
 const replace: RestoreOptions = { ...keep, existing: "replace" };
 const readOnly = [{ scheme: "world", id: "anyone", perms: 1 }];
 const znode = (relativePath: string, text: string, more: Partial<ZnodeContent> = {}): ZnodeContent => ({
@@ -35,14 +32,32 @@ const small = [
   znode("/b/c", "3", { kind: { ttlMs: 3_600_000 } }),
 ];
 
-async function restore(znodes: Iterable<ZnodeContent>, target: string, options: RestoreOptions) {
-  const steps = await Array.fromAsync(restoreSubtree(zk, znodes, target, options));
-  return steps.map(({ action, path }) => `${action} ${path}`);
+const describeSteps = (steps: readonly Change[]) => steps.map(({ action, path }) => `${action} ${path}`);
+
+async function restoreAs(
+  client: ZooKeeper,
+  znodes: Iterable<ZnodeContent>,
+  target: string,
+  options: RestoreOptions,
+) {
+  const steps: Change[] = [];
+  const plan = await planRestore(client, znodes, target, options);
+  await applyRestore(client, plan, {
+    signal: options.signal,
+    onWritten: (changes) => steps.push(...changes),
+  });
+  return steps;
 }
+
+const restore = (znodes: Iterable<ZnodeContent>, target: string, options: RestoreOptions) =>
+  restoreAs(zk, znodes, target, options).then(describeSteps);
+
+const dryRun = async (znodes: Iterable<ZnodeContent>, target: string, options: RestoreOptions) =>
+  describeSteps((await planRestore(zk, znodes, target, options)).changes);
 
 test("a subtree is created with data, ACLs and kinds; a dry run only lists the steps", async () => {
   const steps = ["create /new", "create /new/a", "create /new/b", "create /new/b/c"];
-  expect(await restore(small, "/new", { ...keep, dryRun: true })).toEqual(steps);
+  expect(await dryRun(small, "/new", keep)).toEqual(steps);
   expect(await zk.exists("/new")).toBeNull();
   expect(await restore(small, "/new", keep)).toEqual(steps);
   expect((await zk.getData("/new/b/c")).text).toBe("3");
@@ -99,29 +114,24 @@ test("a refusal names the znode and the reason", async () => {
   await zk.create("/closed", "", { acl: readOnly });
   await expectFailure(
     restore(small, "/closed/x", keep),
-    "/closed/x: no permission to create znodes below /closed;",
+    "No permission to create znodes below /closed;",
   );
 });
 
 test("the ACLs of a batch that is written stay when a later batch is refused", async () => {
   await restore([znode("", ""), znode("/a", "")], "/batches", keep);
-  const more = ["/b", "/c"].map((path) => znode(path, "x".repeat(600_000)));
-  const steps = restoreSubtree(
-    zk,
-    [znode("", ""), znode("/a", "", { acl: readOnly }), ...more],
-    "/batches",
-    replace,
-  );
-  await steps.next();
-  await zk.create("/batches/c", "");
-  await expectFailure(Array.fromAsync(steps), /created it meanwhile.* to continue$/);
-  expect((await zk.getAcl("/batches/a")).acl).toContainEqual(readOnly[0]);
+  using _ = inflateWrites();
+  const source = [znode("", ""), znode("/a", "new", { acl: readOnly }), znode("/z", "")];
+  const plan = await planRestore(zk, source, "/batches", replace);
+  await zk.create("/batches/z", "");
+  await expectFailure(applyRestore(zk, plan, replace), /created it meanwhile\n.* again to continue/);
+  expect((await zk.getAcl("/batches/a")).acl).toEqual(readOnly);
 });
 
 test("a second run finds all children, also those that it compares after their parent is read", async () => {
-  const wide = [znode("", ""), ...Array.from({ length: 1000 }, (_, index) => znode(`/n${index}`, ""))];
+  const wide = [znode("", ""), ...Array.from({ length: 600 }, (_, index) => znode(`/n${index}`, ""))];
   await restore(wide, "/wide-twice", keep);
-  const steps = await restore(wide, "/wide-twice", { ...replace, dryRun: true });
+  const steps = await dryRun(wide, "/wide-twice", replace);
   expect(steps.filter((step) => !step.startsWith("same "))).toEqual([]);
 });
 
@@ -133,8 +143,7 @@ const bobs = [
   znode("/deep/er/leaf", "leaf", { acl: ofBob }),
   znode("/last", "", { acl: readOnly }),
 ];
-const loginAs = (login: string | undefined) =>
-  connect(server.address, { auth: login === undefined ? [] : [{ scheme: "digest", auth: login }] });
+const loginAs = (login: string | undefined) => server.connect({ logins: login === undefined ? [] : [login] });
 
 /** Checks that a subtree has the ACLs of {@linkcode bobs}, and no more entries. */
 async function expectBobs(top: string) {
@@ -148,7 +157,7 @@ test.each([["/by-nobody", undefined], ["/by-ann", "ann:secret"]])(
   "%s: znodes come back below parents of another user, whose ACLs are as before",
   async (top, login) => {
     await using client = await loginAs(login);
-    const steps = await Array.fromAsync(restoreSubtree(client, bobs, top, keep));
+    const steps = await restoreAs(client, bobs, top, keep);
     expect(steps.map(({ action }) => action)).toEqual(bobs.map(() => "create"));
     await expectBobs(top);
   },
@@ -158,7 +167,7 @@ test("a restore that was interrupted below another user's parent can be continue
   await using ann = await loginAs("ann:secret");
   const unfinished = [...ofBob, ...[30, 1].map((perms) => ({ scheme: "auth", id: "", perms }))];
   await ann.create("/half", "", { acl: unfinished });
-  await Array.fromAsync(restoreSubtree(ann, bobs, "/half", keep));
+  await restoreAs(ann, bobs, "/half", keep);
   await expectBobs("/half");
 });
 
@@ -166,20 +175,22 @@ test.each([["keep", keep], ["replace", replace]])(
   "without a login, nobody else on this machine reads an unfinished restore, and it can be continued (%s)",
   async (name, options) => {
     const top = `/unfinished-${name}`;
-    await using nobody = await loginAs(undefined);
-    const extras = Array.from(
-      { length: 3 },
-      (_, at) => znode(`/extra${at}`, "x".repeat(600_000), { acl: ofBob }),
+    using _ = inflateWrites();
+    const stop = new AbortController();
+    await using nobody = await server.connect({
+      onRequest: (op) => void (op === OpCode.multi && stop.abort()),
+    });
+    const half = [...bobs.slice(0, 4), znode("/a", "", { acl: ofBob }), znode("/z", "", { acl: ofBob })];
+    await expectFailure(
+      restoreAs(nobody, half, top, { ...options, signal: stop.signal }),
+      /^extra ACL entries .*as this user on this machine/ms,
     );
-    const half = restoreSubtree(nobody, [...bobs.slice(0, 4), ...extras], top, options);
-    await half.next();
-    await half.return();
     // The same address is no right to read a parent of bob's, nor to change its ACL.
     await using other = await loginAs(undefined);
     await expectFailure(other.getData(top), "NOAUTH");
     await expectFailure(other.setAcl(top, openAcl), "NOAUTH");
     await using again = await loginAs(undefined);
-    const steps = await Array.fromAsync(restoreSubtree(again, bobs, top, options));
+    const steps = await restoreAs(again, bobs, top, options);
     expect(steps.filter(({ action }) => action === "create").map(({ path }) => path)).toEqual([
       `${top}/last`,
     ]);
@@ -200,9 +211,9 @@ test.each([1, 2, 3])(
         return typeof value === "function" ? value.bind(client) : value;
       },
     });
-    await expectFailure(Array.fromAsync(restoreSubtree(failing, bobs, top, keep)), "stopped");
+    await expectFailure(restoreAs(failing, bobs, top, keep), "stopped");
     await using again = await loginAs(undefined);
-    await Array.fromAsync(restoreSubtree(again, bobs, top, at === 2 ? replace : keep));
+    await restoreAs(again, bobs, top, at === 2 ? replace : keep);
     await expectBobs(top);
   },
 );
@@ -227,10 +238,10 @@ test("while data and ACL are replaced, only those read who may before and after"
     },
   });
   const ofAll = [znode("", "for all")], ofBobOnly = [znode("", "for bob", { acl: ofBob })];
-  await Array.fromAsync(restoreSubtree(bob, ofAll, "/turns", keep));
-  await Array.fromAsync(restoreSubtree(watched, ofBobOnly, "/turns", replace));
+  await restoreAs(bob, ofAll, "/turns", keep);
+  await restoreAs(watched, ofBobOnly, "/turns", replace);
   expect(calls.splice(0)).toEqual(["closed", "data", "closed"]);
-  await Array.fromAsync(restoreSubtree(watched, ofAll, "/turns", replace));
+  await restoreAs(watched, ofAll, "/turns", replace);
   expect(calls).toEqual(["closed", "data", "open"]);
   await using other = await loginAs(undefined);
   expect((await other.getData("/turns")).text).toBe("for all");
@@ -240,21 +251,21 @@ test("an open znode gets a stricter ACL after its new children", async () => {
   await using ann = await loginAs("ann:secret");
   await ann.create("/open", "");
   await ann.create("/open/extra", "");
-  const steps = await Array.fromAsync(restoreSubtree(ann, bobs, "/open", { ...replace, deleteOthers: true }));
+  const steps = await restoreAs(ann, bobs, "/open", { ...replace, deleteOthers: true });
   expect(steps.filter(({ action }) => action !== "create").map(({ action, path }) => `${action} ${path}`))
     .toEqual([
-      "setAcl /open",
       "delete /open/extra",
+      "setAcl /open",
     ]);
   await expectBobs("/open");
 });
 
 test("copies and moves keep the ACLs of other users' parents", async () => {
   await using bob = await loginAs("bob:secret");
-  await Array.fromAsync(restoreSubtree(bob, bobs, "/source", keep));
+  await restoreAs(bob, bobs, "/source", keep);
   const { signal } = new AbortController();
   const nodes = await readSubtree(bob, "/source", signal);
   await using ann = await loginAs("ann:secret");
-  await createSubtree(ann, "/copy", nodes, { signal });
+  await copySubtree(ann, { from: "/source", to: "/copy", nodes }, { signal });
   await expectBobs("/copy");
 });

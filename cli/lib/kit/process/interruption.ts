@@ -1,0 +1,63 @@
+import { constants } from "node:os";
+
+/**
+ * A request that follows the first one within this time is the same request, in ms. timeout(1) and npm pass
+ * on a signal that the whole process group has received, too.
+ */
+const repeatMs = 100;
+
+/** A command that takes longer to stop says why, in ms. */
+const quietMs = 300;
+
+/** What a command says if it was interrupted when only its last writes were left. */
+export const interruptedTooLate = "Interrupted, but the command has run to its end";
+
+/** The requests to stop a command: Ctrl-C, or signals. */
+export class Interruption {
+  /** True if the command ends by itself after the first request, and must be waited for. */
+  isDelayed = false;
+  readonly #first = new AbortController();
+  readonly #second = new AbortController();
+  readonly #warn: (line: string) => void;
+  #firstMs = 0;
+
+  constructor(warn: (line: string) => void) {
+    this.#warn = warn;
+  }
+
+  /** Aborts at the first request. */
+  get signal(): AbortSignal {
+    return this.#first.signal;
+  }
+
+  /** Aborts at the second request. */
+  get abandon(): AbortSignal {
+    return this.#second.signal;
+  }
+
+  request(): void {
+    if (this.signal.aborted) {
+      if (performance.now() - this.#firstMs > repeatMs) this.#second.abort();
+      return;
+    }
+    this.#firstMs = performance.now();
+    this.#first.abort();
+    setTimeout(() => {
+      if (!this.isDelayed || this.abandon.aborted) return;
+      this.#warn(
+        "Stopping after the writes in flight. Interrupt again to stop at once, which may lock znodes",
+      );
+    }, quietMs).unref();
+  }
+
+  /** Call it before writes that must not be cut off. @returns The signals for those writes. */
+  delay(): Pick<Interruption, "signal" | "abandon"> {
+    this.isDelayed = true;
+    return { signal: this.signal, abandon: this.abandon };
+  }
+}
+
+/** @returns The exit code that a shell reports for a process that this signal has ended. */
+export function exitCodeAfter(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}

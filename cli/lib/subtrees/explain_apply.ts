@@ -1,0 +1,104 @@
+/** The message of every apply that has stopped: why, what is written, which ACLs are left, and what to do. */
+import { errorName, type ZkError, type ZooKeeper } from "../../../mod.ts";
+import { isFateUnknown, zkErrorSentence } from "../kit/error_text.ts";
+import { CliError, ExitCode } from "../kit/errors.ts";
+import { explainRefusal } from "../kit/explain_refusal.ts";
+import { counted } from "../kit/text/quantities.ts";
+import { showText } from "../kit/text/show.ts";
+import type { ApplyError } from "./apply_plan.ts";
+import { isWrite } from "./plan.ts";
+import { describeRace, showPath, type Step, summarizeSteps } from "./plan_text.ts";
+
+/** What only the command knows. */
+export interface ApplyContext {
+  /** How to complete the work, as a sentence without its full stop. */
+  readonly remedy: string;
+  /** How to repair the ACLs that are left, if the remedy does not. */
+  readonly aclRemedy?: string;
+  /** True if the command had `--plan`. That id does not fit a target that has changed. */
+  readonly wasReviewed?: boolean;
+  /** What the command had written before this apply. */
+  readonly earlier?: readonly Step[];
+  /** For `--json`, in place of those of the refusal. */
+  readonly code?: string;
+  readonly path?: string;
+}
+
+export async function explainApply(
+  client: ZooKeeper,
+  error: ApplyError,
+  context: ApplyContext,
+): Promise<CliError> {
+  const { refusal, state: { locked, extended, isMultiUnanswered } } = error;
+  const reason = refusal === null ? error.message : await describeRefusal(client, refusal);
+  const lines = [
+    reason,
+    ...locked.map((path) => `locked  ${showPath(path)}`),
+    ...extended.map((path) => `extra ACL entries  ${showPath(path)}`),
+    ...describeLeftAcls(error),
+    describeState(error, context),
+  ];
+  const isUnknown = isMultiUnanswered || isFateUnknown(error);
+  return new CliError(isUnknown ? ExitCode.unknown : ExitCode.failed, lines.join("\n"), {
+    code: context.code ?? (refusal === null ? "INTERRUPTED" : errorName(refusal.code)),
+    path: context.path ?? refusal?.path ?? undefined,
+    sentence: refusal === null ? reason : zkErrorSentence(refusal),
+    cause: error,
+  });
+}
+
+/** @returns Why a request of a plan failed, and the remedy if one is known. */
+export async function describeRefusal(client: ZooKeeper, refusal: ZkError): Promise<string> {
+  const race = describeRace(refusal);
+  const explained = race ?? await explainRefusal(refusal, client.state === "connected" ? client : null);
+  if (explained instanceof CliError) return explained.message;
+  return `${showText(refusal.path ?? "The ensemble")}: ${race ?? refusal.reason}`;
+}
+
+function* describeLeftAcls({ state: { locked, extended } }: ApplyError): Generator<string> {
+  if (locked.length > 0) {
+    yield `${
+      counted(locked.length, "znode")
+    } may be locked: a temporary ACL keeps out the users of the old ACL ` +
+      "and of the new one";
+  }
+  if (extended.length > 0) {
+    yield `${counted(extended.length, "znode")} may have extra ACL entries, which let this client continue`;
+  }
+}
+
+function describeState(error: ApplyError, context: ApplyContext): string {
+  const { plan, state: { done, written, locked, extended, isMultiUnanswered } } = error;
+  const writes = [...context.earlier ?? [], ...written.filter(isWrite)];
+  const setsAcls = plan.changes.some(({ action }) => action === "setAcl");
+  const hasLeftAcls = locked.length + extended.length > 0;
+  if (writes.length === 0 && done < plan.changes.length && !hasLeftAcls && !isMultiUnanswered) {
+    // An ACL that was taken back has another version, which is a part of the plan's id.
+    const isIdStale = context.wasReviewed === true && setsAcls;
+    const undone = isFateUnknown(error) ? ": the old ACLs are back" : "";
+    return `Nothing was written${undone}${isIdStale ? ". --plan may need the id of a new --dry-run" : ""}`;
+  }
+  const sentences: string[] = [];
+  if (done === plan.changes.length) {
+    sentences.push("All znodes are written, but sequence counters and ACLs may not be final");
+  } else if (writes.length > 0) {
+    // The ACLs of parents are reported after the znodes below them.
+    const last = writes.findLast(({ action }) => action !== "setAcl") ?? writes.at(-1)!;
+    sentences.push(
+      `A part was written, up to ${showPath(last.path)}: ${summarizeSteps(writes, "done")}`,
+    );
+  }
+  if (isMultiUnanswered) sentences.push("The last transaction may have been written or not");
+  sentences.push(context.remedy);
+  if (hasLeftAcls) {
+    const who = plan.parents.hasOwnLogin
+      ? "as this user on this machine, without a login"
+      : "with the same login";
+    sentences.push(context.aclRemedy ?? `That also repairs these ACLs, if it runs ${who}`);
+  }
+  if (setsAcls) {
+    sentences.push("If a new ACL refuses that run, add a second --auth for it");
+  }
+  if (context.wasReviewed === true) sentences.push("--plan needs the id of a new --dry-run");
+  return sentences.join(". ");
+}

@@ -1,0 +1,64 @@
+/**
+ * Finds data that everybody will be able to read, although the source or the target suggests a secret.
+ * ZooKeeper checks only the ACL of the znode itself, and a new znode does not inherit that of its parent.
+ */
+import type { Acl } from "../../../mod.ts";
+import { parentPath } from "../../../src/protocol/path.ts";
+import { isProtected } from "./acls.ts";
+import type { Change, SourceZnode } from "./plan.ts";
+import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
+
+/** Why everybody can read the data of a znode, and the remedy. */
+export const exposures = {
+  keptAcl: "they keep their open ACL; --acls applies that of the source",
+  noAcl:
+    'the source gives them no "acl", and ACLs are not inherited; --no-acls gives new znodes that of their parent',
+  openedAcl: 'the source gives them no "acl", so --acls opens them',
+} as const;
+
+export type Exposure = keyof typeof exposures;
+
+/**
+ * @param readAcl Gives the ACL of a znode that exists; undefined if this client may not read it.
+ * @returns The exposed znodes by path.
+ */
+export async function findExposed(
+  sources: readonly SourceZnode[],
+  changes: readonly Change[],
+  readAcl: (path: string) => Promise<readonly Acl[] | undefined>,
+  signal: AbortSignal,
+): Promise<Map<string, Exposure>> {
+  const exposed = new Map<string, Exposure>();
+  /** The ACLs that the plan writes. */
+  const newAcls = new Map<string, readonly Acl[]>();
+  /** For each new znode that is open by default: the nearest znode above it that is not. */
+  const guards = new Map<string, string>();
+  const withData: string[] = [];
+  for (const change of changes) {
+    if (change.action !== "create" && change.action !== "setAcl") continue;
+    const { path, znode: { acl, data, hasDefaultAcl } } = change;
+    newAcls.set(path, acl);
+    if (!hasDefaultAcl || isProtected(acl)) continue;
+    if (change.action === "setAcl") {
+      if (isProtected(change.oldAcl) && data?.length) exposed.set(path, "openedAcl");
+    } else if (path !== "/") {
+      guards.set(path, guards.get(parentPath(path)) ?? parentPath(path));
+      if (data?.length) withData.push(path);
+    }
+  }
+  const kept = changes.filter((change) =>
+    change.action === "setData" && isProtected(change.znode.acl) && change.znode.data?.length &&
+    !newAcls.has(change.path)
+  ).map(({ path }) => path);
+  const closed = new Set<string>();
+  const asked = new Set([...kept, ...withData.map((path) => guards.get(path)!)]);
+  await forEachPipelined([...asked], walkRequestsMax, signal, async (path) => {
+    const acl = newAcls.get(path) ?? await readAcl(path);
+    if (acl === undefined || isProtected(acl)) closed.add(path);
+  });
+  for (const path of kept) if (!closed.has(path)) exposed.set(path, "keptAcl");
+  // A parent that the source protects counts even if it keeps an open ACL.
+  for (const { path, znode } of sources) if (asked.has(path) && isProtected(znode.acl)) closed.add(path);
+  for (const path of withData) if (closed.has(guards.get(path)!)) exposed.set(path, "noAcl");
+  return exposed;
+}

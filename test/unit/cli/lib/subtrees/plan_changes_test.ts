@@ -1,0 +1,246 @@
+/** What an import plans, refuses and says. */
+import { describe, expect, test } from "bun:test";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { OpCode } from "../../../../../src/protocol/op_code.ts";
+import { makeTempDir } from "../../../../kit/temporary.ts";
+import { entryFor, ImportServer, open, saveJson, type Znodes } from "./imports.ts";
+
+const ci = entryFor("ci:x");
+const asCi = { logins: ["ci:x"] };
+
+describe("--delete", () => {
+  const source: Znodes = { "/app": [""], "/app/stays": ["1"] };
+  const line = `import -f --delete --if-different /app ${saveJson(source)}`;
+
+  test("deletes what the source lacks, children first, and names it", async () => {
+    const before: Znodes = { ...source, "/app/x": ["2"], "/app/x/y": ["pw", ci], "/other": [""] };
+    const server = await new ImportServer().plant(before);
+    expect((await server.run(`${line} -n`, asCi)).out).toStartWith(
+      "to delete  /app/x/y  (protected: 2 bytes)\nto delete  /app/x  2\nplan ",
+    );
+    expect(server.read()).toEqual(before);
+    expect(await server.run(line, asCi)).toEqual({
+      code: 0,
+      out: "",
+      err: "deleted  /app/x/y\ndeleted  /app/x\n2 deleted\n",
+    });
+    expect(server.read()).toEqual({ ...source, "/other": [""] });
+  });
+
+  test("spares ephemeral znodes and those above them", async () => {
+    const server = await new ImportServer().plant({
+      ...source,
+      "/app/x": [""],
+      "/app/x/y": [""],
+      "/app/x/z": [""],
+    });
+    await (await server.connect()).create("/app/x/y/live", "", { mode: "ephemeral" });
+    expect((await server.run(line)).err).toMatch(
+      /^Not deleted, .*: \/app\/x\/y, \/app\/x\ndeleted {2}\/app\/x\/z\n1 deleted\n$/,
+    );
+  });
+
+  test("spares hidden znodes if the source is a directory, and /zookeeper", async () => {
+    const server = await new ImportServer().plant({ "/x": [""], "/x/.git": ["", ci], "/y": [""] });
+    const directory = makeTempDir();
+    mkdirSync(join(directory, "zookeeper"));
+    writeFileSync(join(directory, "zookeeper/mine"), "");
+    writeFileSync(join(directory, "a"), "1");
+    expect((await server.run(`import -f --delete / ${directory}`)).code).toBe(0);
+    expect(server.read()).toEqual({ "/a": ["1"], "/x": [""], "/x/.git": ["", ci] });
+    expect((await server.run("ls /zookeeper")).out).toBe("[config, quota]\n");
+  });
+
+  test("refuses a source without children, unless nothing is lost", async () => {
+    const server = await new ImportServer().plant(source);
+    const { code, err } = await server.run(`import -f --delete /app ${saveJson({ "/app": ["new"] })}`);
+    expect([code, err, server.read()]).toEqual([2, expect.stringContaining("The source is empty"), source]);
+    expect((await server.run(`import -f --delete /app/stays ${saveJson({ "/a": [""] })}`)).code).toBe(2);
+    expect((await server.run(`import -f --delete /app/stays ${saveJson({ "/a": ["2"] })}`)).code).toBe(0);
+  });
+
+  test("deletes nothing if it cannot read a znode", async () => {
+    const before: Znodes = { ...source, "/app/x": [""], "/app/y": ["", ci] };
+    const server = await new ImportServer().plant(before);
+    const { code, err } = await server.run(line);
+    expect([code, err, server.read()]).toEqual([1, expect.stringContaining("No permission to list"), before]);
+  });
+
+  test.each(["/app/x", "/app/stays"])(
+    "deletes nothing if another client changes %s meanwhile",
+    async (path) => {
+      const before: Znodes = { ...source, "/app/x": [""], "/app/y": [""] };
+      const server = await new ImportServer().plant(before);
+      const other = await server.connect();
+      const { err } = await server.run(line, {
+        onRequest: async (op) => void (op === OpCode.multi && await other.setData(path, "theirs")),
+      });
+      expect(err).toEndWith(`${path}: another client changed it meanwhile\nNothing was written\n`);
+      expect(server.read()).toEqual({ ...before, [path]: ["theirs"] });
+    },
+  );
+});
+
+describe("an ACL that lets nobody in", () => {
+  const plain = "digest:ci:PASSWORD";
+
+  test.each([
+    ["/app", `${plain}:cdrwa`],
+    ["/app", `${plain}:cdrwa,world:anyone:r`],
+    ["/app", `${ci},${plain}:r`],
+    ["/app", "x509:ci:cdrwa"],
+    ["/app", "world:anyone:"],
+    ["/new", `${plain}:cdrwa,world:anyone:r`],
+    ["/new", "digest:ci:x:cdrwa"],
+  ])("is refused for %s, also by the dry run: %s", async (path, acl) => {
+    const server = await new ImportServer().plant({ "/app": ["old"] });
+    for (const flag of ["--dry-run", ""]) {
+      const { code, out, err } = await server.run(
+        `import -f --acls ${flag} ${path} ${saveJson({ "/a": ["new", acl] })}`,
+      );
+      expect([code, server.read()]).toEqual([1, { "/app": ["old"] }]);
+      expect(err).toMatch(
+        new RegExp(`^The ACL for ${path} .*(nobody in|has x).*Nothing was written\n$`, "m"),
+      );
+      expect(out + err).not.toMatch(/PASSWORD|These ACLs/);
+    }
+  });
+
+  test("gets a warning if it takes nothing away, and can be corrected", async () => {
+    const server = await new ImportServer().plant({ "/app": ["", `${open},${plain}:r`] });
+    const after: Znodes = { "/app": ["", `${ci},${plain}:r`], "/app/new": ["", `${ci},${plain}:r`] };
+    const { code, err } = await server.run(`import -f --acls /app ${saveJson(after)}`, asCi);
+    expect([code, server.read()]).toEqual([0, after]);
+    expect(err).toMatch(/^These ACLs have an entry that lets nobody in.*: \/app, \/app\/new\n/);
+  });
+});
+
+describe("data that everybody will be able to read", () => {
+  const before: Znodes = { "/open": ["old"], "/closed": ["old", ci] };
+  const pw = "hunter2";
+
+  test.each<[string, string, Znodes, string]>([
+    ["keeps its open ACL", "-f /open", { "/a": [pw, ci] }, "/open"],
+    ["keeps its open ACL with --no-acls", "-f --no-acls /open", { "/a": [pw, ci] }, "/open"],
+    ["is new below a protected znode", "/closed/new", { "/a": [pw] }, "/closed/new"],
+    ["is new two levels below it", "/closed/new", { "/a": [""], "/a/b": [pw] }, "/closed/new/b"],
+    ["is new below a new protected znode", "/new", { "/a": ["", ci], "/a/b": [pw] }, "/new/b"],
+    [
+      "is new below a znode that the source protects",
+      "-f /open",
+      { "/a": ["old", ci], "/a/b": [pw] },
+      "/open/b",
+    ],
+    ["loses its ACL", "-f --acls /closed", { "/a": [pw] }, "/closed"],
+  ])("is named, and not printed, if it %s", async (_, words, source, path) => {
+    const server = await new ImportServer().plant(before);
+    const line = `import ${words} ${saveJson(source)}`;
+    const [text, json, applied] = [
+      await server.run(`${line} -n`, asCi),
+      await server.run(`${line} -n --json`, asCi),
+      await server.run(line, asCi),
+    ];
+    expect(text.out).toMatch(new RegExp(`^to .*  ${path}  .*\\(everybody can read it\\)$`, "m"));
+    expect(JSON.parse(json.out).changes).toContainEqual(
+      expect.objectContaining({ path, readableByAll: true }),
+    );
+    for (const { out, err } of [text, json, applied]) {
+      expect(err).toMatch(new RegExp(`^Everybody can read the data .*: ${path}$`, "m"));
+      expect(out + err).not.toContain(pw);
+    }
+  });
+
+  test.each<[string, Znodes]>([
+    ["-f --acls /open", { "/a": [pw, ci] }],
+    ["-f /closed", { "/a": [pw, ci] }],
+    ["/open/new", { "/a": [pw] }],
+    ["/closed/new", { "/a": [pw, open] }],
+    ["/closed/new", { "/a": [""] }],
+    ["--no-acls /closed/new", { "/a": [pw] }],
+  ])("is none in import %s of %j", async (words, source) => {
+    const server = await new ImportServer().plant(before);
+    const { code, out, err } = await server.run(`import -n ${words} ${saveJson(source)}`, asCi);
+    expect([code, out + err]).toEqual([0, expect.not.stringMatching(/everybody/i)]);
+  });
+});
+
+test("each dry run names its servers and its chroot on stderr", async () => {
+  const server = await new ImportServer().plant({ "/prod": [""], "/prod/a": [""] });
+  for (
+    const line of [
+      `import -n /b ${saveJson({ "/b": [""] })}`,
+      `export -n /a ${makeTempDir()}`,
+      "deleteall -n /a",
+    ]
+  ) {
+    expect((await server.run(line, { chroot: "/prod" })).err).toBe(
+      "Dry run on zk1:2181, in the chroot /prod\n",
+    );
+  }
+  expect((await server.run("deleteall -n /prod")).err).toBe("Dry run on zk1:2181, without a chroot\n");
+});
+
+describe("ACLs without --acls", () => {
+  test("one that differs stays, and is drift; auth equals the login's entry", async () => {
+    const before: Znodes = {
+      "/app": ["1", ci],
+      "/app/a": ["2"],
+      "/app/b": ["3", `${entryFor("bob:x")},world:anyone:r`],
+    };
+    const server = await new ImportServer().plant(before);
+    const file = saveJson({ ...before, "/app": ["1", "auth::cdrwa"], "/app/a": ["2", "world:anyone:r"] });
+    const { code, out, err } = await server.run(`import -f --if-different -n --exit-code /app ${file}`, asCi);
+    expect([code, out]).toEqual([1, expect.stringMatching(/^to keep another ACL {2}\/app\/a .*\nplan /)]);
+    expect(err).toMatch(
+      /differs from the source; --acls .*: \/app\/a\nACLs not compared in full.*: \/app\/b\n/,
+    );
+    const otherUser = saveJson({ "/app": ["1", "auth::cdrwa"] });
+    const both = { logins: ["ci:x", "bob:x"] };
+    expect((await server.run(`import -f -n --exit-code /app ${otherUser}`, both)).code).toBe(1);
+  });
+
+  test("one that cannot be read is named, and the data is written", async () => {
+    const server = await new ImportServer().plant({ "/app": ["old", "world:anyone:w"] });
+    const { code, err } = await server.run(`import -f /app ${saveJson({ "/app": ["new"] })}`);
+    expect([code, server.read()["/app"][0]]).toEqual([0, "new"]);
+    expect(err).toStartWith("ACLs not compared in full, as that needs the permission a: /app\n");
+  });
+
+  test("the znodes of a directory and their missing parents inherit one", async () => {
+    const server = await new ImportServer().plant({
+      "/app": ["", ci],
+      "/hidden": ["", `${ci},world:anyone:cr`],
+    });
+    const directory = makeTempDir();
+    writeFileSync(join(directory, "a"), "1");
+    expect((await server.run(`import /app/x/y ${directory}`, asCi)).code).toBe(0);
+    expect(server.read()).toMatchObject({
+      "/app/x": ["", ci],
+      "/app/x/y": ["", ci],
+      "/app/x/y/a": ["1", ci],
+    });
+    expect((await server.run(`import /hidden/x ${directory}`)).err).toContain("only with the permission a");
+  });
+});
+
+test("without -f a path that exists is refused, and so is a missing parent", async () => {
+  const server = await new ImportServer().plant({ "/app": ["old"] });
+  const file = saveJson({ "/app": ["new"] });
+  const { err } = await server.run(`import /app ${file}\nimport /no/app ${file}`);
+  expect(err).toMatch(/^\/app already exists\n.*its parent \/no does not exist/s);
+  expect(server.read()).toEqual({ "/app": ["old"] });
+});
+
+test("a transaction plans its imports for what its earlier lines write", async () => {
+  const server = await new ImportServer().plant({ "/app": [""], "/app/set": ["old"], "/app/gone": ["old"] });
+  const after: Znodes = { "/app": [""], "/app/gone": ["new"], "/app/made": ["new"], "/app/set": ["new"] };
+  const lines = ["set /app/set line", "delete /app/gone", "create /app/made line", "create /app/extra"].join(
+    "\n",
+  );
+  const script = `begin\n${lines}\nimport -f --delete /app ${saveJson(after)}\n`;
+  expect((await server.run(`${script}check /app 7\ncommit`)).code).toBe(1);
+  const { code, err } = await server.run(`${script}commit`);
+  expect([code, server.read()]).toEqual([0, after]);
+  expect(err).toContain("deleted  /app/extra\n");
+});

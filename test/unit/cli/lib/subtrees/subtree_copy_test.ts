@@ -1,0 +1,59 @@
+import { expect, test } from "bun:test";
+import { sequenceOf } from "../../../../../cli/lib/subtrees/sequence_counters.ts";
+import { OpCode } from "../../../../../src/protocol/op_code.ts";
+import { ImportServer, inflateWrites, type Znodes } from "./imports.ts";
+
+const source: Znodes = { "/app": [""], "/app/a": ["1"], "/app/z": ["2"] };
+const moved: Znodes = { "/new": [""], "/new/a": ["1"], "/new/z": ["2"] };
+
+test("a move deletes its source, and refuses a destination that exists or has no parent", async () => {
+  const server = await new ImportServer().plant({ ...source, "/taken": [""] });
+  expect((await server.run("mv /app /taken\ncp /app /taken\nmv /app /no/new")).err).toMatch(
+    /^\/taken already exists; nothing was moved\n\/taken already exists\n.*its parent \/no does not exist/s,
+  );
+  expect((await server.run("mv /app /new")).err).toEndWith("deleted  /app\n3 created, 3 deleted\n");
+  expect(server.read()).toEqual({ ...moved, "/taken": [""] });
+});
+
+test.each([true, false])(
+  "a move deletes nothing that another client has changed (atomic: %p)",
+  async (isAtomic) => {
+    using _ = isAtomic ? null : inflateWrites();
+    const server = await new ImportServer().plant(source);
+    const other = await server.connect();
+    const { out, err } = await server.run("mv --json /app /new", {
+      onRequest: async (op) => void (op === OpCode.multi && await other.setData("/app/a", "theirs")),
+    });
+    expect(server.read()).toEqual({ ...source, "/app/a": ["theirs"], ...isAtomic ? {} : moved });
+    expect(JSON.parse(out).error.code).toBe("PARTIAL");
+    expect(err).toContain(isAtomic ? "Nothing was written" : "/new is complete, and /app still has the rest");
+  },
+);
+
+test("a signal during a move does not cost the sequence counter, which only the source had", async () => {
+  const server = await new ImportServer().plant(source);
+  await server.run("delete /app/a\ndelete /app/z");
+  const { shell, run, seen } = await server.openShell({
+    onRequest: (op) => void (op === OpCode.multi && !shell.signal.aborted && shell.interrupt()),
+  });
+  expect([await run("mv /app /new"), seen.err]).toEqual([
+    0,
+    expect.stringContaining("counter advanced  /new\n"),
+  ]);
+  expect(sequenceOf((await shell.client.exists("/new"))!)).toBe(2);
+});
+
+test("a counter that cannot be advanced is named", async () => {
+  const server = await new ImportServer().plant(source);
+  const other = await server.connect();
+  await other.delete("/app/a");
+  let multis = 0;
+  const { code, err } = await server.run("cp /app /new", {
+    async onRequest(op) {
+      if (op === OpCode.multi && ++multis === 2) {
+        await other.setAcl("/new", [{ scheme: "world", id: "anyone", perms: 1 }]);
+      }
+    },
+  });
+  expect([code, err]).toEqual([0, expect.stringContaining("The sequence counter of /new is 1, not 2")]);
+});
