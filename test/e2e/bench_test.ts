@@ -10,7 +10,7 @@ import { type RunningProcess, startProcess } from "../kit/process.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { WireSession } from "../wire/session.ts";
-import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
+import { patientFlags, runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 
 let server: RunningServer;
 let hosts = "";
@@ -239,10 +239,18 @@ describe("zoon bench", () => {
     const dataDir = makeTempPath();
     let ensemble: RunningProcess;
     beforeAll(async () => {
-      ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, "--json"]);
+      ensemble = startZoon([
+        "ensemble",
+        "--base-port",
+        "0",
+        "--data-dir",
+        dataDir,
+        "--json",
+        ...patientFlags,
+      ]);
       await ensemble.line(/"ready"/);
-    }, 90_000);
-    afterAll(() => ensemble.stop(), 90_000);
+    });
+    afterAll(() => ensemble.stop());
 
     async function expectAllRunning(): Promise<void> {
       const { nodes } = JSON.parse(
@@ -282,7 +290,7 @@ describe("zoon bench", () => {
       expect(writes.acknowledged).toBeGreaterThan(0);
       expect(writes.missing).toBe(0);
       await expectAllRunning();
-    }, 90_000);
+    });
   });
 
   test("check says PASS or FAIL line by line, and its exit code says whether all passed", async () => {

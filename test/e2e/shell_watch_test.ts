@@ -102,7 +102,7 @@ describe("zoon watch", () => {
     await zk.setData("/shown", new Uint8Array([255]));
     expect(JSON.parse((await runProcess(words("/shown", "--json", ...flags))).out))
       .toEqual({ event: "Initial", path: "/shown", zxid: null, data: "/w==", encoding: "base64" });
-  }, 60_000);
+  });
 
   test("runs no command with data that it may not read", async () => {
     await zk.create("/hidden", "secret");
