@@ -43,7 +43,7 @@ export function describeEachAddress(error: Error, describe: (error: Error) => st
 export function isRefused(error: Error): boolean {
   const codes = splitByAddress(error).map(codeOf);
   return codes.includes("ECONNREFUSED") &&
-    codes.every((code) => /^E(?:CONNREFUSED|ADDRNOTAVAIL|AFNOSUPPORT|NETUNREACH)$/.test(code));
+    codes.every((code) => code === "ECONNREFUSED" || code === "ENETUNREACH");
 }
 
 /** @returns True if a server took the connection, and reset it. */
@@ -51,9 +51,14 @@ export function isReset(error: Error): boolean {
   return splitByAddress(error).some((each) => codeOf(each) === "ECONNRESET");
 }
 
-/** For a name with several addresses, node:net gives one error that has only the code of the first. */
+/**
+ * For a name with several addresses, node:net gives one error that has only the code of the first. An address
+ * that this machine cannot use, as ::1 in a container without IPv6, counts only if there is no other.
+ */
 function splitByAddress(error: Error): readonly (Error & { readonly address?: string })[] {
-  return error instanceof AggregateError ? error.errors : [error];
+  const all: Error[] = error instanceof AggregateError ? error.errors : [error];
+  const usable = all.filter((each) => !/^E(?:ADDRNOTAVAIL|AFNOSUPPORT)$/.test(codeOf(each)));
+  return usable.length > 0 ? usable : all;
 }
 
 /** @returns True if one side refused the other by TLS, so that the next attempt would end the same way. */

@@ -17,6 +17,10 @@ test("a name with several addresses has the problem of each, and one that they s
   );
 });
 
+test("an address that this machine cannot use is left out", () => {
+  expect(dialProblem(failBoth("EADDRNOTAVAIL", "ETIMEDOUT"))).toBe("does not answer");
+});
+
 test.each([
   ["ECONNREFUSED", "ECONNREFUSED", true, false],
   ["EADDRNOTAVAIL", "ECONNREFUSED", true, false],
