@@ -130,7 +130,7 @@ run_step() {
     test) make_clone user && in_clone user "npm ci" && in_clone user "npm test" --net ;;
     release)
       enter root "apt-get update && apt-get install -y --no-install-recommends \
-        adduser buildah curl iproute2 mmdebstrap qemu-user-static uidmap" >/dev/null &&
+        adduser buildah curl iproute2 mmdebstrap netavark qemu-user-static uidmap" >/dev/null &&
         make_clone user && in_clone user release && in_clone root try_release_as_root
       ;;
     workflow)

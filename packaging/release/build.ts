@@ -182,7 +182,7 @@ checksums, notices, a list of parts, an install script, and what Homebrew, Scoop
 
   --url URL   where the files will be; by default the release v${manifest.version} of this clone's GitHub repository
 
-It needs Debian or Ubuntu with the packages buildah, mmdebstrap, qemu-user-static and uidmap.`);
+It needs Debian or Ubuntu with the packages buildah, mmdebstrap, netavark, qemu-user-static and uidmap.`);
     process.exit(0);
   }
   try {
