@@ -73,7 +73,9 @@ export class Pipe {
   #kept: { bytes: Uint8Array; sentMs: number }[] = [];
   #keptBytes = 0;
   #isFinKept = false;
-  #wasCut = false;
+  /** When a cut began to hold up a packet or an ack; null after the next ack. */
+  #cutSinceMs: number | null = null;
+  #earlierCutMs = 0;
 
   constructor(
     parts: { scheduler: Scheduler; chance: Chance; settings: StreamSettings; link: Link },
@@ -93,9 +95,9 @@ export class Pipe {
     return this.#keptBytes;
   }
 
-  /** True if a write or a packet has ever found the link cut. */
-  get wasCut(): boolean {
-    return this.#wasCut;
+  /** For how long cuts in either direction have held up its bytes so far, until these were sent again. */
+  get cutMs(): number {
+    return this.#earlierCutMs + (this.#cutSinceMs === null ? 0 : this.#scheduler.nowMs - this.#cutSinceMs);
   }
 
   /** True if nothing is in flight. */
@@ -109,7 +111,6 @@ export class Pipe {
   }
 
   write(bytes: Uint8Array, nowMs: number): void {
-    if (this.#isCut) this.#wasCut = true;
     // TCP probes a closed window, and so learns that the receiver has dropped the connection.
     if (this.#to.isClosed && !this.#isScheduled && !this.isEmpty && this.#to.host.isUp && !this.#isCut) {
       this.#to.onBytes(bytes, nowMs);
@@ -154,6 +155,11 @@ export class Pipe {
     return this.link.isCut || this.#to.isBehindFirewall;
   }
 
+  #waitFor(cutLink: Link): void {
+    this.#cutSinceMs ??= this.#scheduler.nowMs;
+    cutLink.waiting.add(this);
+  }
+
   #send(bytes: Uint8Array, nowMs: number, sentMs: number): void {
     this.#bytesInFlight += bytes.length;
     const { splitChance } = this.#settings;
@@ -189,11 +195,7 @@ export class Pipe {
 
   #arrive(): void {
     const packets = this.#packets;
-    if (this.#isCut) {
-      this.#wasCut = true;
-      this.link.waiting.add(this);
-      return;
-    }
+    if (this.#isCut) return this.#waitFor(this.link);
     while (packets.length > 0) {
       const { sentMs, arriveMs, content } = packets[0];
       if (arriveMs > this.#scheduler.nowMs) return this.#schedule(arriveMs);
@@ -227,10 +229,9 @@ export class Pipe {
   #acknowledge(): void {
     const back = this.#to.outgoing;
     if (this.#bytesUnacknowledged === 0) return;
-    if (back.#isCut) {
-      back.link.waiting.add(this);
-      return;
-    }
+    if (back.#isCut) return this.#waitFor(back.link);
+    this.#earlierCutMs = this.cutMs;
+    this.#cutSinceMs = null;
     this.#bytesInFlight -= this.#bytesUnacknowledged;
     this.#bytesUnacknowledged = 0;
     if (this.#keptBytes === 0) return;
@@ -284,7 +285,10 @@ export class Endpoint implements Socket {
   /** When the newest bytes that its program has read were sent, and when it read them. */
   lastInput = { sentMs: 0, readMs: 0 };
   #longestSilenceMs = 0;
+  /** Of the pauses that have ended since the last input. */
+  #earlierOwnSilenceMs = 0;
   #pausedSinceMs = 0;
+  #cutMsAtPause = 0;
   #longestPauseMs = 0;
   /** Called with each write. */
   onWrite: ((bytes: Uint8Array) => void) | null = null;
@@ -307,13 +311,19 @@ export class Endpoint implements Socket {
   }
 
   /**
-   * The longest time between two inputs. A silence that goes on does not count if it is only the program's
-   * own doing: the program does not read, and the link has worked in both directions.
+   * The longest time between two inputs. While its program does not read, only the time counts for which a
+   * cut holds up its output: the rest of that silence is the program's own doing.
    */
   get longestSilenceMs(): number {
     const { readMs } = this.lastInput;
-    const isOwnDoing = this.#isReadPaused && !this.outgoing.wasCut && !this.#peer.outgoing.wasCut;
-    return Math.max(this.#longestSilenceMs, isOwnDoing || readMs === 0 ? 0 : this.#nowMs - readMs);
+    return Math.max(this.#longestSilenceMs, readMs === 0 ? 0 : this.#nowMs - readMs - this.#ownSilenceMs);
+  }
+
+  /** The part of the present silence that is the program's own doing. */
+  get #ownSilenceMs(): number {
+    if (!this.#isReadPaused) return this.#earlierOwnSilenceMs;
+    const pauseMs = this.#nowMs - Math.max(this.#pausedSinceMs, this.lastInput.readMs);
+    return this.#earlierOwnSilenceMs + Math.max(pauseMs - (this.outgoing.cutMs - this.#cutMsAtPause), 0);
   }
 
   /** The longest time for which its program has not read. */
@@ -381,14 +391,17 @@ export class Endpoint implements Socket {
   }
 
   pause(): void {
-    this.#longestSilenceMs = this.longestSilenceMs;
-    if (!this.#isReadPaused) this.#pausedSinceMs = this.#nowMs;
-    if (!this.#isEnding) this.#isReadPaused = true;
+    if (this.#isReadPaused || this.#isEnding) return;
+    this.#isReadPaused = true;
+    this.#pausedSinceMs = this.#nowMs;
+    // A dial pauses its side before it has a pipe.
+    this.#cutMsAtPause = this.outgoing?.cutMs ?? 0;
   }
 
   resume(): void {
     if (!this.#isReadPaused || this.#isClosed) return;
     this.#longestPauseMs = this.longestPauseMs;
+    this.#earlierOwnSilenceMs = this.#ownSilenceMs;
     this.#isReadPaused = false;
     this.#peer.outgoing.retry(0);
   }
@@ -430,6 +443,7 @@ export class Endpoint implements Socket {
       if (this.#isEnding || this.#isDropped) return;
       this.#longestSilenceMs = this.longestSilenceMs;
       this.lastInput = { sentMs, readMs: this.#nowMs };
+      this.#earlierOwnSilenceMs = 0;
       this.#events?.onData(bytes);
     });
   }

@@ -18,8 +18,8 @@ function makePipe() {
     mayArrive: (_: Pipe) => scheduler.nowMs >= 300,
     onBytes: (_: Uint8Array, sentMs: number) => void sentTimes.push(sentMs),
   } as Endpoint;
-  reader.outgoing = new Pipe(parts, reader, writer);
-  return { scheduler, sentTimes, pipe: new Pipe(parts, writer, reader) };
+  reader.outgoing = new Pipe({ ...parts, link: { ...parts.link, waiting: new Set() } }, reader, writer);
+  return { scheduler, sentTimes, back: reader.outgoing, pipe: new Pipe(parts, writer, reader) };
 }
 
 test("bytes that wait for a reader keep the time at which they were written", () => {
@@ -30,12 +30,22 @@ test("bytes that wait for a reader keep the time at which they were written", ()
   expect(sentTimes).toEqual([0, 0, 0]);
 });
 
-test("a pipe notices a cut although its window is full", () => {
-  const { scheduler, pipe } = makePipe();
-  pipe.write(new Uint8Array(25), 0);
-  scheduler.run(100);
-  expect(pipe.wasCut).toBe(false);
-  pipe.link.isCut = true;
-  pipe.write(new Uint8Array(1), 100);
-  expect(pipe.wasCut).toBe(true);
-});
+test.each(["bytes", "acks"])(
+  "a pipe counts the time for which a cut holds up its %s, and no longer",
+  (held) => {
+    const { scheduler, pipe, back } = makePipe();
+    const { link } = held === "bytes" ? pipe : back;
+    scheduler.at(400, () => {
+      link.isCut = true;
+      pipe.write(new Uint8Array(25), 400);
+    });
+    scheduler.at(421, () => {
+      expect(pipe.cutMs).toBe(20);
+      link.isCut = false;
+      pipe.retry(0);
+    });
+    scheduler.at(900, () => pipe.write(new Uint8Array(1), 900));
+    scheduler.run(1000);
+    expect([pipe.isEmpty, pipe.cutMs]).toEqual([true, 20]);
+  },
+);
