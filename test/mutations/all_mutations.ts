@@ -3,6 +3,7 @@ import { consensus } from "./consensus.ts";
 import { damage } from "./damage.ts";
 import { elections } from "./elections.ts";
 import { health } from "./health.ts";
+import { io } from "./io.ts";
 import { knownBugs } from "./known_bugs.ts";
 import { limits } from "./limits.ts";
 import type { Mutation } from "./mutation.ts";
@@ -18,6 +19,7 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   consensus,
   "known bugs": knownBugs,
   storage,
+  io,
   damage,
   sessions,
   limits,

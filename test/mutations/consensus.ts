@@ -18,7 +18,7 @@ export const consensus: readonly Mutation[] = [
     from: "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
     to: "    this.#sync.beginEpoch(this.#epoch, this.#leader);\n" +
       "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
-    noticedBy: ["zookeeper-4643", "seeds"],
+    noticedBy: ["zookeeper-4643"],
   },
   {
     bug: "NEWLEADER is acked before its history is logged",
@@ -26,21 +26,21 @@ export const consensus: readonly Mutation[] = [
     from: "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
     to: "    this.#sync.beginEpoch(this.#epoch, this.#leader);\n    this.#sync.sendAck(packet.zxid);\n" +
       "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
-    noticedBy: ["zookeeper-4646", "seeds"],
+    noticedBy: ["zookeeper-4646"],
   },
   {
     bug: "a follower keeps a tree whose NEWLEADER never came",
     file: "src/replication/learner/follower_sync.ts",
     from: "      database.reload();\n",
     to: "",
-    noticedBy: ["zookeeper-3642", "seeds"],
+    noticedBy: ["zookeeper-3642"],
   },
   {
     bug: "a follower's second ack of an epoch counts",
     file: learner,
     from: "isAck = false;",
     to: "",
-    noticedBy: ["seeds", "test/unit/consensus/learner_protocol_test.ts"],
+    noticedBy: ["test/unit/consensus/learner_protocol_test.ts"],
   },
   {
     bug: "a leader counts an ack of an epoch that does not count",
@@ -54,14 +54,14 @@ export const consensus: readonly Mutation[] = [
     file: leader,
     from: "if (this.#isAhead(zxid, currentEpoch)) return this.#onAhead(learner, currentEpoch);",
     to: "",
-    noticedBy: ["newer-than-its-leader", "test/unit/consensus/leader_protocol_test.ts", "seeds"],
+    noticedBy: ["newer-than-its-leader", "test/unit/consensus/leader_protocol_test.ts"],
   },
   {
     bug: "a new epoch ignores those that followers have accepted",
     file: "src/consensus/epoch_choice.ts",
     from: "this.#epoch = Math.max(this.#epoch, acceptedEpoch + 1);",
     to: "",
-    noticedBy: ["seeds", "test/unit/consensus/leader_protocol_test.ts"],
+    noticedBy: ["test/unit/consensus/leader_protocol_test.ts"],
   },
   {
     bug: "elections compare the zxid the wrong way round",
@@ -96,7 +96,7 @@ export const consensus: readonly Mutation[] = [
     file: "src/consensus/epoch_choice.ts",
     from: "this.#epoch = acceptedEpoch + 1;",
     to: "this.#epoch = acceptedEpoch;",
-    noticedBy: ["test/unit/consensus/leader_protocol_test.ts", "seeds"],
+    noticedBy: ["test/unit/consensus/leader_protocol_test.ts"],
   },
   {
     bug: "a leader cuts off txns that a proposed membership may have committed",
@@ -110,14 +110,14 @@ export const consensus: readonly Mutation[] = [
     file: leader,
     from: " || !this.#isQuorum(this.#synced)) return;",
     to: ") return;",
-    noticedBy: ["test/unit/consensus/leader_protocol_test.ts", "seeds"],
+    noticedBy: ["test/unit/consensus/leader_protocol_test.ts"],
   },
   {
     bug: "a follower acks a proposal before its fsync",
     file: "src/replication/learner/learner_role.ts",
     from: " && this.#unacked.peek()! <= durable;",
     to: ";",
-    noticedBy: ["test/unit/replication/learner_role_test.ts", "seeds"],
+    noticedBy: ["test/unit/replication/learner_role_test.ts"],
   },
   {
     bug: "a leader writes over txns that it keeps for its learners",
@@ -131,7 +131,7 @@ export const consensus: readonly Mutation[] = [
     file: "src/consensus/leader_protocol.ts",
     from: '"history" || this.#isWriting ||',
     to: '"history" ||',
-    noticedBy: ["test/unit/consensus/leader_protocol_test.ts", "seeds"],
+    noticedBy: ["test/unit/consensus/leader_protocol_test.ts"],
   },
   {
     bug: "a sync at the leader misses txns that are committed and not applied",

@@ -139,14 +139,14 @@ export const damage: readonly Mutation[] = [
     file: "src/consensus/history.ts",
     from: "  return zxid <= endOf(other, epochOf(zxid));",
     to: "  return true;",
-    noticedBy: ["operator"],
+    noticedBy: ["test/unit/consensus/history_test.ts"],
   },
   {
     bug: "a leader does not ask whether the ensemble has gone on without it",
     file: "src/server/member/member_election.ts",
     from: "this.#voter.election.announce(voter);",
     to: "continue;",
-    noticedBy: ["operator"],
+    noticedBy: ["test/simulation/operator_test.ts#a restore on both sides"],
   },
   {
     bug: "recover-quorum goes on although other members may be alive",
@@ -167,7 +167,7 @@ export const damage: readonly Mutation[] = [
     file: mirror,
     from: "      isObserver: true,\n",
     to: "      isObserver: false,\n",
-    noticedBy: ["mirror-of-dead-servers", "seeds"],
+    noticedBy: ["mirror-of-dead-servers"],
   },
   {
     bug: "a mirror has no time left to reach the voter that it asks after a pause",

@@ -43,6 +43,13 @@ export const limits: readonly Mutation[] = [
     noticedBy: ["crowd-at-two-limits"],
   },
   {
+    bug: "a writer that the server has paused counts as stalled",
+    file: memory,
+    from: " && !backPressure.waitsForServer",
+    to: "",
+    noticedBy: [`${unitTest}#do not stall while`, `${unitTest}#wait for a stalled disk`],
+  },
+  {
     bug: "restored watches have no limit",
     file: requests,
     from: "this.#host.watches.bytes > bytesBefore",

@@ -19,7 +19,7 @@ const ioTests = (...names: string[]) => names.map((name) => `test/unit/io/${name
 /**
  * The paths that get mutants, in the order in which they run, and the tests that may notice a change there,
  * the quickest first. A file belongs to the first entry that its path begins with. Its own unit test runs
- * before the others.
+ * first, unless the entry names it.
  */
 const testsByPath: Readonly<Record<string, readonly string[]>> = {
   "src/storage/": ["test/unit/storage/", ...simulator, "test/e2e/backup_test.ts"],
@@ -31,11 +31,12 @@ const testsByPath: Readonly<Record<string, readonly string[]>> = {
   "src/watch/": ["test/unit/watch/", ...ofClients],
   // The simulator replaces src/io, so it notices nothing there.
   "src/io/log_thread": ioTests("node_disk"),
-  "src/io/node_disk": ioTests("garbage"),
+  "src/io/node_disk": ioTests("disk_calls", "node_disk", "garbage"),
   "src/io/drive_flush": [],
   "src/io/network/send_queue": ioTests("bun_network"),
-  "src/io/network/bun_": ioTests("bun_network"),
-  "src/io/network/node_network": ioTests("node_network_tls"),
+  "src/io/network/bun_socket": ioTests("bun_network"),
+  "src/io/network/bun_network": ioTests("bun_network_failures", "bun_network", "peer_tls"),
+  "src/io/network/node_network": ioTests("node_dial", "node_network", "node_network_tls", "trust_anchors"),
   "src/io/log_sink": ioTests("thread_pool"),
   "src/io/system_lock": [],
   "src/io/network/cuttable_network": [],
@@ -70,7 +71,7 @@ export function listMutants(root: string): Mutant[] {
   const files = new Set([...new Bun.Glob("{src,cli}/**/*.ts").scanSync(root)].sort());
   return Object.entries(testsByPath).flatMap(([path, tests]) =>
     [...files].filter((file) => file.startsWith(path) && files.delete(file)).flatMap((file) => {
-      const noticedBy = [...new Set([...findOwnTest(root, file), ...tests])];
+      const noticedBy = [...findOwnTest(root, file).filter((own) => !tests.includes(own)), ...tests];
       return mutateLines(file, readFileSync(join(root, file), "utf8"), noticedBy);
     })
   );

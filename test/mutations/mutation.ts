@@ -9,7 +9,7 @@ export interface Mutation {
   /**
    * What must notice it, the quickest first: a test file (with `#` and a part of a title, only such tests),
    * the name of a scenario or "all" of them, "operator", "seeds", "standalone" (seeds with one server) or
-   * "liveness".
+   * "liveness". A known bug names a test file or a scenario: seeds are slow, and CI runs only a few.
    */
   readonly noticedBy: readonly string[];
 }

@@ -1,6 +1,7 @@
 import type { Mutation } from "./mutation.ts";
 
 const backPressure = "src/serving/back_pressure.ts";
+const memoryTest = "test/unit/serving/client_memory_test.ts";
 
 /** Waits that never end, and what a client leaves behind. */
 export const rest: readonly Mutation[] = [
@@ -9,21 +10,21 @@ export const rest: readonly Mutation[] = [
     file: backPressure,
     from: "this.waitsForServer || memory.progressMs",
     to: "this.#isSocketPaused || memory.progressMs",
-    noticedBy: ["standalone"],
+    noticedBy: [`${memoryTest}#lives only if it reads`],
   },
   {
     bug: "a close keeps the bytes of unsent replies, until large reads wait for ever",
     file: "src/serving/connection_memory.ts",
     from: "    this.#countReplies(0);\n",
     to: "",
-    noticedBy: ["standalone"],
+    noticedBy: [`${memoryTest}#returns all memory`],
   },
   {
     bug: "a close keeps the bytes of a large request, until large writes wait for ever",
     file: "src/serving/connection_memory.ts",
     from: "    this.setAdmitted(0);\n",
     to: "",
-    noticedBy: ["standalone"],
+    noticedBy: [`${memoryTest}#returns all memory`],
   },
   {
     bug: "a SASL login frees no withheld event",
@@ -37,6 +38,6 @@ export const rest: readonly Mutation[] = [
     file: "src/replication/leader/leader_role.ts",
     from: "Math.min(session.lastZxid, this.lastProposed)",
     to: "session.lastZxid",
-    noticedBy: ["standalone"],
+    noticedBy: ["test/unit/replication/leader_role_test.ts#waits for nothing"],
   },
 ];

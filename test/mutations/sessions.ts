@@ -45,7 +45,7 @@ export const sessions: readonly Mutation[] = [
     file: leases,
     from: "Math.min(session.heardMs, followedMs)",
     to: "session.heardMs",
-    noticedBy: ["two-of-five-cut-off", "seeds"],
+    noticedBy: ["two-of-five-cut-off"],
   },
   {
     bug: "a leader renews a follower's leases although the two are no quorum",
@@ -101,14 +101,14 @@ export const sessions: readonly Mutation[] = [
     file: "src/replication/leader/leader_role.ts",
     from: "if (session.owner !== connection) return ErrorCode.sessionMoved;",
     to: "",
-    noticedBy: ["test/unit/serving/client_hub_test.ts", "seeds"],
+    noticedBy: ["test/unit/serving/client_hub_test.ts"],
   },
   {
     bug: "a session's ephemerals stay for the requests right behind its end",
     file: "src/pipeline/pending_changes.ts",
     from: "this.#closing.add(session, zxid, parents);",
     to: "",
-    noticedBy: ["test/unit/pipeline/preparation_test.ts", "seeds"],
+    noticedBy: ["test/unit/pipeline/preparation_test.ts"],
   },
   {
     bug: "a standard watch fires more than once",
@@ -145,6 +145,13 @@ export const sessions: readonly Mutation[] = [
     from: "if (waiting!.length === 0) this.#revalidating.delete(id);",
     to: "this.#revalidating.delete(id);",
     noticedBy: ["test/unit/replication/learner_sessions_test.ts"],
+  },
+  {
+    bug: "the answer to an Apache learner's REVALIDATE checks another session",
+    file: "src/replication/leader/learner_requests.ts",
+    from: "this.#isOpen(oldest.id)",
+    to: "this.#isOpen(id)",
+    noticedBy: ["test/unit/replication/leader_peer_test.ts#by its own state"],
   },
   {
     bug: "a lease counts from the answer to its renewal",

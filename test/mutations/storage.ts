@@ -7,7 +7,7 @@ export const storage: readonly Mutation[] = [
     file: "src/storage/database.ts",
     from: "      yield* fsyncingDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);\n",
     to: "",
-    noticedBy: ["killed-before-its-fsync", "seeds"],
+    noticedBy: ["killed-before-its-fsync"],
   },
   {
     bug: "a write that has waited for the disk takes back a recalled epoch",
@@ -35,7 +35,7 @@ export const storage: readonly Mutation[] = [
     file: "src/storage/recovery/verdict.ts",
     from: "const oldest = Math.max(current ?? 0, epochOf(zxid));",
     to: "const oldest = Math.max(current ?? 0, epochOf(zxid), accepted ?? 0);",
-    noticedBy: ["zookeeper-2354", "test/unit/storage/verdict_test.ts", "seeds"],
+    noticedBy: ["zookeeper-2354", "test/unit/storage/verdict_test.ts"],
   },
   {
     bug: "a small file is not fsynced",
@@ -56,14 +56,14 @@ export const storage: readonly Mutation[] = [
     file: "src/storage/log/log_file.ts",
     from: '? "writeAndFsync"',
     to: '? "write"',
-    noticedBy: ["test/unit/storage/log_writer_test.ts", "seeds"],
+    noticedBy: ["test/unit/storage/log_writer_test.ts"],
   },
   {
     bug: "the name of a new txn log is not fsynced",
     file: "src/storage/log/log_writer.ts",
     from: "isNewFile && forceSync ?",
     to: "isNewFile && !forceSync ?",
-    noticedBy: ["test/unit/storage/log_writer_test.ts", "seeds"],
+    noticedBy: ["test/unit/storage/log_writer_test.ts"],
   },
   {
     bug: "a fatal write cuts off the txns of the fsync before it, which are acknowledged all the same",
@@ -98,7 +98,7 @@ export const storage: readonly Mutation[] = [
     file: "src/storage/snapshots/received_snapshot.ts",
     from: "    if (entry.zxid > this.zxid) this.txns.push(entry);\n",
     to: "",
-    noticedBy: ["test/unit/storage/database_test.ts", "seeds"],
+    noticedBy: ["test/unit/storage/database_test.ts"],
   },
   {
     bug: "a txn with a wrong checksum is read",
@@ -176,33 +176,5 @@ export const storage: readonly Mutation[] = [
     from: "if (this.#proposals.length > 0) database.snapshots.stop();",
     to: "if (this.#committedCount > 0) database.snapshots.stop();",
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
-  },
-  {
-    bug: "the log's thread writes the rest of a short write at the first position",
-    file: "src/io/log_thread.ts",
-    from: "position + written)",
-    to: "position)",
-    noticedBy: ["test/unit/io/node_disk_test.ts", "test/e2e/disk_faults_test.ts"],
-  },
-  {
-    bug: "the pool repeats the beginning of a chunk after a short write",
-    file: "src/io/node_disk.ts",
-    from: "chunks[whole].subarray(rest)",
-    to: "chunks[whole]",
-    noticedBy: ["test/unit/io/node_disk_test.ts"],
-  },
-  {
-    bug: "a failed fsync of the log's thread counts as a failed write",
-    file: "src/io/node_disk.ts",
-    from: "failure.isWritten ? verbs.fsync : verbs.write",
-    to: "verbs.write",
-    noticedBy: ["test/e2e/disk_faults_test.ts"],
-  },
-  {
-    bug: "the server exits if the log's thread cannot start",
-    file: "src/io/log_thread.ts",
-    from: "    } catch {\n      return;\n",
-    to: "    } catch (error) {\n      throw error;\n",
-    noticedBy: ["test/e2e/disk_faults_test.ts"],
   },
 ];
