@@ -1,7 +1,7 @@
 /** The npm package as users get it: packed, installed into a project, used from each runtime. */
 import { cpSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, beforeAll, expect, test } from "bun:test";
 import { packForNpm } from "../../packaging/release/build.ts";
 import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
@@ -13,8 +13,6 @@ const bin = join(root, "node_modules", ".bin");
 const project = makeTempDir();
 const installed = join(project, "node_modules", "zoon");
 let server: TestServer;
-// Each of these tools takes seconds to start on a busy machine.
-setDefaultTimeout(60_000);
 
 /** Runs a program in the project. @returns What it printed. */
 function run(command: string, ...args: string[]): string {
@@ -31,7 +29,7 @@ beforeAll(async () => {
   const file = await packForNpm(project);
   writeFileSync(join(project, "package.json"), JSON.stringify({ name: "user", type: "module" }));
   run("npm", "install", "--no-audit", "--no-fund", "--offline", `./${file}`);
-}, 120_000);
+});
 
 afterAll(async () => {
   await server.stop();
