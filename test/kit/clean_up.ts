@@ -2,7 +2,8 @@
  * Ends the processes and removes the directories that tests have left.
  *
  * A script cleans up when it exits. `bun test` emits no "exit" event, so preload.ts cleans up instead: after
- * each file with `--isolate` or `--parallel`, and otherwise after the last file.
+ * each file with `--isolate` or `--parallel`, and otherwise after the last file. A run that is killed, or
+ * ends by `--bail`, does not clean up.
  */
 
 const steps = new Set<() => void>();

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { root } from "../../packaging/repository.ts";
@@ -101,9 +101,11 @@ export class SourceCopy {
     findFailure: (line: string) => string | null,
   ): Promise<string | null> {
     const startMs = performance.now();
+    // A test that is killed cannot remove its temporary directories.
+    const scratch = makeTempDir();
     const run = startProcess([process.execPath, ...args], {
       cwd: this.#directory,
-      env: { NO_COLOR: "1", [builtVariable]: "1" },
+      env: { NO_COLOR: "1", [builtVariable]: "1", TMPDIR: scratch },
       ownGroup: true,
       timeoutMs,
     });
@@ -117,6 +119,7 @@ export class SourceCopy {
     // A server that was left behind would keep the pipes open.
     run.child.once("exit", () => run.signal("SIGKILL"));
     const { code } = await run.ended;
+    rmSync(scratch, { recursive: true, force: true, maxRetries: 10 });
     if (failure !== undefined || code === 0) return failure ?? null;
     return performance.now() - startMs < timeoutMs
       ? `it ended with code ${code}`
