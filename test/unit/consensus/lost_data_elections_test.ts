@@ -62,7 +62,7 @@ test("servers that lost their data never help to elect one that lacks a committe
     world.run(5000);
     if (world.leader() === undefined) throw new Error(`seed ${seed}: nobody leads`);
   }
-  expect(decisions).toBeGreaterThan(200);
+  expect(decisions).toBeGreaterThan(countCases(200));
 });
 
 /** @returns The leader of these servers, whose ids are 1, 2 and so on. */

@@ -97,7 +97,7 @@ describe("any number of servers", () => {
       world.run(5000);
       expect(world.leader()).toBe(leader);
     });
-    expect(decisions).toBeGreaterThan(1000);
+    expect(decisions).toBeGreaterThan(countCases(1000));
   });
 });
 

@@ -149,6 +149,6 @@ describe("parseMembershipText()", () => {
       const canonical = membershipText(membership);
       expect(membershipText(parseMembershipText(canonical))).toBe(canonical);
     }
-    expect(taken).toBeGreaterThan(500);
+    expect(taken).toBeGreaterThan(countCases(500));
   });
 });

@@ -2,20 +2,20 @@
  * Leaders come and go, synchronize followers in every way, and lose them half-way. Servers that are up to
  * date have the leader's tree, and no committed write is ever missing. A failure names its seed.
  */
-import { expect, test } from "bun:test";
+import { expect } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { emptyDisk } from "../../kit/databases.ts";
 import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 
 /** `SYNC_SEEDS=10000` runs more of them, `SYNC_SEED=7` begins with another one. */
-const seeds = Number(process.env.SYNC_SEEDS ?? countCases(40));
+const seeds = Number(process.env.SYNC_SEEDS ?? 40);
 const firstSeed = Number(process.env.SYNC_SEED ?? 1);
 const leaderships = 10;
 /** The leader remembers few txns and writes snapshots often, so that all ways of synchronizing occur. */
 const cfg = ["commitLogCount=3", "snapCount=6"];
 
-test("followers end up with the leader's tree, however they are synchronized", async () => {
+slowTest("followers end up with the leader's tree, however they are synchronized", async () => {
   const seen = { DIFF: 0, TRUNC: 0, SNAP: 0, crashes: 0 };
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     try {
