@@ -196,7 +196,9 @@ describe("BunNetwork's addresses", () => {
         });
         await dialed.catch((error) => failures.push(error));
       }
-      expect(failures).toEqual([new Error(`Cannot connect to 127.0.0.1:${port}: no answer within 200 ms`)]);
+      expect(failures).toMatchObject([{
+        message: `Cannot connect to 127.0.0.1:${port}: no answer within 200 ms`,
+      }]);
     } finally {
       sleeper.signal("SIGKILL");
     }
