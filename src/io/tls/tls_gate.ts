@@ -159,7 +159,11 @@ export class TlsGate {
           },
         },
       });
-    }, done);
+    }, () => {
+      // A health check connects and leaves without a byte. The runtime would keep this half open for ever.
+      done();
+      raw.end();
+    });
   }
 
   /**

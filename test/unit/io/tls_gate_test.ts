@@ -1,5 +1,7 @@
 /** Ports that speak TLS, with the stores of `test/unit/tls/stores`. */
 import { afterEach, describe, expect, test } from "bun:test";
+import { once } from "node:events";
+import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { X509Certificate } from "node:crypto";
 import { cpSync, readFileSync } from "node:fs";
@@ -126,6 +128,12 @@ describe("a port with TLS", () => {
     expect(await exchange(both.port, "ruok")).toBe("ruok");
     expect(await exchange(both.port, "hello", client)).toBe("hello");
     expect(both.served).toEqual([undefined, "CN=cli,O=Zoon"]);
+  });
+
+  test("closes a connection that ends before its first byte, and logs nothing", async () => {
+    const { port, refused, counts } = await serveEcho(configOf());
+    await once(connect({ port, host: "127.0.0.1" }).end().resume(), "end");
+    expect([refused, counts]).toEqual([[], { pending: 0, failed: 0, exceeded: 0 }]);
   });
 
   slowTest("keeps megabytes for a client that reads late", async () => {
