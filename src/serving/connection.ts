@@ -1,6 +1,7 @@
 import { fourLetterCommand, type FourLetterWord } from "../admin/four_letter_words.ts";
 import type { Access } from "../auth/access.ts";
 import { concatBytes } from "../base/bytes.ts";
+import type { Timer } from "../base/clock.ts";
 import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import { type FrameHandler, FrameSplitter } from "../jute/frame.ts";
@@ -95,6 +96,8 @@ export class Connection
   #connectRequest: ConnectRequest | null = null;
   /** The request that is arriving, if it is larger than a frame may be. */
   #longRequest: LongRequest | null = null;
+  /** Destroys a socket that is still ending when the lease runs out. */
+  #resetTimer: Timer | null = null;
 
   constructor(host: ConnectionHost<Connection>, socket: Socket) {
     this.host = host;
@@ -214,6 +217,7 @@ export class Connection
   }
 
   onClose(): void {
+    this.#resetTimer?.cancel();
     if (this.#phase === "closed") return;
     if (this.#phase !== "ending") this.host.metrics.connectionsDropped.add(1);
     if (this.#phase === "connected" && this.requests.hasJustSentLargeReply) this.#onLargeReplyRefused();
@@ -438,7 +442,7 @@ export class Connection
     }
     this.#output.clear();
     if (this.memory.requests > 0) this.countRequestBytes();
-    if (this.#phase === "ending") this.socket.end();
+    if (this.#phase === "ending") this.#endSocket();
     else this.backPressure.afterOutput();
   }
 
@@ -477,11 +481,26 @@ export class Connection
     this.#output.queue();
   }
 
+  /** As {@link end}, for a client that has closed its session. Its last replies need no lease. */
+  endWithSession(): void {
+    this.leaseUntilMs = Infinity;
+    this.end();
+  }
+
   /** Answers nothing more and ends the connection. Replies that are written already are sent first. */
   close(): void {
     if (this.#phase === "closed") return;
     if (this.#output.length > 0 && !this.isHeld) this.#output.writeTo(this.socket);
     this.#onClosed();
+    this.#endSocket();
+  }
+
+  /**
+   * The FIN waits behind all unsent bytes, and the client trusts its session while they arrive. So the bytes
+   * that are still unsent at the end of the lease are discarded, also those in the kernel.
+   */
+  #endSocket(): void {
+    this.#resetTimer ??= this.host.leases.setTimerForEnd(this, () => this.socket.destroy());
     this.socket.end();
   }
 

@@ -40,6 +40,7 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
   sendWithheldEvents(ids: readonly AuthId[]): void;
   flush(): void;
   end(): void;
+  endWithSession(): void;
 }
 
 /**
@@ -253,7 +254,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (error === ErrorCode.ok) this.#out.writer.rawOf(body);
     const latencyMs = this.#out.endReply(at, request.code, request.xid, zxid, request.receivedMs);
     this.#host.metrics.updateLatency.record(latencyMs);
-    if (request.code === OpCode.closeSession && error === ErrorCode.ok) return connection.end();
+    if (request.code === OpCode.closeSession && error === ErrorCode.ok) return connection.endWithSession();
     this.#answerPending();
   }
 
@@ -401,8 +402,9 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     this.#out.endReply(at, code, request.xid, zxid, request.receivedMs);
     if (isLogin && error === ErrorCode.ok) this.#connection.sendWithheldEvents(request.authIds);
     if (!endsConnection(code, error)) return;
-    if (code === OpCode.closeSession) this.#host.clients.local.remove(session!.id);
-    this.#connection.end();
+    if (code !== OpCode.closeSession) return this.#connection.end();
+    this.#host.clients.local.remove(session!.id);
+    this.#connection.endWithSession();
   }
 
   #wait(request: ClientRequest): void {

@@ -20,7 +20,8 @@
  * So a connection has a lease until `min(heard, followed) + 0.3 T`. Without one, its output waits.
  *
  * Some clients have no read timeout, and trust their session for as long as they are connected. So if
- * renewals stay unanswered, the server closes the connection by `min(heard, followed) + 0.8 T`.
+ * renewals stay unanswered, the server closes the connection by `min(heard, followed) + 0.8 T`. A client
+ * behind a slow link would notice that late, so a closed connection sends nothing beyond its lease.
  *
  * Steps of a renewal:
  *
@@ -146,22 +147,40 @@ export class SessionLeases {
    */
   maySend(connection: Leaseholder, hasReplies: boolean): boolean {
     const session = connection.session!;
-    const { turn: { nowMs }, leads } = this.#host;
+    const { nowMs } = this.#host.turn;
     if (!session.closing) {
       // A late reply, as after a slow fsync, counts as a sign of life. Its client waits for it.
       if (hasReplies) session.heardMs = nowMs;
-      // No leader can end a local session.
-      const followedMs = session.isLocal ? Infinity : this.#followedMs;
-      if (leads || session.isLocal) this.#extend(connection, Math.min(session.heardMs, followedMs));
+      this.#extendWithoutRenewal(connection);
       if (nowMs <= connection.leaseUntilMs) return true;
       // A client that does not ping still gets its watch events, as it would from Apache.
       const isSilent = leaseEnd(session, session.heardMs) <= connection.leaseUntilMs;
-      if (isSilent && nowMs <= leaseEnd(session, followedMs)) return true;
+      if (isSilent && nowMs <= leaseEnd(session, this.#followedFor(session))) return true;
       if (this.#askedMs === null) this.#queueRenewal();
     }
     this.#waiting.add(connection);
     this.#planRenewal(session.timeoutMs);
     return false;
+  }
+
+  /** Calls `fire` when the lease of a connection has run out. @returns Null if it needs no lease. */
+  setTimerForEnd(connection: Leaseholder, fire: () => void): Timer | null {
+    if (connection.leaseUntilMs === Infinity) return null;
+    this.#extendWithoutRenewal(connection);
+    const { clock } = this.#parts;
+    return clock.setTimer(Math.max(connection.leaseUntilMs - clock.monotonicMs(), 0), fire);
+  }
+
+  /** The process that expires a session knows exactly when it was heard. */
+  #extendWithoutRenewal(connection: Leaseholder): void {
+    const session = connection.session!;
+    if (session.closing || !(this.#host.leads || session.isLocal)) return;
+    this.#extend(connection, Math.min(session.heardMs, this.#followedFor(session)));
+  }
+
+  /** @returns The term `followed` of the rule. No leader can end a local session. */
+  #followedFor(session: Session): number {
+    return session.isLocal ? Infinity : this.#followedMs;
   }
 
   #extend(connection: Leaseholder, sinceMs: number): void {
@@ -231,13 +250,12 @@ export class SessionLeases {
 
   /** Closes each connection that may not stay open until the next call, `intervalMs` from now. */
   #closeUnconfirmed(intervalMs: number): void {
-    const { leads, connections } = this.#host;
     const nowMs = this.#parts.clock.monotonicMs();
     const unconfirmed: Leaseholder[] = [];
-    for (const connection of connections.all()) {
+    for (const connection of this.#host.connections.all()) {
       const { session } = connection;
       if (session === null || session.isLocal) continue;
-      if (leads && !session.closing) this.#extend(connection, Math.min(session.heardMs, this.#followedMs));
+      this.#extendWithoutRenewal(connection);
       // While renewals are answered, only a silent client has an old lease. It gets its full timeout.
       if (nowMs <= leaseEnd(session, this.#followedMs)) continue;
       if (nowMs + intervalMs > connection.leaseUntilMs + gracePart * session.timeoutMs) {
