@@ -89,7 +89,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       // These keys name users that log in by SASL, so without a JAAS file they have no effect.
       if (values["java.security.auth.login.config"] === undefined) unused.push(entry.key);
     } else if (isProviderKey(entry.key)) {
-      if (apacheProviders.test(entry.value)) unused.push(entry.key);
+      if (entry.value === "" || apacheProviders.test(entry.value)) unused.push(entry.key);
       else problems.push(problemOf(entry, ownProvider));
     } else if (!isMemberKey(entry.key) && entry.key !== "version") {
       const family = familyOf(entry.key);

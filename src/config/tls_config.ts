@@ -196,9 +196,12 @@ function settingsOf(
   }
   const revokedPath = values[`${prefix}crl.location`];
   const checksRevoked = values[`${prefix}crl`];
-  if (checksRevoked === true && revokedPath === undefined) {
+  // Java's flag is the default of `crl` from 3.10 on (ZOOKEEPER-4955). The port for metrics has no such key.
+  const byDefault = prefix !== "metricsProvider.ssl." && values["com.sun.net.ssl.checkRevocation"];
+  if ((checksRevoked ?? byDefault) && revokedPath === undefined) {
+    const key = checksRevoked ? `${prefix}crl` : "com.sun.net.ssl.checkRevocation";
     return report(
-      `has ${prefix}crl=true and no list of revoked certificates: add ${prefix}crl.location=FILE. Zoon does not fetch lists from ` +
+      `has ${key}=true and no list of revoked certificates: add ${prefix}crl.location=FILE. Zoon does not fetch lists from ` +
         "the addresses in certificates, as Apache does",
     );
   }

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import { commaList } from "../../base/text.ts";
-import { always, fileOnly, inApache, noEffect, protects, refused, setting } from "../key_row.ts";
+import { always, fileOnly, inApache, javaOnly, noEffect, protects, refused, setting } from "../key_row.ts";
 import { flag, list, named, oneOf, path, port, text, type ValueType, whole } from "../values.ts";
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
@@ -94,7 +94,7 @@ function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: strin
       }),
       "crl.location": setting(protects(path("a file")), { about: "file with certificate revocation lists" }),
       crl: setting(protects(flag, false), {
-        defaultText: "on with `crl.location`",
+        defaultText: "on with `crl.location`, or with `com.sun.net.ssl.checkRevocation`",
         about: "check certificates against the revocation lists",
       }),
       "context.supplier.class": refused(text, {
@@ -133,6 +133,10 @@ export const clientTlsKeys = {
   "ssl.clientHostnameVerification": setting(protects(flag, false), {
     default: false,
     about: "a client's certificate must name its host or address",
+  }),
+  "com.sun.net.ssl.checkRevocation": setting(javaOnly(protects(flag, false)), {
+    default: false,
+    about: "the default of `ssl.crl` and `ssl.quorum.crl`, as in Apache 3.10",
   }),
   "ssl.authProvider": refused(text, {
     protection: "authentication of certificates by a Java class",

@@ -94,6 +94,9 @@ export const keysWithoutEffect = {
     "leader.nodelay": javaOnly(noEffect(flag, true)),
     "follower.nodelay": javaOnly(noEffect(flag, true)),
   }),
+  ...inApache("Java reads it only from its security properties", {
+    "ocsp.enable": javaOnly(noEffect(text, "false")),
+  }),
   ...inApache("a file in place of /etc/hosts and DNS", {
     "jdk.net.hosts.file": javaOnly(noEffect(text)),
   }),

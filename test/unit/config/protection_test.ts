@@ -18,6 +18,11 @@ describe("a key that demands protection which Zoon lacks", () => {
     expect(message).toContain(`which Zoon does not have. Replace the line: ${instead}`);
   });
 
+  test("does not stop the start if it names no class", () => {
+    const { notices } = load({ cfg: `${minimal}authProvider.1=\n` });
+    expect(notices.map(({ fields }) => fields)).toEqual([{ keys: "authProvider.1" }]);
+  });
+
   test("stops the start as a JVM flag, too", () => {
     const environment = { JVMFLAGS: "-Xmx1g -Dzookeeper.ssl.ocsp=true" };
     expect(refusal({ cfg: minimal, environment })).toStartWith(
@@ -180,6 +185,15 @@ describe("TLS for clients", () => {
     expect([list, `ssl.crl=true\n${list}`, `ssl.crl=false\n${list}`, ""].map(pathOf))
       .toEqual(["/revoked.pem", "/revoked.pem", undefined, undefined]);
     expect(refusal({ cfg: `${tls}ssl.crl=true\n` })).toContain("add ssl.crl.location=FILE");
+  });
+
+  test("takes the default of ssl.crl from Java's flag, as Apache 3.10 does", () => {
+    const tls = `${minimal}secureClientPort=2281\n${store}ssl.trustStore.location=/t.pem\n`;
+    const crl = { environment: { JVMFLAGS: "-Dcom.sun.net.ssl.checkRevocation=true" } };
+    expect(refusal({ ...crl, cfg: tls })).toMatch(/checkRevocation=true .* add ssl.crl.location=FILE/);
+    const pathOf = (lines: string) => load({ ...crl, cfg: tls + lines }).config.tls!.revokedPath;
+    expect(["ssl.crl.location=/r.pem", "ssl.crl=false"].map(pathOf)).toEqual(["/r.pem", undefined]);
+    expect(load({ ...crl, cfg: minimal }).notices).toEqual([]);
   });
 
   test("can be enforced by its ids, if clients are asked for certificates", () => {
