@@ -104,6 +104,7 @@ export function inspect(
   const verdict = verdictOf({
     dirs,
     hasData: snapshot !== null || loadedZxid > 0,
+    hasLogs: listDated(disk, dirs.logs, "log").length > 0,
     damages: damages.map((damage) =>
       damage instanceof CorruptLogError && damage.remedy === logRemedy ? damage.what : damage.message
     ),

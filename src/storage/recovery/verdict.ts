@@ -34,6 +34,7 @@ import { assert } from "../../base/assert.ts";
 import { epochsAhead } from "../../consensus/history.ts";
 import type { DataState } from "../../protocol/data_summary.ts";
 import { epochOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import { parentOf, quoted } from "../file_names.ts";
 import type { SyncMarker } from "./sync_marker.ts";
 import type { EpochFile, Epochs } from "./epoch_files.ts";
 import { type HistoryFile, noHistory, type StoredHistory } from "./history_file.ts";
@@ -49,6 +50,7 @@ export interface Findings {
   readonly dirs: { readonly snapshots: string; readonly logs: string };
   /** False if there is neither a usable snapshot nor a log. */
   readonly hasData: boolean;
+  readonly hasLogs: boolean;
   /** What is wrong in snapshots and logs, a sentence each. */
   readonly damages: readonly string[];
   /** The newest txn that was loaded. */
@@ -220,7 +222,7 @@ function problemsOf(findings: Findings, epochProblem: string | null): string[] {
         zxidToHex(loadedZxid)
       }. ` +
       `So txn logs are missing, as ${newest.path} shows. If another directory has them, set dataLogDir to it. ` +
-      "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last",
+      adviseOnCopy(findings),
     ];
   }
   if (epochFiles === null) return [];
@@ -231,6 +233,17 @@ function problemsOf(findings: Findings, epochProblem: string | null): string[] {
     ];
   }
   return epochProblem === null ? [] : [epochProblem];
+}
+
+/** @returns What helps if txn logs are missing because somebody has copied the files. */
+function adviseOnCopy({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings): string {
+  if (hasLogs || snapshotEnd === undefined) {
+    return "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last";
+  }
+  const needsZooCfg = epochFiles !== null || dirs.logs !== dirs.snapshots;
+  const server = needsZooCfg ? "ZOO.CFG" : quoted(parentOf(dirs.snapshots));
+  return "If you have put the snapshot there to restore it, stop all servers, and run on each of them " +
+    `\`zoon backup restore --move-old ${quoted(snapshotEnd.path)} ${server}\``;
 }
 
 function isMissing(file: EpochFile | undefined): boolean {

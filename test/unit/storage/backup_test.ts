@@ -81,9 +81,9 @@ describe("a snapshot that was written while its tree changed", () => {
 
   test("becomes exact with the txn log, and with no part of it less", () => {
     const disk = fuzzyDisk();
-    expect(() => recoverFrom(disk)).toThrow("So txn logs are missing");
+    expect(() => recoverFrom(disk)).toThrow(/So txn logs are missing.*restore --move-old \S+snapshot.12c /);
     disk.put(`${dirs.logs}/log.12d`, logFile([301]));
-    expect(() => recoverFrom(disk)).toThrow("So txn logs are missing");
+    expect(() => recoverFrom(disk)).toThrow(/So txn logs are missing.*copied too early/);
     disk.put(`${dirs.logs}/log.12d`, logFile([301, 302]));
     const { tree } = recoverFrom(disk);
     expect(certify(tree)).toBe(true);

@@ -57,6 +57,7 @@ function findingsOf(text: string): Findings {
   return {
     dirs: { snapshots: "/data", logs: "/logs" },
     hasData: !words.has("nothing"),
+    hasLogs: true,
     damages: words.has("damage") ? ["a log is damaged"] : [],
     loadedZxid: zxid("loaded", "4.5"),
     evidence: [{ path: "/older", zxid: 0 }, { path: "/evidence", zxid: zxid("evidence", "0") }],
