@@ -44,7 +44,15 @@ export type LeaveCause =
    */
   | "later epoch"
   /** The leader lacks a txn that this server knows was committed. */
-  | "other history";
+  | "other history"
+  /**
+   * The leader orders to cut off txns that this server knows were committed. Either it lacks them, or it is
+   * Apache's and has them only in a snapshot: it then does not notice the gap in its log.
+   */
+  | "refused truncation";
+
+/** With this JVM flag an Apache leader sends a snapshot, and never its txn log, which may have a gap. */
+export const snapshotOnlyFlag = "-Dzookeeper.snapshotSizeFactor=-1";
 
 /** What a leader has told of its data, and whether that replaces all data here by a decision. */
 export interface ToldData {
@@ -288,9 +296,13 @@ export class LearnerProtocol {
     // All three kinds name a txn of the leader. That is all that is known of one that tells no history.
     const isKind = packet.type === PacketType.diff || packet.type === PacketType.trunc ||
       packet.type === PacketType.snap;
-    if (
-      isKind && this.#leader.data === undefined && packet.zxid < (this.#options.data?.committed ?? -Infinity)
-    ) return this.#leaveDiverged();
+    const committed = this.#options.data?.committed ?? -Infinity;
+    if (isKind && this.#leader.data === undefined && packet.zxid < committed) {
+      if (packet.type !== PacketType.trunc) return this.#leaveDiverged();
+      const [from, to] = [packet.zxid, committed].map(zxidToHex);
+      const reason = `it ordered to truncate the log to 0x${from}, but the txns up to 0x${to} are committed`;
+      return this.#leave(`${reason}. The files here are kept`, "refused truncation");
+    }
     if (isKind && packet.type !== PacketType.diff && packet.zxid < 0) {
       return this.#leave(`it sent ${packetName(packet.type)} with a negative zxid`);
     }

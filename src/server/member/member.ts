@@ -6,6 +6,7 @@ import type { LogFields } from "../../base/log.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import { Heartbeat, workMsOf } from "../../consensus/heartbeat.ts";
 import type { IneligibleReason } from "../../consensus/election_input.ts";
+import type { LeaveCause } from "../../consensus/learner_protocol.ts";
 import type { Vote } from "../../consensus/vote.ts";
 import type { PeerState } from "../../protocol/notification.ts";
 import { LearnerFeature } from "../../protocol/peer_features.ts";
@@ -310,7 +311,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#availability.onElected(clock.monotonicMs());
     const peer = state === "LEADING" ? this.#makeLeader() : this.#makeFollower(vote.leader, state, runsZoon);
     this.reconfiguration.onElected();
-    this.#waiting.onElected();
+    this.#waiting.onElected(vote.leader);
     this.peer = peer;
     if (peer instanceof LeaderPeer) { for (const link of this.#quorumPort.takeEarly()) peer.accept(link); }
     else this.#quorumPort.refuseEarly();
@@ -492,6 +493,11 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   onLeadershipEnded(reason: string): void {
     this.scheduleEnd(reason);
+  }
+
+  override onFollowingEnded(reason: string, cause?: LeaveCause): void {
+    this.#waiting.onFollowingEnded(this.leaderId, cause);
+    super.onFollowingEnded(reason, cause);
   }
 
   protected onEnd(end: ScheduledEnd): void {

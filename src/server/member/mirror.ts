@@ -2,7 +2,7 @@ import type { EnsembleStatus, MirrorStatus } from "../../admin/status_view.ts";
 import { backoffMs } from "../../base/backoff.ts";
 import { hostAndPort } from "../../base/host.ts";
 import { timeouts } from "../../base/timeouts.ts";
-import type { LeaveCause } from "../../consensus/learner_protocol.ts";
+import { type LeaveCause, snapshotOnlyFlag } from "../../consensus/learner_protocol.ts";
 import { type EnsembleMember, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
@@ -164,14 +164,17 @@ export class Mirror extends Replica<FollowerPeer> {
   // The end, and the way back.
 
   override onFollowingEnded(reason: string, cause?: LeaveCause): void {
-    if (cause === "other history" && !this.#isDiverged) {
+    if ((cause === "other history" || cause === "refused truncation") && !this.#isDiverged) {
       this.#isDiverged = true;
+      const first = cause === "other history"
+        ? ""
+        : `an Apache leader may only have a gap in its txn log: restart it with the JVM flag ${snapshotOnlyFlag}. Otherwise: `;
       this.core.world.logger.error(
         "The ensemble lacks committed txns that this copy has, so the copy stays as it is",
         {
           reason,
           next:
-            "to go on with the copy, stop this mirror and run zoon mirror --promote. To copy the ensemble as it is now, name another directory",
+            `${first}to go on with the copy, stop this mirror and run zoon mirror --promote. To copy the ensemble as it is now, name another directory`,
         },
       );
     }

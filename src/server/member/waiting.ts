@@ -3,6 +3,7 @@ import type { HealedStatus, WaitingStatus } from "../../admin/status_view.ts";
 import { isDiskFull } from "../../base/disk.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import type { Advice, Step } from "../../consensus/advice.ts";
+import { type LeaveCause, snapshotOnlyFlag } from "../../consensus/learner_protocol.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
@@ -14,6 +15,11 @@ import type { ServerCore } from "../server_core.ts";
 
 /** Bound of the lines about one wait. */
 const reportedMax = 16;
+
+interface RefusedLeader {
+  readonly leader: ServerId;
+  readonly cause: "other history" | "refused truncation";
+}
 
 /**
  * Tells why a member serves nobody and what an operator can do, in the log and for `mntr`. Later it tells if
@@ -28,6 +34,8 @@ export class Waiting {
   readonly #unreached: () => EnsembleMember | undefined;
   /** Why this server needs the data of a leader; null if its own is good. */
   #damage: string | null = null;
+  /** The last leader, if this server refused its data. The votes of an Apache leader do not show why. */
+  #refused: RefusedLeader | null = null;
   /** Infinity while it serves. */
   #sinceMs = Infinity;
   /** When the present leader was elected; Infinity while there is none. */
@@ -76,6 +84,7 @@ export class Waiting {
         next: `make room on that disk${remove}`,
       };
     }
+    if (cause === "election" && this.#refused !== null) return { ...common, ...this.#explain(this.#refused) };
     const { status: sickness } = this.#core.sickness;
     if (cause === "election" && sickness?.cause === "disk") {
       return { ...common, cause, reason: "it waits for its slow disk", next: sicknessRemedy(sickness) };
@@ -85,6 +94,20 @@ export class Waiting {
       cause,
       reason: reasons[cause](serversText(about)),
       next: cause === "missing servers" ? this.#missingText(about, ifLost) : this.#stepText(next),
+    };
+  }
+
+  #explain({ leader, cause }: RefusedLeader): Pick<WaitingStatus, "cause" | "reason" | "next"> {
+    const server = serversText([leader]);
+    const moveAway = this.#stepText({ action: "move away", servers: [this.#core.config.serverId!] });
+    if (cause === "other history") return { cause, reason: reasons[cause](server), next: moveAway };
+    return {
+      cause,
+      reason:
+        `the leader, ${server}, orders it to cut off committed txns. Apache does that if its txn log has a gap`,
+      next:
+        `stop ${server}, and start it again with the JVM flag ${snapshotOnlyFlag}. If this server still does not ` +
+        `join, the others have another history: ${moveAway}`,
     };
   }
 
@@ -113,7 +136,12 @@ export class Waiting {
     this.#damage = this.#core.database.damage?.problems[0] ?? this.#damage;
   }
 
-  onElected(): void {
+  onFollowingEnded(leader: ServerId, cause: LeaveCause | undefined): void {
+    this.#refused = cause === "other history" || cause === "refused truncation" ? { leader, cause } : null;
+  }
+
+  onElected(leader: ServerId): void {
+    if (leader !== this.#refused?.leader) this.#refused = null;
     this.#electedMs = this.#core.world.clock.monotonicMs();
   }
 
@@ -142,6 +170,7 @@ export class Waiting {
     const { clock, logger } = this.#core.world;
     this.#reported.clear();
     this.#probes.forget();
+    this.#refused = null;
     this.#sinceMs = Infinity;
     const reason = this.#damage;
     if (reason === null) return;

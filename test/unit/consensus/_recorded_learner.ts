@@ -149,6 +149,7 @@ export class RecordedLearner implements LearnerProtocolEffects, LearnerSyncEffec
       "needs snapshot": "; a snapshot next time",
       "later epoch": "; no violation",
       "other history": "; it stays out",
+      "refused truncation": "; it stays out",
     };
     this.#do(`leave: ${reason}${remark[cause]}`);
   }
