@@ -1,4 +1,5 @@
 import { zookeeperVersion, zoonVersion } from "../../../src/admin/version.ts";
+import { snapshotOnlyFlag } from "../../../src/consensus/learner_protocol.ts";
 import { buildDate } from "../../../src/io/process_info.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import { checkHealth } from "../../lib/checks/server_checks.ts";
@@ -12,6 +13,8 @@ export interface UpgradePlan {
   readonly data?: string;
   /** What has to be corrected first. */
   readonly obstacles: readonly Finding[];
+  /** A step before the first server is replaced. No word shows whether it is done. */
+  readonly first?: string;
   /** Servers to replace, in this order; those that run this version already are left out. */
   readonly order: readonly { readonly server: string; readonly state: string; readonly version: string }[];
   /** What will differ. */
@@ -66,6 +69,11 @@ function changesFrom(versions: readonly string[]): string[] {
   ];
 }
 
+/** The first step of each migration of an ensemble. */
+export const snapshotOnlyAdvice =
+  `restart each Apache server of the ensemble with the JVM flag ${snapshotOnlyFlag}, unless it has that flag. ` +
+  "Without it, an Apache leader can give a follower a wrong tree";
+
 /** Zoon's followers do not pass txns on to observers. */
 export const observerMasterAdvice =
   "An Apache observer with observerMasterPort never joins Zoon's voters: replace the observers first, or remove that key from their zoo.cfg";
@@ -100,7 +108,15 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
   const changes = apacheVersions.length > 0
     ? [...changesFrom(apacheVersions), ...(mayHaveObservers ? [observerMasterAdvice] : [])]
     : [];
-  return { obstacles, order, changes: [...changes, ...treeLimitChanges(servers)] };
+  const hasApacheMember = order.some(({ state, version }) =>
+    state !== "standalone" && !version.includes("-zoon-")
+  );
+  return {
+    obstacles,
+    ...hasApacheMember && { first: snapshotOnlyAdvice },
+    order,
+    changes: [...changes, ...treeLimitChanges(servers)],
+  };
 }
 
 /** While a voter is behind or down, stopping another one could end the quorum. */

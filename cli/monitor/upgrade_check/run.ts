@@ -18,7 +18,7 @@ import { loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { configSources } from "../../lib/server_files/config_sources.ts";
-import { observerMasterAdvice, planUpgrade, type UpgradePlan } from "./plan.ts";
+import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
 import { checkTreeFit } from "./tree_fit.ts";
 
 /** Values of the flags of `zoon upgrade-check`. */
@@ -108,8 +108,10 @@ function planForFiles(path: string): UpgradePlan {
     } as const;
     return { obstacles: [finding], order: [], changes };
   }
+  const first = config.ensemble !== undefined && config.storage.snapshotSizeFactor >= 0 &&
+    { first: snapshotOnlyAdvice };
   if (![dataDir, dataLogDir].some((directory) => existsSync(join(directory, "version-2")))) {
-    return { obstacles, order: [], changes, data: `${dataDir} has no data yet` };
+    return { obstacles, ...first, order: [], changes, data: `${dataDir} has no data yet` };
   }
   const data = loadData(config);
   if ("problem" in data) {
@@ -125,6 +127,7 @@ function planForFiles(path: string): UpgradePlan {
   }
   return {
     obstacles,
+    ...first,
     order: [],
     changes,
     data: `${data.store.size} znodes load, up to zxid 0x${zxidToHex(data.lastProcessedZxid)}`,
@@ -141,9 +144,10 @@ function servesObserversByPort({ settings, ensemble, serverId }: ServerConfig): 
   return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;
 }
 
-function planText({ obstacles, order, changes, data }: UpgradePlan): string {
+function planText({ obstacles, first, order, changes, data }: UpgradePlan): string {
   const lines: string[] = [];
   if (data !== undefined) lines.push(data);
+  if (first !== undefined) lines.push(`First ${first}.`);
   if (obstacles.length > 0) {
     lines.push(
       "Not now:",

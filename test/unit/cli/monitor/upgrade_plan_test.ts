@@ -44,6 +44,17 @@ test("for Apache's servers the plan names the memory that their tree needs", () 
   expect(changes.at(-1)).toContain("needs 768 MiB");
 });
 
+test("only Apache's members of an ensemble first need the flag against gaps in their logs", () => {
+  const server = serverBuilt(buildDate);
+  const firstFor = (version: string, mode: "follower" | "standalone") =>
+    planUpgrade([{ ...server, report: { ...server.report!, version, mode } }]).first;
+  expect(firstFor("3.8.4", "follower")).toContain("-Dzookeeper.snapshotSizeFactor=-1");
+  expect([firstFor("3.8.4", "standalone"), firstFor("3.9.7-zoon-0.5.0", "follower")]).toEqual([
+    undefined,
+    undefined,
+  ]);
+});
+
 test("the changes depend on Apache's version", () => {
   const told = (version: string) => {
     const text = planWith(version, {}).changes.join("\n");
