@@ -222,7 +222,7 @@ export class ElectionPort {
         addresses.push({ host, port: electionPort });
       }
     }
-    let reason = "its address is unknown";
+    const reasons: string[] = [];
     for (const { host, port } of addresses) {
       try {
         const limitMs = this.#options.connectMs / addresses.length;
@@ -231,12 +231,12 @@ export class ElectionPort {
         peer.isConnecting = false;
         return;
       } catch (error) {
-        reason = (error as Error).message;
+        reasons.push((error as Error).message);
       }
       if (this.#closed) return;
     }
     peer.isConnecting = false;
-    this.#onUnreachable(peer, reason);
+    this.#onUnreachable(peer, reasons.join("; ") || "its address is unknown");
   }
 
   /** Sends the handshake. @returns False if the connection is not needed any more. */

@@ -82,21 +82,16 @@ export class LeaderConnector {
   /** Tries all addresses at once. */
   async #connect(): Promise<void> {
     const { addresses, network, clock } = this.#parts;
-    let reason = "the membership has no address for it";
     const leftMs = this.#beganMs + this.#limitMs - clock.monotonicMs();
     try {
       await Promise.any(
         addresses.map(({ host, quorumPort }) =>
           network.dial(host, quorumPort, leftMs, (socket) => this.#onConnected(socket))
-            .catch((error: Error) => {
-              reason = error.message;
-              throw error;
-            })
         ),
       );
-    } catch {
-      // Each address has failed.
-      if (!this.#isDone) this.#onRefused(reason);
+    } catch (error) {
+      const reasons = (error as AggregateError).errors.map(({ message }) => message);
+      if (!this.#isDone) this.#onRefused(reasons.join("; ") || "the membership has no address for it");
     }
   }
 
