@@ -28,7 +28,7 @@ const loads = {
 const about =
   "Compares dist/zoon with a release, which it builds from git once: CPU time of requests, starts, a large tree, and failover.";
 const options = benchCommand("bench:released", about, ["starts", "loads", "large", "failover"])
-  .option("--release <commit>", "the release, or the path of its executable", "551b8158")
+  .option("--release <commit>", "the release, or the path of its executable", "b04bee6a")
   .option("--rounds <n>", "rounds of the large tree; each load gets three times as many", whole(1, 1000), 3)
   .option("--runs <n>", "how often the rounds are run, each time with new processes", whole(1, 1000), 1)
   .option("--servers <n>", "servers under load; more than one are an ensemble", whole(1, 9), 1)
