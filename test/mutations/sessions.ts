@@ -43,9 +43,16 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a leader replies without a quorum's confirmation",
     file: leases,
-    from: "Math.min(session.heardMs, followedMs)",
+    from: "Math.min(session.heardMs, this.#followedFor(session))",
     to: "session.heardMs",
     noticedBy: ["two-of-five-cut-off"],
+  },
+  {
+    bug: "a closed connection sends its queued replies after its lease has ended",
+    file: "src/serving/connection.ts",
+    from: "setTimerForEnd(this, () => this.socket.destroy())",
+    to: "setTimerForEnd(this, () => {})",
+    noticedBy: ["test/unit/serving/closing_test.ts"],
   },
   {
     bug: "a leader renews a follower's leases although the two are no quorum",
