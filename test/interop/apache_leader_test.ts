@@ -5,15 +5,19 @@ import { createEnsemble } from "../kit/ensemble.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon } from "../kit/zoon.ts";
 import { caughtUp, expectJoin, expectSameTrees, writeSome } from "./ensemble_checks.ts";
+import { isLong } from "./long.ts";
 import { target } from "./target.ts";
+
+/** The gap must lie within one epoch, so no slow server may cause an election. */
+const cfg = { silentLeaderMs: "0", initLimit: "240", syncLimit: "240" };
 
 test.skipIf(target !== "zoon")(
   "a follower refuses a leader with a gap in its log, and its advice helps",
   async () => {
-    await using servers = await createEnsemble(["zoon", "zoon", "apache-3.10"]);
-    const [lagging, zoon, apache] = servers.members;
-    for (const member of [lagging, zoon]) member.configure({ snapshotSizeFactor: "-1" });
-    await servers.start(2, 1);
+    await using servers = await createEnsemble(["zoon", "zoon", "zoon"], { cfg });
+    for (const id of [1, 2]) servers.member(id).configure({ snapshotSizeFactor: "-1" });
+    const zoon = await servers.start(1, 2);
+    const [lagging, apache] = servers.members.filter((member) => member !== zoon);
     {
       // With a large snapshot, Apache's leader prefers to send txns from its log on disk.
       await using zk = await connect(zoon.address);
@@ -22,11 +26,12 @@ test.skipIf(target !== "zoon")(
     await servers.start(3);
     await writeSome(zoon, 1);
     await caughtUp(servers);
-    await apache.kill();
+    await apache.stop();
     await writeSome(zoon, 600);
+    apache.flavor = "apache-3.10";
     await expectJoin(servers, 3, "SNAP");
 
-    // Server 1 stops at the end of the gap, and misses more txns than Apache keeps in memory.
+    // One server stops at the end of the gap, and misses more txns than Apache keeps in memory.
     await caughtUp(servers);
     await lagging.stop();
     await servers.settled();
@@ -34,7 +39,7 @@ test.skipIf(target !== "zoon")(
     await caughtUp(servers);
     await zoon.stop();
     await apache.ceases();
-    expect(await servers.start(2)).toBe(apache);
+    expect(await servers.start(zoon.id)).toBe(apache);
 
     lagging.start();
     const advice = "stop server 3, and start it again with the JVM flag -Dzookeeper.snapshotSizeFactor=-1";
@@ -46,8 +51,7 @@ test.skipIf(target !== "zoon")(
     );
     await apache.kill();
     apache.configure({ "zookeeper.snapshotSizeFactor": "-1" });
-    await servers.start(3);
+    await (isLong ? servers.start(3) : servers.settled());
     await expectSameTrees(servers);
   },
-  300_000,
 );

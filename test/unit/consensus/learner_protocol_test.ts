@@ -256,3 +256,17 @@ describe("a learner that knows of committed txns", () => {
     },
   );
 });
+
+test.each(
+  [
+    ["trunc", "it ordered to truncate the log to 0x400000002, but the txns up to 0x400000003 are committed"],
+    ["diff", "its history does not contain the data here"],
+  ] as const,
+)("a follower refuses a %s from Apache's leader that lacks committed txns", (kind, reason) => {
+  const state = { isObserver: false, acceptedEpoch: 4, currentEpoch: 4, wantsSnapshot: false };
+  const follower = new RecordedLearner({ ...state, lastZxid: zxid("4.3"), data: dataOf("4a3") });
+  follower.onPacket(leaderPacket(PacketType.leaderInfo, zxid("5.0")));
+  follower.take();
+  follower.onPacket(leaderPacket(PacketType[kind], zxid("4.2")));
+  expect(follower.take()).toEqual([expect.stringMatching(new RegExp(`^leave: ${reason}.*; it stays out$`))]);
+});
