@@ -103,6 +103,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
       leader: 0,
       isObserver: true,
       isLogged: false,
+      opensPortLate: false,
       wantsSnapshot: this.#database.needsTree,
       addresses: [{ host: "", quorumPort: 0, electionPort: 0 }],
       configVersion: 0,
