@@ -44,7 +44,7 @@ export class Browser implements AsyncDisposable {
         `--window-size=${size.width},${size.height}`,
       ],
       "about:blank",
-    ], { ownGroup: true });
+    ], { output: "files" });
     const port = await process.until(
       "the debugging port",
       () => /ws:\/\/127\.0\.0\.1:(\d+)\//.exec(process.err)?.[1],
@@ -144,7 +144,7 @@ export class Browser implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#socket.close();
-    await this.#process.kill();
+    await this.#process.stop();
   }
 
   #onReply({ id, method, params, result, error }: Reply): void {
