@@ -44,6 +44,13 @@ export function sampleCfg(tickMs = 2000): Cfg {
 
 /** Zoon reads these keys from zoo.cfg. Apache's server needs them as system properties. */
 const systemProperty = /^(java|zookeeper|znode)\./;
+const apacheLogLevels = {
+  // A leader logs how it synchronizes a learner.
+  "org.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.LearnerHandler": "debug",
+  // A line for each `srvr` would fill the end of the log, which a failed test prints.
+  "org.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn": "warn",
+  "org.slf4j.simpleLogger.log.org.apache.zookeeper.server.NettyServerCnxn": "warn",
+};
 /** A server that has not ended this long after SIGTERM is killed, ms. */
 const stopMsMax = untilMaxMs;
 /** How often {@linkcode startLedBy} lets the servers elect. */
@@ -144,9 +151,7 @@ export class Member extends LocalServer {
     const quickJvm = heapMb === undefined;
     const properties = {
       ...Object.fromEntries(Object.entries(this.cfg).filter(([key]) => systemProperty.test(key))),
-      // Makes a leader log how it synchronizes a learner.
-      ...quickJvm &&
-        { "org.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.LearnerHandler": "debug" },
+      ...quickJvm && apacheLogLevels,
     };
     return buildApacheCommand(this.flavor, this.zooCfg, { properties, heapMb: heapMb ?? 128 }, quickJvm);
   }
