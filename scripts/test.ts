@@ -116,6 +116,8 @@ function listServerSuites(): Suite[] {
 function listComputingSuites(jobs: number): Suite[] {
   // Isolation would load the sources again for each of several hundred files.
   const flags = [`--parallel=${jobs}`, "--no-isolate"];
+  // The last tier of the JIT costs short tests more than it saves.
+  const options = { flags, env: isQuick ? { ...env, BUN_JSC_useFTLJIT: "0" } : env };
   const sim = `test/simulation/main.ts --jobs ${jobs}`;
   const operator = "test/simulation/operator/main.ts --steps 3 --no-small --markers --every 127 --seeds 60";
   return [
@@ -123,12 +125,11 @@ function listComputingSuites(jobs: number): Suite[] {
     ...choose("unit", {
       name: "unit",
       paths: ["test/unit", "test/differential", "scripts/tests"],
-      flags,
-      env,
+      ...options,
     }),
     ...choose<Suite>(
       "sim",
-      { name: "simulator", paths: isQuick ? quickSimulator : ["test/simulation"], flags, env },
+      { name: "simulator", paths: isQuick ? quickSimulator : ["test/simulation"], ...options },
       // The seeds are fixed, so that no other commit turns red to green.
       makeScriptSuite("seeds", `${sim} --seed 1 --seeds ${isQuick ? 1 : 50}`),
       ...isQuick ? [] : [
