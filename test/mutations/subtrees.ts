@@ -25,7 +25,7 @@ export const subtrees: readonly Mutation[] = [
     file: temporaryAcls,
     from: "if (!isFateUnknown(error)) this.#interim.delete(change);",
     to: "this.#interim.delete(change);",
-    noticedBy: [applyTest],
+    noticedBy: [`${applyTest}#an outage at ACL`],
   },
   {
     bug: "any login may skip the znodes that it cannot read after an interrupted apply",

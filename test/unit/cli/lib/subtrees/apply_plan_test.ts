@@ -177,6 +177,19 @@ describe("with new data and a new ACL", () => {
     expect([server.read(), seen.err]).toEqual([wanted, expect.stringMatching(message)]);
   });
 
+  test.each([
+    [1, /\nlocked {2}\/app\n/],
+    [6, /^data replaced {2}\/app\n.*\nlocked {2}\/app\n/s],
+  ])("an outage at ACL %d names what is written and what may be locked", async (at, message) => {
+    const server = await new ImportServer().plant(before);
+    let acls = 0;
+    const { err } = await server.run(line, {
+      logins,
+      onRequest: (op) => (server.isDown = op === OpCode.setACL && ++acls === at) ? "lose reply" : "pass",
+    });
+    expect(err).toMatch(message);
+  });
+
   test("a final ACL that is refused leaves no other znode locked", async () => {
     const server = await new ImportServer().plant(before);
     const other = await server.connect({ logins });
@@ -267,6 +280,14 @@ describe.each(["cp", "mv"])("%s of a large protected tree", (command) => {
     },
     60_000,
   );
+});
+
+test("a reply that comes after the second signal is not reported", async () => {
+  const line = `import /app ${saveJson({ "/app": [""], "/app/a": [""], "/app/z": [""] })}`;
+  using _ = inflateWrites();
+  const { value } = await stopAtEachWrite({}, line, [], "two signals").next();
+  expect(value!.err).toEndWith("may have been written or not. Run the import again with -f to complete it\n");
+  expect(Object.keys(value!.server.read())).toEqual(["/app", "/app/a"]);
 });
 
 test("an interrupted transaction gives the parents of its import their ACLs", async () => {

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { planChanges } from "../../../../../cli/lib/subtrees/plan_changes.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 import { entryFor, ImportServer, open, saveJson, type Znodes } from "./imports.ts";
@@ -243,4 +244,23 @@ test("a transaction plans its imports for what its earlier lines write", async (
   const { code, err } = await server.run(`${script}commit`);
   expect([code, server.read()]).toEqual([0, after]);
   expect(err).toContain("deleted  /app/extra\n");
+});
+
+test("a plan syncs first, reads many znodes in batches, and reports its progress", async () => {
+  const opCodes: number[] = [];
+  const client = await new ImportServer().connect({ onRequest: (op) => void opCodes.push(op) });
+  await client.create("/app/n1", null, { parents: true });
+  opCodes.length = 0;
+  const znodes = Array.from(
+    { length: 200 },
+    (_, at) => ({ relativePath: at ? `/n${at}` : "", data: null, acl: [] }),
+  );
+  let compared = 0;
+  await planChanges(client, "/app", znodes, {
+    existing: "update",
+    acls: "keep",
+    signal: new AbortController().signal,
+    onCompared: (count) => compared = count,
+  });
+  expect([opCodes[0], opCodes.includes(OpCode.multiRead), compared]).toEqual([OpCode.sync, true, 200]);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { sequenceOf } from "../../../../../cli/lib/subtrees/sequence_counters.ts";
+import { readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { ImportServer, inflateWrites, type Znodes } from "./imports.ts";
 
@@ -56,4 +57,27 @@ test("a counter that cannot be advanced is named", async () => {
     },
   });
   expect([code, err]).toEqual([0, expect.stringContaining("The sequence counter of /new is 1, not 2")]);
+});
+
+test("an export has a counter only if a child got its number from it", async () => {
+  const server = await new ImportServer().plant({ ...source, "/app/a/x": [""], "/app/z/x": [""] });
+  await server.run("delete /app/a/x\ncreate -s /app/a/n-\ndelete /app/z/x\ncreate /app/z/y");
+  const { a, z } = JSON.parse((await server.run("export /app")).out).znode.children;
+  expect([a.sequence, z.sequence]).toEqual([2, undefined]);
+});
+
+test("a znode that is deleted while the subtree is read is left out", async () => {
+  const server = await new ImportServer().plant(source);
+  let deleted: Promise<unknown> | undefined;
+  const client = await server.connect({
+    onRequest: async (op) => void (op === OpCode.getACL && await (deleted ??= server.run("delete /app/z"))),
+  });
+  const counts: number[] = [];
+  const znodes = await readSubtree(
+    client,
+    "/app",
+    new AbortController().signal,
+    (count) => counts.push(count),
+  );
+  expect([znodes.map(({ relativePath }) => relativePath), counts]).toEqual([["", "/a"], [3]]);
 });

@@ -2,7 +2,8 @@ import { expect, test } from "bun:test";
 import { deleteSubtree } from "../../../../../cli/lib/subtrees/subtree_delete.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
-import { ImportServer, type Znodes } from "./imports.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
+import { entryFor, ImportServer, type Znodes } from "./imports.ts";
 
 const { signal } = new AbortController();
 const neighbour: Znodes = { "/app2": ["stays"] };
@@ -57,4 +58,28 @@ test("a refusal says that a part stays, and a missing root is an error", async (
     deleteSubtree(client, "/app", { batch: 0, signal }),
     /^Only \d znodes below \/app were deleted/,
   );
+});
+
+test("nothing is deleted if a part cannot be listed", async () => {
+  const znodes: Znodes = { ...before, "/app/c": ["", entryFor("bob:x")], "/app/c/x": [""] };
+  const server = await new ImportServer().plant(znodes);
+  await expectFailure(deleteSubtree(await server.connect(), "/app", { batch: 1, signal }), "NOAUTH");
+  expect(server.read()).toEqual(znodes);
+});
+
+slowTest("a subtree that is listed in several portions is deleted once", async () => {
+  const server = await new ImportServer().plant({ "/app": [""] });
+  const client = await server.connect();
+  for (let group = 0; group < 52; group++) {
+    const multi = client.multi();
+    for (let at = 0; at < 1_000; at++) multi.create(`/app/${group}-${at}`);
+    await multi.commit();
+  }
+  let multis = 0;
+  const counting = await server.connect({ onRequest: (op) => void (multis += Number(op === OpCode.multi)) });
+  expect([await deleteSubtree(counting, "/app", { batch: 10_000, signal }), server.read()]).toEqual([
+    52_001,
+    {},
+  ]);
+  expect(multis).toBeLessThanOrEqual(7);
 });
