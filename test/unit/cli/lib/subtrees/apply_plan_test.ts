@@ -185,7 +185,10 @@ describe("with new data and a new ACL", () => {
     let acls = 0;
     const { err } = await server.run(line, {
       logins,
-      onRequest: (op) => (server.isDown = op === OpCode.setACL && ++acls === at) ? "lose reply" : "pass",
+      onRequest(op) {
+        server.isDown = op === OpCode.setACL && ++acls === at;
+        return server.isDown ? "lose reply" : "pass";
+      },
     });
     expect(err).toMatch(message);
   });
