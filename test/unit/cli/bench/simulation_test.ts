@@ -1,4 +1,4 @@
-/** The rates of right and wrong verdicts that `docs/guide/bench.md` gives. */
+/** The rates of right and wrong verdicts that `docs/internals/bench.md` gives. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { isSlowerBy, type Verdict } from "../../../../cli/bench/comparison.ts";
 import { cold, type Scene, SimulatedRun, steady } from "./_simulated_runs.ts";
