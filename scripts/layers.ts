@@ -3,7 +3,7 @@
  * Checks rules that keep the state machines pure and the files readable one by one:
  * - Imports point to a lower layer or stay in their folder. So there is no cycle between folders.
  * - A command imports nothing from another command: what two of them need lies in a module below them.
- * - There is no import cycle between files.
+ * - There is no import cycle between files. Within a folder, `import type` may form one.
  * - Inside src/ only io/ imports modules of the runtime. scripts/lint_plugin.ts checks the globals.
  */
 import { execFileSync } from "node:child_process";
@@ -84,6 +84,8 @@ export interface Import {
    */
   readonly target: string | undefined;
   readonly line: number;
+  /** True for `import type`, which loads nothing at run time. */
+  readonly isTypeOnly: boolean;
 }
 
 /** Files by their path from the repository root → their imports. */
@@ -146,13 +148,16 @@ function checkCommandImport(file: string, target: string): string | undefined {
   return `cli/${from} imports cli/${to}: move what both need into a module of cli/lib/ below them`;
 }
 
-/** Reports each group of files that import each other in a cycle, at its first file. Types count, too. */
+/**
+ * Reports each group of files that import each other in a cycle, at its first file. `import type` does not
+ * count here: the layers keep its cycles within a folder.
+ */
 function checkCycles(imports: Imports): Violation[] {
   const between = new Map(
     [...imports].map(([file, its]) => [
       file,
-      its.flatMap(({ target, line }) =>
-        target !== undefined && imports.has(target) ? [{ target, line }] : []
+      its.flatMap(({ target, line, isTypeOnly }) =>
+        !isTypeOnly && target !== undefined && imports.has(target) ? [{ target, line }] : []
       ),
     ]),
   );
@@ -236,7 +241,12 @@ function readImports(): Imports {
       file,
       (known.get(urlOf(file))?.dependencies ?? []).map(({ specifier, code, type }) => {
         const found = (code ?? type)!;
-        return { specifier, target: pathOf(found.specifier), line: found.span.start.line + 1 };
+        return {
+          specifier,
+          target: pathOf(found.specifier),
+          line: found.span.start.line + 1,
+          isTypeOnly: code === undefined,
+        };
       }),
     ]));
   } finally {
@@ -252,7 +262,8 @@ if (import.meta.main) {
     console.log(`Usage: bun scripts/layers.ts
 
 Checks that imports in src/, cli/, local_ensemble/ and the package's entry points point to a lower layer or stay in their folder,
-that commands import nothing from each other, that no files import each other in a cycle, and that inside src/ only io/ imports modules of the runtime.
+that commands import nothing from each other, that no files import each other in a cycle (import type may, within a folder),
+and that inside src/ only io/ imports modules of the runtime.
 Prints FILE:LINE: what is wrong.
 
 ${list.join("\n")}
