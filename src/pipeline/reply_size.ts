@@ -9,6 +9,11 @@ import { noZnode, type ZnodeRef, type ZnodeStore } from "../tree/znode_store.ts"
 /** Of a typical path in a reply. */
 const pathBytes = 100;
 
+// Sizes of fields on the wire.
+const flagBytes = 1;
+const childKindBytes = 1;
+const lengthPrefixBytes = 4;
+
 /**
  * @param body At the body of the request.
  * @param skipsShared True to leave out the data and lists that other replies hold already.
@@ -37,26 +42,26 @@ export function estimateReplyBytes(
 function estimateRead(store: ZnodeStore, code: number, body: JuteReader, skipsShared: boolean): number {
   switch (code) {
     case OpCode.getData: {
-      const ref = findZnode(store, body, 1);
+      const ref = findZnode(store, body, flagBytes);
       if (ref === noZnode || (skipsShared && store.sharedData.get(ref) !== undefined)) return 0;
       return Math.max(store.dataLengthOf(ref), 0);
     }
     case OpCode.getChildren:
     case OpCode.getChildren2: {
-      const ref = findZnode(store, body, 1);
+      const ref = findZnode(store, body, flagBytes);
       return skipsShared && store.sharedLists.get(ref) !== undefined ? 0 : estimateList(store, ref, false);
     }
     case OpCode.getChildrenPart:
-      return estimateList(store, findZnode(store, body, 1), false);
+      return estimateList(store, findZnode(store, body, flagBytes), false);
     case OpCode.filteredList:
-      return estimateList(store, findZnode(store, body, 2), false);
+      return estimateList(store, findZnode(store, body, flagBytes + childKindBytes), false);
     case OpCode.getChildrenRecursive:
       // The size of a subtree is not known, so this takes the most that the request allows.
       return findZnode(store, body, 0) === noZnode ? 0 : Math.min(decodeLimit(body), store.size) * pathBytes;
     case OpCode.listWithStatAndData:
-      return estimateList(store, findZnode(store, body, 4), true);
+      return estimateList(store, findZnode(store, body, childKindBytes + 3 * flagBytes), true);
     case OpCode.exists:
-      findZnode(store, body, 1);
+      findZnode(store, body, flagBytes);
       return 0;
     default:
       return 0;
@@ -75,7 +80,7 @@ function findZnode(store: ZnodeStore, body: JuteReader, restBytes: number): Znod
 function estimateList(store: ZnodeStore, parent: ZnodeRef, hasDetails: boolean): number {
   const child = parent === noZnode ? noZnode : store.firstChildOf(parent);
   if (child === noZnode) return 0;
-  const nameBytes = 4 + store.pathLengthOf(child) - store.pathLengthOf(parent);
+  const nameBytes = lengthPrefixBytes + store.pathLengthOf(child) - store.pathLengthOf(parent);
   const detailBytes = hasDetails ? statBytes + store.dataLengthOf(child) : 0;
   return store.numChildrenOf(parent) * (nameBytes + detailBytes);
 }
