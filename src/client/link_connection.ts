@@ -11,30 +11,13 @@ import {
 import { OpCode } from "../protocol/op_code.ts";
 import { noSession } from "../protocol/session_id.ts";
 import { formatServer } from "./connection_string.ts";
-import type { ClientEnvironment } from "./environment.ts";
-import type { RequestPipe } from "./request_pipe.ts";
 import { type LoginOwner, SaslLogin } from "./sasl_login.ts";
-import type { Attempt, SessionMachine } from "./session_machine.ts";
-import type { ClientState, SaslMechanism } from "./types.ts";
-
-/** The link that opened a connection. */
-export interface ConnectionOwner {
-  readonly environment: ClientEnvironment;
-  readonly state: ClientState;
-  readonly machine: SessionMachine;
-  readonly pipe: RequestPipe;
-  nowMs(): number;
-  /** Tells the machine something that may change its next deadline. */
-  drive(step: (machine: SessionMachine, nowMs: number) => void): void;
-  /** Bytes were received. */
-  onHeard(): void;
-  /** Sends what the pipe has. */
-  flush(): void;
-  hangUp(attempt: Attempt): void;
-}
+import type { SessionLink } from "./session_link.ts";
+import type { Attempt } from "./session_machine.ts";
+import type { SaslMechanism } from "./types.ts";
 
 /** The clients that have warned of a reply that is too large. */
-const warnedOwners = new WeakSet<ConnectionOwner>();
+const warnedOwners = new WeakSet<SessionLink>();
 
 /**
  * One connection to a server. It cuts the received bytes into frames and gives each to the part that waits
@@ -43,7 +26,7 @@ const warnedOwners = new WeakSet<ConnectionOwner>();
  */
 export class LinkConnection implements SocketEvents, LoginOwner {
   readonly #attempt: Attempt;
-  readonly #owner: ConnectionOwner;
+  readonly #owner: SessionLink;
   readonly #dialing = new AbortController();
   readonly #splitter: FrameSplitter;
   #socket: Socket | null = null;
@@ -55,7 +38,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
   /** True while the socket has not sent all bytes. */
   blocked = false;
 
-  constructor(owner: ConnectionOwner, attempt: Attempt, replyBytesMax: number) {
+  constructor(owner: SessionLink, attempt: Attempt, replyBytesMax: number) {
     this.#attempt = attempt;
     this.#owner = owner;
     this.#splitter = new FrameSplitter(replyBytesMax);

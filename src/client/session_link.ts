@@ -16,7 +16,7 @@ import type { ClientEnvironment } from "./environment.ts";
 import { badArguments, clientClosedCode, errorOf } from "./errors.ts";
 import type { EventDelivery } from "./event_delivery.ts";
 import { FreezeCheck } from "./freeze_check.ts";
-import { type ConnectionOwner, LinkConnection } from "./link_connection.ts";
+import { LinkConnection } from "./link_connection.ts";
 import { type Credential, RequestPipe } from "./request_pipe.ts";
 import { loginOf } from "./sasl_login.ts";
 import { type Question, questions, ServerProbe } from "./server_probe.ts";
@@ -39,7 +39,7 @@ const overlapAfterMs = 200;
  */
 const lookUpOthersMs = 100;
 
-export class SessionLink implements SessionEffects, ConnectionOwner {
+export class SessionLink implements SessionEffects {
   readonly environment: ClientEnvironment;
   readonly machine: SessionMachine;
   readonly pipe: RequestPipe;
@@ -134,6 +134,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     return this.#state;
   }
 
+  /** Tells the machine something that may change its next deadline. */
   drive(step: (machine: SessionMachine, nowMs: number) => void): void {
     step(this.machine, this.nowMs());
     this.#arm();
@@ -143,6 +144,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     return this.environment.clock.monotonicMs();
   }
 
+  /** Bytes were received. */
   onHeard(): void {
     const nowMs = this.nowMs();
     this.machine.onHeard(nowMs);
@@ -367,6 +369,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     this.flush();
   };
 
+  /** Sends what the pipe has. */
   flush(): void {
     const connection = this.#connection;
     if (connection === null || connection.blocked || this.pipe.outBytes === 0) return;

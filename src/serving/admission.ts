@@ -4,20 +4,13 @@ import { limits } from "../base/limits.ts";
 import { reconnectFactor } from "../base/memory_budget.ts";
 import type { Socket } from "../base/network.ts";
 import type { AuthId } from "../protocol/acl.ts";
-import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
+import { sessionIdToHex } from "../protocol/session_id.ts";
 import type { ClientMemory, ClosingUse } from "./client_memory.ts";
+import type { Connection } from "./connection.ts";
 import { foreignProtocol } from "./foreign_protocol.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
 import type { ConnectionTable } from "./connection_table.ts";
 import { isLoopback } from "../base/host.ts";
-
-/** A client that is refused something. */
-export interface RefusedClient {
-  readonly socket: Socket;
-  readonly sessionId: SessionId;
-  /** Disconnects it at once. */
-  drop(): void;
-}
 
 const pathLengthLogged = 200;
 
@@ -38,7 +31,7 @@ const stalledTexts: Readonly<Record<ClosingUse, string>> = {
 export class Admission {
   isStopping = false;
   readonly #parts: ClientHubParts;
-  readonly #connections: ConnectionTable<RefusedClient>;
+  readonly #connections: ConnectionTable;
   readonly #memory: ClientMemory;
   /** For what clients can cause at will. */
   readonly #log: LimitedLog;
@@ -49,7 +42,7 @@ export class Admission {
   /** Larger requests count as large (`largeRequestThreshold`). */
   readonly #largeFrom: number;
 
-  constructor(parts: ClientHubParts, connections: ConnectionTable<RefusedClient>, memory: ClientMemory) {
+  constructor(parts: ClientHubParts, connections: ConnectionTable, memory: ClientMemory) {
     this.#parts = parts;
     this.#connections = connections;
     this.#memory = memory;
@@ -141,7 +134,7 @@ export class Admission {
     if (bytes > this.#largeFrom) this.#largeBytes += sign * bytes;
   }
 
-  onBadFrame(client: RefusedClient, length: number): void {
+  onBadFrame(client: Connection, length: number): void {
     const { config: { limits: { frameBytesMax } }, metrics } = this.#parts;
     const protocol = client.sessionId === 0n ? foreignProtocol(length) : undefined;
     if (protocol !== undefined) {
@@ -161,17 +154,17 @@ export class Admission {
   }
 
   /** A request from ClickHouse is refused because it, or its reply, is too large. */
-  onTooLarge(client: RefusedClient, reason: string): void {
+  onTooLarge(client: Connection, reason: string): void {
     this.#parts.metrics.largeRequestsRejected.add(1);
     this.#warn("Request refused: it is too large", client, { reason });
   }
 
-  onBadConnectRequest(client: RefusedClient): void {
+  onBadConnectRequest(client: Connection): void {
     this.#warn("Client disconnected: its connect request cannot be decoded", client);
   }
 
   /** @param setting What to turn off in ClickHouse's configuration. */
-  onOtherFrames(client: RefusedClient, setting: string): void {
+  onOtherFrames(client: Connection, setting: string): void {
     this.#warn(
       "Client disconnected: it is a ClickHouse server that asks for a protocol of ClickHouse Keeper. Turn this setting off in its <zookeeper> section",
       client,
@@ -179,13 +172,13 @@ export class Admission {
     );
   }
 
-  onAuthFailed(client: RefusedClient, reason: string): void {
+  onAuthFailed(client: Connection, reason: string): void {
     this.#parts.metrics.authFailed.add(1);
     this.#warn("Client failed to authenticate", client, { reason });
   }
 
   /** Disconnects the client that holds the most memory of a use that is over its bound. */
-  onOutOfMemory(client: RefusedClient, use: ClosingUse, bytes: number, bytesMax: number): void {
+  onOutOfMemory(client: Connection, use: ClosingUse, bytes: number, bytesMax: number): void {
     this.#refuse(use, outOfMemoryTexts[use], client, {
       [use === "replies" ? "unsentBytes" : "bytes"]: bytes,
       bytesMax,
@@ -194,12 +187,12 @@ export class Admission {
   }
 
   /** Disconnects a client that holds memory and makes no progress. */
-  onStalled(client: RefusedClient, use: ClosingUse, bytes: number): void {
+  onStalled(client: Connection, use: ClosingUse, bytes: number): void {
     this.#refuse(use, stalledTexts[use], client, { [use === "replies" ? "unsentBytes" : "bytes"]: bytes });
     client.drop();
   }
 
-  onWatchRefused(client: RefusedClient, path: string): void {
+  onWatchRefused(client: Connection, path: string): void {
     this.#refuse(
       "watches",
       "Read refused: watches use all their memory, and this client keeps adding more. Make it watch fewer paths, or give the server more memory",
@@ -209,7 +202,7 @@ export class Admission {
   }
 
   /** Disconnects a client, so that it does not believe in a watch that it lacks. */
-  onRestoredWatchesRefused(client: RefusedClient, bytes: number): void {
+  onRestoredWatchesRefused(client: Connection, bytes: number): void {
     this.#refuse(
       "watches",
       "Client disconnected: the watches that it sets again do not fit into the memory. Make clients watch fewer paths, or give the server more memory",
@@ -224,7 +217,7 @@ export class Admission {
    * @param sessions The number of open sessions.
    * @returns False if there is no memory for it.
    */
-  admitsSession(client: RefusedClient, isNew: boolean, sessions: number): boolean {
+  admitsSession(client: Connection, isNew: boolean, sessions: number): boolean {
     const connections = this.#connections.sessionCount;
     if (connections >= this.#memory.connectionsMax * (isNew ? 1 : reconnectFactor)) {
       this.#refuse(
@@ -248,7 +241,7 @@ export class Admission {
     return false;
   }
 
-  onLargeReplyRefused(client: RefusedClient): void {
+  onLargeReplyRefused(client: Connection): void {
     this.#warn(
       "Client disconnected at a reply over 1 MB. If it asks again, it gets an error. To accept such replies, it needs a larger jute.maxbuffer",
       client,
@@ -258,7 +251,7 @@ export class Admission {
   #refuse(
     limit: LimitName,
     text: string,
-    client: RefusedClient,
+    client: Connection,
     more?: Record<string, string | number>,
   ): void {
     this.#memory.refusals[limit]++;
@@ -267,7 +260,7 @@ export class Admission {
 
   #warn(
     text: string,
-    { socket, sessionId }: RefusedClient,
+    { socket, sessionId }: Connection,
     more: Record<string, string | number> = {},
   ): void {
     this.#log.warn(text, {

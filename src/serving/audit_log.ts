@@ -1,22 +1,16 @@
 import type { Access } from "../auth/access.ts";
 import type { Logger } from "../base/log.ts";
-import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
+import { sessionIdToHex } from "../protocol/session_id.ts";
 import { auditedChanges, wasDone } from "./audit.ts";
 import type { ClientRequest } from "./client_request.ts";
-
-/** The client that sent a write. */
-interface AuditedClient {
-  readonly sessionId: SessionId;
-  readonly remoteAddress: string;
-  readonly isHeld: boolean;
-}
+import type { Connection } from "./connection.ts";
 
 /** Logs every change that a client requests, with its outcome (`audit.enable`). */
 export class AuditLog {
   readonly #logger: Logger;
   readonly #access: Access;
   /** Lines about the writes of held clients. They may never be committed. */
-  readonly #held = new WeakMap<AuditedClient, (() => void)[]>();
+  readonly #held = new WeakMap<Connection, (() => void)[]>();
 
   constructor(logger: Logger, access: Access) {
     this.#logger = logger;
@@ -24,7 +18,7 @@ export class AuditLog {
   }
 
   /** @param request A write with its body. @param reply The body of its reply. */
-  onWriteDone(client: AuditedClient, request: ClientRequest, error: number, reply: Uint8Array): void {
+  onWriteDone(client: Connection, request: ClientRequest, error: number, reply: Uint8Array): void {
     const users = request.authIds.map(({ scheme, id }) =>
       this.#access.provider(scheme ?? "")?.userOf(id ?? "") ?? scheme
     );
@@ -43,7 +37,7 @@ export class AuditLog {
   }
 
   /** All that was applied for a held client is committed. */
-  onReleased(client: AuditedClient): void {
+  onReleased(client: Connection): void {
     for (const log of this.#held.get(client) ?? []) log();
     this.#held.delete(client);
   }

@@ -37,16 +37,13 @@
  */
 import { assert } from "../base/assert.ts";
 import { limits } from "../base/limits.ts";
-import type { Socket } from "../base/network.ts";
-import type { FrameHandler, FrameSplitter } from "../jute/frame.ts";
+import type { FrameSplitter } from "../jute/frame.ts";
 import { int32At } from "../jute/int_at.ts";
-import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { opOf } from "../pipeline/op_table.ts";
+import type { ClientHub } from "./client_hub.ts";
 import { type ClientMemory, type MemoryQueue, memoryQueues } from "./client_memory.ts";
-import type { ConnectionMemory } from "./connection_memory.ts";
-import type { EventLoopTurn } from "./event_loop_turn.ts";
+import type { Connection } from "./connection.ts";
 import type { FlowControl } from "./flow_control.ts";
-import type { Leaseholder, SessionLeases } from "./session_leases.ts";
 import type { TimeSlice } from "./time_slice.ts";
 
 const queueNames = ["time", "commits", "bulk", ...memoryQueues] as const;
@@ -129,35 +126,6 @@ function serveQueue(queue: ReadonlySet<BackPressure>, flow: FlowControl, hasRoom
   return true;
 }
 
-/** What {@link BackPressure} uses of its connection. */
-interface WaitingConnection extends FrameHandler, Leaseholder {
-  readonly host: {
-    readonly queues: WaitQueues;
-    readonly flow: FlowControl;
-    readonly memory: ClientMemory;
-    readonly leases: SessionLeases;
-    readonly turn: EventLoopTurn;
-    readonly metrics: ServerMetrics;
-  };
-  readonly socket: Socket;
-  readonly memory: ConnectionMemory;
-  readonly isConnecting: boolean;
-  readonly isConnected: boolean;
-  readonly isHeld: boolean;
-  /** See `ConnectionRequests`. */
-  readonly requests: {
-    readonly pendingCount: number;
-    readonly pendingReplyBytes: number;
-    readonly isFull: boolean;
-    readonly hasRoom: boolean;
-    readonly isLongReadDue: boolean;
-    continueLongRead(): void;
-    estimateReply(bytes: Uint8Array, start: number, end: number): number;
-    estimateCopies(bytes: Uint8Array, start: number, end: number): number;
-  };
-  countRequestBytes(): void;
-}
-
 /** Why one connection waits. */
 export class BackPressure {
   /** Null while requests are taken. */
@@ -166,12 +134,12 @@ export class BackPressure {
   #queues = noQueues;
   #isSocketPaused = false;
   #awaitsEarlierWrite = false;
-  readonly #connection: WaitingConnection;
-  readonly #host: WaitingConnection["host"];
+  readonly #connection: Connection;
+  readonly #host: ClientHub;
   readonly #splitter: FrameSplitter;
   readonly #slice: TimeSlice;
 
-  constructor(connection: WaitingConnection, splitter: FrameSplitter, slice: TimeSlice) {
+  constructor(connection: Connection, splitter: FrameSplitter, slice: TimeSlice) {
     this.#connection = connection;
     this.#host = connection.host;
     this.#splitter = splitter;

@@ -26,7 +26,6 @@ import { ClientMemory } from "./client_memory.ts";
 import type { ClientRequest } from "./client_request.ts";
 import { ClientSessions, needsGlobalSession } from "./client_sessions.ts";
 import { Connection } from "./connection.ts";
-import type { ConnectionHost } from "./connection_host.ts";
 import { ConnectionTable } from "./connection_table.ts";
 import { EventFrames } from "./event_frames.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
@@ -60,7 +59,7 @@ const sweepPauseMs = 2;
  * may get replies, {@link held} keeps clients through an election, {@link words} answers four-letter words.
  * docs/internals/request-path.md draws the way of a request.
  */
-export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
+export class ClientHub implements DatabaseUser {
   readonly tree: DataTree;
   readonly watches: WatchManager;
   readonly access: Access;
@@ -68,10 +67,11 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly multiReadLimits: MultiReadLimits;
   readonly metrics: ServerMetrics;
   readonly budget: MemoryBudget;
+  /** Largest frame from a client, in bytes (`jute.maxbuffer`). */
   readonly frameBytesMax: number;
   readonly fieldBytesMax: number;
   readonly apacheFieldBytesMax: number;
-  readonly connections: ConnectionTable<Connection>;
+  readonly connections: ConnectionTable;
   readonly turn: EventLoopTurn;
   readonly flow: FlowControl;
   readonly queues: WaitQueues = new WaitQueues();
@@ -80,15 +80,18 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly held: HeldConnections;
   readonly leases: SessionLeases;
   readonly words: WordAnswers;
+  /** Null without `audit.enable`. */
   readonly audit: AuditLog | null;
   readonly outBuffers: OutBuffers;
   readonly eventFrames: EventFrames = new EventFrames();
   readonly memory: ClientMemory;
   readonly watchLimit: WatchLimit;
+  /** Reads the present frame. */
   readonly frameReader: JuteReader = new JuteReader();
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
   workers: HubWorkers | undefined = undefined;
+  /** Null on a standalone server without `audit.enable`: it never reads the body of a write again. */
   writeBodies: WriteBodies | null = null;
   /**
    * Called when a client is refused because the server has no role. Gets the newest zxid that it has seen.
@@ -125,7 +128,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     });
     this.turn = new EventLoopTurn(clock, () => this.#onTurnEnd());
     this.connections = new ConnectionTable(config.limits);
-    this.memory = new ClientMemory<Connection>(this);
+    this.memory = new ClientMemory(this);
     this.watchLimit = new WatchLimit({
       bytesMin: budget.watchShare,
       reserveBytes: budget.watchReserveBytes,
@@ -157,10 +160,12 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     return this.#role?.mode === "leader" || this.#role?.mode === "standalone";
   }
 
+  /** The server has no leader and serves reads only. */
   get isReadOnly(): boolean {
     return this.#role?.mode === "read-only";
   }
 
+  /** See `Role.asksForSync`. */
   get asksForSync(): boolean {
     return this.#role !== null && this.#role.asksForSync;
   }
@@ -267,6 +272,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.#role = this.clients.role = null;
   }
 
+  /** Opens or continues a session: calls `onSessionReady` or `onSessionInvalid`, or closes the connection. */
   onConnectRequest(connection: Connection, request: ConnectRequest): void {
     this.metrics.connectionRequests.add(1);
     if (!this.#pendingHandshakes.add(connection, request)) this.#connect(connection, request);
@@ -297,6 +303,12 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.clients.open(connection, request, role);
   }
 
+  /**
+   * Passes a write on to the role; `ConnectionRequests.onWriteDone` follows.
+   *
+   * @returns 0, or an error to answer at once; then nothing follows.
+   * @throws {JuteError} If the body cannot be decoded.
+   */
   submitWrite(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     if (this.admission.isStopping || this.#role === null) return ErrorCode.connectionLoss;
     this.turn.continue();
@@ -310,6 +322,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     return error;
   }
 
+  /** `sync`: `Connection.onSyncDone` follows. */
   submitSync(connection: Connection, request: ClientRequest): void {
     this.turn.continue();
     this.#role?.sync(connection, request);

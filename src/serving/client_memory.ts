@@ -17,8 +17,10 @@
  */
 import { type LimitName, limitNames } from "../admin/limit_table.ts";
 import { limits } from "../base/limits.ts";
-import type { ClientUse, MemoryBudget } from "../base/memory_budget.ts";
+import type { ClientUse } from "../base/memory_budget.ts";
 import type { ZnodeStore } from "../tree/znode_store.ts";
+import type { ClientHub } from "./client_hub.ts";
+import type { Connection } from "./connection.ts";
 
 /**
  * Large reads wait once replies fill this fraction of their limit. The rest is for events and small replies.
@@ -36,37 +38,10 @@ const scarceRepliesFraction = 1 / 4;
 export const memoryQueues = ["replyMemory", "kernelMemory", "requestMemory"] as const;
 export type MemoryQueue = typeof memoryQueues[number];
 
-/** Bytes that one connection holds: see `ConnectionMemory`. */
-export interface HeldMemory {
-  readonly admitted: number;
-  readonly unsent: number;
-  readonly progressMs: number;
-  bytesOf(use: ClosingUse): number;
-}
-
 /** A use for which a connection is closed. */
 export type ClosingUse = "requests" | "replies";
 
-interface MemoryHolder {
-  readonly session: { readonly timeoutMs: number } | null;
-  readonly memory: HeldMemory;
-  readonly backPressure: { readonly waitsForServer: boolean };
-}
-
-interface ClientMemoryHost<Holder> {
-  readonly budget: MemoryBudget;
-  readonly tree: { readonly bytes: number; readonly store: ZnodeStore };
-  readonly queues: Readonly<Record<MemoryQueue, { readonly size: number }>>;
-  readonly watches: { readonly bytes: number };
-  readonly connections: { readonly size: number; all(): Iterable<Holder> };
-  /** Both calls must close the connection. */
-  readonly admission: {
-    onOutOfMemory(holder: Holder, use: ClosingUse, bytes: number, bytesMax: number): void;
-    onStalled(holder: Holder, use: ClosingUse, bytes: number): void;
-  };
-}
-
-export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
+export class ClientMemory {
   // Bytes of all connections.
   requests = 0;
   /** Size of the large requests that may arrive now. They count in {@link requests}, too. */
@@ -78,7 +53,7 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
   longReads = 0;
   /** Requests and connections that were refused or closed at each limit. */
   readonly refusals = Object.fromEntries(limitNames.map((name) => [name, 0])) as Record<LimitName, number>;
-  readonly #host: ClientMemoryHost<Holder>;
+  readonly #host: ClientHub;
   readonly #store: ZnodeStore;
   /** Below this many bytes of replies no read waits, whatever the other uses hold. */
   readonly #fewReplyBytes: number;
@@ -87,7 +62,7 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
   /** Bytes of each use when it was last within its bound, or fewer if it has shrunk since. */
   readonly #bytesWithinBound = { requests: 0, replies: 0 };
 
-  constructor(host: ClientMemoryHost<Holder>) {
+  constructor(host: ClientHub) {
     this.#host = host;
     this.#store = host.tree.store;
     this.#fewReplyBytes = Math.floor(host.budget.clientUses.replies.share * largeRepliesFraction);
@@ -192,7 +167,7 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
 
   #enforce(use: ClosingUse): void {
     while (this[use] > this.#closingBytesOf(use)) {
-      let largest: Holder | undefined;
+      let largest: Connection | undefined;
       let largestBytes = 0;
       for (const holder of this.#host.connections.all()) {
         const bytes = holder.memory.bytesOf(use);

@@ -24,14 +24,13 @@ import type { Session } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { AskedWatch, Watcher, WatcherPaths, WatchManager } from "../watch/watch_manager.ts";
 import { BackPressure } from "./back_pressure.ts";
+import type { ClientHub } from "./client_hub.ts";
 import type { ClientRequest } from "./client_request.ts";
-import type { ConnectionHost } from "./connection_host.ts";
 import { ConnectionMemory } from "./connection_memory.ts";
 import { ConnectionOutput } from "./connection_output.ts";
 import { ConnectionRequests } from "./connection_requests.ts";
 import { ConnectionStats } from "./connection_stats.ts";
 import type { SessionClaimant, SessionOwner, SyncClaimant } from "./session_claimant.ts";
-import type { Leaseholder } from "./session_leases.ts";
 import { TimeSlice } from "./time_slice.ts";
 import { LongRequest } from "./long_read.ts";
 
@@ -60,20 +59,12 @@ type Phase =
  * client is no longer read.
  */
 export class Connection
-  implements
-    SocketEvents,
-    FrameHandler,
-    Watcher,
-    ReadContext,
-    SessionClaimant,
-    SessionOwner,
-    SyncClaimant,
-    Leaseholder {
-  readonly host: ConnectionHost<Connection>;
+  implements SocketEvents, FrameHandler, Watcher, ReadContext, SessionClaimant, SessionOwner, SyncClaimant {
+  readonly host: ClientHub;
   readonly socket: Socket;
   readonly tree: DataTree;
   readonly stats: ConnectionStats;
-  readonly requests: ConnectionRequests<Connection>;
+  readonly requests: ConnectionRequests;
   readonly backPressure: BackPressure;
   watches: WatcherPaths | null = null;
   session: Session | null = null;
@@ -99,7 +90,7 @@ export class Connection
   /** Destroys a socket that is still ending when the lease runs out. */
   #resetTimer: Timer | null = null;
 
-  constructor(host: ConnectionHost<Connection>, socket: Socket) {
+  constructor(host: ClientHub, socket: Socket) {
     this.host = host;
     this.socket = socket;
     this.tree = host.tree;
@@ -109,7 +100,7 @@ export class Connection
     this.authIds = this.access.firstIds(socket.remoteAddress, socket.certificate);
     this.#splitter = new FrameSplitter(host.frameBytesMax, host.chunkIntake);
     this.#output = new ConnectionOutput(this, host, this.stats, this.#slice);
-    this.requests = new ConnectionRequests<Connection>(this, host, this.#output);
+    this.requests = new ConnectionRequests(this, host, this.#output);
     this.backPressure = new BackPressure(this, this.#splitter, this.#slice);
   }
 
@@ -173,6 +164,7 @@ export class Connection
     return this.#phase === "connecting";
   }
 
+  /** False before the client has a session, and once the connection ends. */
   get isConnected(): boolean {
     return this.#phase === "connected";
   }
@@ -381,6 +373,7 @@ export class Connection
     return ErrorCode.systemError;
   }
 
+  /** setWatches has added watches. If they do not fit, the connection is closed. */
   onWatchesRestored(): void {
     const { watchLimit, watches, admission } = this.host;
     if (watchLimit.keepsRestored(this.watches!, watches.bytes)) return;
@@ -408,6 +401,7 @@ export class Connection
     else if (isStandard) this.watchManager.withhold(this, { type, path }, aclKey, acl);
   }
 
+  /** Sends the watch events that waited for one of these ids. */
   sendWithheldEvents(ids: readonly AuthId[]): void {
     const events = this.watchManager.takeWithheld(this, (acl) => this.access.allows(acl, Perms.read, ids));
     for (const { type, path } of events) if (this.isConnected) this.#sendEvent(type, path, -1);
@@ -462,6 +456,7 @@ export class Connection
     return !this.host.leases.maySend(this, this.#output.hasBuffer);
   }
 
+  /** Its output may be sent now, or has to wait again. */
   onLeaseAnswered(): void {
     this.#output.queue();
     this.backPressure.onEnded("lease");

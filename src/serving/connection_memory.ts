@@ -2,13 +2,13 @@ import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
 import type { SharedBytes } from "../base/shared_bytes.ts";
 import type { JuteWriter } from "../jute/writer.ts";
-import type { ClientMemory, ClosingUse, HeldMemory } from "./client_memory.ts";
+import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 
 /** The kernel checks its limit before it fills a packet, and that can have 64 KiB. */
 const kernelBytes = limits.socketUnsentBytesMax + 64 * 1024;
 
 /** Counts the bytes that one connection holds, and keeps the sums of {@link ClientMemory} up to date. */
-export class ConnectionMemory implements HeldMemory {
+export class ConnectionMemory {
   /** Requests that have not been handled yet, or have not arrived completely. */
   requests = 0;
   /** Size of the large request that may arrive now; 0 if there is none. */

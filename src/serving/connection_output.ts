@@ -4,8 +4,8 @@ import { type JuteWriter, setLongNumber } from "../jute/writer.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { type ConnectResponse, encodeConnectResponse } from "../protocol/connect.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import type { ClientHub } from "./client_hub.ts";
 import type { ClientMemory } from "./client_memory.ts";
-import type { ConnectionHost } from "./connection_host.ts";
 import type { ConnectionStats } from "./connection_stats.ts";
 import type { EventLoopTurn, Flushable } from "./event_loop_turn.ts";
 import type { OutBuffers } from "./out_buffers.ts";
@@ -46,7 +46,7 @@ export class ConnectionOutput {
 
   constructor(
     connection: Flushable,
-    host: ConnectionHost<unknown>,
+    host: ClientHub,
     stats: ConnectionStats,
     slice: TimeSlice,
   ) {

@@ -5,49 +5,29 @@ import { int32At } from "../jute/int_at.ts";
 import { JuteError, JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import { isReserved } from "../pipeline/keeper_znodes.ts";
-import type { ReadContext, ReadOp, WriteOp } from "../pipeline/op.ts";
+import type { ReadOp, WriteOp } from "../pipeline/op.ts";
 import { opOf } from "../pipeline/op_table.ts";
 import { refusedMulti } from "../pipeline/ops/multi.ts";
 import { multiRead } from "../pipeline/ops/multi_read.ts";
 import { estimateReplyBytes } from "../pipeline/reply_size.ts";
-import type { AuthId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode, Xid } from "../protocol/op_code.ts";
 import { epochOf, makeZxid, type Zxid } from "../protocol/zxid.ts";
-import type { Session } from "../session/session_tracker.ts";
-import { ClientLogin, type LoginConnection } from "./client_login.ts";
+import type { ClientHub } from "./client_hub.ts";
+import { ClientLogin } from "./client_login.ts";
 import { ClientRequest } from "./client_request.ts";
-import type { ConnectionHost } from "./connection_host.ts";
+import type { Connection } from "./connection.ts";
 import type { ConnectionOutput } from "./connection_output.ts";
 import { LongRead, longReadFromBytes, type LongRequest } from "./long_read.ts";
 
 /** Memory of an id, without its text. */
 const authIdBytes = 128;
 
-/** What {@link ConnectionRequests} uses of its connection. */
-export interface RequestingConnection extends ReadContext, LoginConnection {
-  authIds: readonly AuthId[];
-  isClickHouse: boolean;
-  readonly session: Session | null;
-  readonly remoteAddress: string;
-  /** False before the client has a session, and once the connection ends. */
-  readonly isConnected: boolean;
-  readonly isHeld: boolean;
-  readonly backPressure: { onAllAnswered(): void };
-  /** setWatches has added watches. If they do not fit, the connection is closed. */
-  onWatchesRestored(): void;
-  /** Sends the watch events that waited for one of these ids. */
-  sendWithheldEvents(ids: readonly AuthId[]): void;
-  flush(): void;
-  end(): void;
-  endWithSession(): void;
-}
-
 /**
  * Answers the requests of one client, in their order (CommitProcessor). A read is answered at once, unless an
  * earlier write of the same client is pending: then it waits for that.
  */
-export class ConnectionRequests<Connection extends RequestingConnection> {
+export class ConnectionRequests {
   /** A request has come that ends the connection: later ones are ignored. */
   isOver = false;
   /** Bytes of the reads that wait for an earlier write, and of the ids that the client has added. */
@@ -55,7 +35,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   /** Estimated size of the replies to those reads. */
   pendingReplyBytes = 0;
   readonly #connection: Connection;
-  readonly #host: ConnectionHost<Connection>;
+  readonly #host: ClientHub;
   readonly #out: ConnectionOutput;
   /** Shared by all connections, so it is valid for one request only. */
   readonly #reader: JuteReader;
@@ -78,7 +58,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   /** The read that is answered in portions. It is the last of {@link #pending}. */
   #long: { readonly request: ClientRequest; readonly read: LongRead } | null = null;
 
-  constructor(connection: Connection, host: ConnectionHost<Connection>, out: ConnectionOutput) {
+  constructor(connection: Connection, host: ClientHub, out: ConnectionOutput) {
     this.#connection = connection;
     this.#host = host;
     this.#out = out;

@@ -1,8 +1,8 @@
 import type { ClientLimitsConfig } from "../config/server_config.ts";
-import type { Socket } from "../base/network.ts";
+import type { Connection } from "./connection.ts";
 
 /** The open client connections and their configured limits (`maxClientCnxns`, `maxCnxns`). */
-export class ConnectionTable<Connection extends { readonly socket: Socket }> {
+export class ConnectionTable {
   readonly #limits: ClientLimitsConfig;
   readonly #connections = new Set<Connection>();
   /** Those that have not been admitted to a session, oldest first. They may ask a four-letter word. */

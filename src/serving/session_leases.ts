@@ -37,18 +37,9 @@ import type { ServerMode } from "../admin/status_view.ts";
 import type { Timer } from "../base/clock.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Session } from "../session/session_tracker.ts";
+import type { ClientHub } from "./client_hub.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
-import type { EventLoopTurn } from "./event_loop_turn.ts";
-
-/** What {@link SessionLeases} uses of a connection. */
-export interface Leaseholder {
-  readonly session: Session | null;
-  /** The end of its lease, monotonic ms. */
-  leaseUntilMs: number;
-  /** Its output may be sent now, or has to wait again. */
-  onLeaseAnswered(): void;
-  close(): void;
-}
+import type { Connection } from "./connection.ts";
 
 /** What {@link SessionLeases} uses of a role. */
 export interface Renewer {
@@ -60,14 +51,6 @@ export interface Renewer {
    *   this call; never if the role ends first. Gets those of the sessions that the leader is ending.
    */
   renew?(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void;
-}
-
-export interface LeaseHost {
-  readonly turn: EventLoopTurn;
-  readonly role: Renewer | null;
-  /** True for a leader and a standalone server. */
-  readonly leads: boolean;
-  readonly connections: { all(): Iterable<Leaseholder> };
 }
 
 /** As fractions of the session timeout: the length of a lease, and the ping interval of an idle client. */
@@ -93,9 +76,9 @@ function leaseEnd({ timeoutMs }: Session, sinceMs: number): number {
 
 export class SessionLeases {
   readonly #parts: ClientHubParts;
-  readonly #host: LeaseHost;
+  readonly #host: ClientHub;
   /** Connections with output and without a lease. */
-  readonly #waiting = new Set<Leaseholder>();
+  readonly #waiting = new Set<Connection>();
   /** The term `followed` of the rule. */
   #followedMs = -Infinity;
   /** When the newest renewal began; null once it is answered. */
@@ -109,7 +92,7 @@ export class SessionLeases {
   /** Regular renewals in a row that found connections waiting. */
   #lateRenewals = 0;
 
-  constructor(parts: ClientHubParts, host: LeaseHost) {
+  constructor(parts: ClientHubParts, host: ClientHub) {
     this.#parts = parts;
     this.#host = host;
   }
@@ -122,12 +105,12 @@ export class SessionLeases {
   }
 
   /** @param askedMs A time before the leader was asked to create or continue the session. */
-  onSession(connection: Leaseholder, askedMs: number): void {
+  onSession(connection: Connection, askedMs: number): void {
     connection.leaseUntilMs = leaseEnd(connection.session!, askedMs);
     this.#planRenewal(connection.session!.timeoutMs);
   }
 
-  onDisconnected(connection: Leaseholder): void {
+  onDisconnected(connection: Connection): void {
     this.#waiting.delete(connection);
   }
 
@@ -135,7 +118,7 @@ export class SessionLeases {
     this.#timer?.cancel();
   }
 
-  isWaiting(connection: Leaseholder): boolean {
+  isWaiting(connection: Connection): boolean {
     return this.#waiting.has(connection);
   }
 
@@ -145,7 +128,7 @@ export class SessionLeases {
    * @param hasReplies False if the output has only watch events.
    * @returns False if the output has to wait; `onLeaseAnswered` follows then.
    */
-  maySend(connection: Leaseholder, hasReplies: boolean): boolean {
+  maySend(connection: Connection, hasReplies: boolean): boolean {
     const session = connection.session!;
     const { nowMs } = this.#host.turn;
     if (!session.closing) {
@@ -164,7 +147,7 @@ export class SessionLeases {
   }
 
   /** Calls `fire` when the lease of a connection has run out. @returns Null if it needs no lease. */
-  setTimerForEnd(connection: Leaseholder, fire: () => void): Timer | null {
+  setTimerForEnd(connection: Connection, fire: () => void): Timer | null {
     if (connection.leaseUntilMs === Infinity) return null;
     this.#extendWithoutRenewal(connection);
     const { clock } = this.#parts;
@@ -172,7 +155,7 @@ export class SessionLeases {
   }
 
   /** The process that expires a session knows exactly when it was heard. */
-  #extendWithoutRenewal(connection: Leaseholder): void {
+  #extendWithoutRenewal(connection: Connection): void {
     const session = connection.session!;
     if (session.closing || !(this.#host.leads || session.isLocal)) return;
     this.#extend(connection, Math.min(session.heardMs, this.#followedFor(session)));
@@ -183,7 +166,7 @@ export class SessionLeases {
     return session.isLocal ? Infinity : this.#followedMs;
   }
 
-  #extend(connection: Leaseholder, sinceMs: number): void {
+  #extend(connection: Connection, sinceMs: number): void {
     connection.leaseUntilMs = Math.max(connection.leaseUntilMs, leaseEnd(connection.session!, sinceMs));
   }
 
@@ -228,13 +211,13 @@ export class SessionLeases {
     role.renew(named.map(({ session }) => session!), (ending) => this.#onRenewed(askedMs, named, ending));
   }
 
-  #needsMoreTime({ session, leaseUntilMs }: Leaseholder): boolean {
+  #needsMoreTime({ session, leaseUntilMs }: Connection): boolean {
     const nextPingMs = session!.heardMs + pingPart * session!.timeoutMs;
     return leaseUntilMs < nextPingMs + reserveIntervals * this.#intervalMs;
   }
 
   /** @param ending Sessions that the leader had begun to end before it heard of them. */
-  #onRenewed(askedMs: number, named: readonly Leaseholder[], ending: ReadonlySet<SessionId>): void {
+  #onRenewed(askedMs: number, named: readonly Connection[], ending: ReadonlySet<SessionId>): void {
     if (this.#askedMs === askedMs) this.#askedMs = null;
     this.#followedMs = Math.max(this.#followedMs, askedMs);
     for (const connection of named) {
@@ -251,7 +234,7 @@ export class SessionLeases {
   /** Closes each connection that may not stay open until the next call, `intervalMs` from now. */
   #closeUnconfirmed(intervalMs: number): void {
     const nowMs = this.#parts.clock.monotonicMs();
-    const unconfirmed: Leaseholder[] = [];
+    const unconfirmed: Connection[] = [];
     for (const connection of this.#host.connections.all()) {
       const { session } = connection;
       if (session === null || session.isLocal) continue;

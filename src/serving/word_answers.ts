@@ -1,16 +1,9 @@
 import { fourLetterReply, type FourLetterSettings, type FourLetterWord } from "../admin/four_letter_words.ts";
 import type { StatusView } from "../admin/status_view.ts";
 import type { Clock } from "../base/clock.ts";
-import type { EventLoopTurn } from "./event_loop_turn.ts";
-import type { FlowControl } from "./flow_control.ts";
+import type { ClientHub } from "./client_hub.ts";
 
 const piecesPerClockRead = 256;
-
-/** What {@link WordAnswers} uses of its server. */
-export interface WordHost {
-  readonly turn: EventLoopTurn;
-  readonly flow: FlowControl;
-}
 
 /** Answers four-letter words for a server of several processes. */
 export interface WordRelay {
@@ -27,10 +20,10 @@ export class WordAnswers {
    */
   status!: () => StatusView;
   settings!: FourLetterSettings;
-  readonly #host: WordHost;
+  readonly #host: ClientHub;
   readonly #clock: Clock;
 
-  constructor(host: WordHost, clock: Clock) {
+  constructor(host: ClientHub, clock: Clock) {
     this.#host = host;
     this.#clock = clock;
   }

@@ -1,6 +1,7 @@
 import { copyRun } from "../jute/byte_runs.ts";
 import { type Chunk, chunks } from "../jute/chunk_pool.ts";
 import type { JuteReader } from "../jute/reader.ts";
+import type { ClientRequest } from "./client_request.ts";
 
 /** Smallest size of a buffer, for the writes of a few event-loop turns. */
 const bufferBytes = 128 * 1024;
@@ -17,13 +18,6 @@ export class BodyBuffer {
   }
 }
 
-/** Where the body of a write is kept. */
-interface KeptWrite {
-  keptIn: BodyBuffer | null;
-  keptAt: number;
-  keptBytes: number;
-}
-
 /**
  * Keeps the bodies of pending writes, for the audit log or for the next leader.
  *
@@ -33,7 +27,7 @@ export class WriteBodies {
   #current = new BodyBuffer(bufferBytes);
 
   /** Copies the rest of the reader. It is the request's `keptBody` until {@link release}. */
-  keep(request: KeptWrite, { bytes, dataView, position, remaining }: JuteReader): void {
+  keep(request: ClientRequest, { bytes, dataView, position, remaining }: JuteReader): void {
     const buffer = this.#bufferFor(remaining);
     buffer.inUse++;
     request.keptIn = buffer;
@@ -44,7 +38,7 @@ export class WriteBodies {
   }
 
   /** The write is answered. */
-  release(request: KeptWrite): void {
+  release(request: ClientRequest): void {
     const buffer = request.keptIn!;
     request.keptIn = null;
     if (--buffer.inUse > 0) return;

@@ -20,7 +20,7 @@ import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 import { LeaderRole } from "./leader_role.ts";
 import type { Learners } from "./leader_role_parts.ts";
 import { LearnerBroadcast } from "./learner_broadcast.ts";
-import { LearnerLink, type LearnerLinkHost } from "./learner_link.ts";
+import { LearnerLink } from "./learner_link.ts";
 import { LearnerRequests } from "./learner_requests.ts";
 import { sendMissingHistory } from "./learner_sync.ts";
 import { dropSlowNonMembers } from "./non_member_limits.ts";
@@ -34,7 +34,7 @@ const refusedMax = 64;
  * carries proposals, acks and commits between them and its {@link LeaderRole}. The rules of the quorum
  * protocol are in {@link LeaderProtocol}.
  */
-export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkHost {
+export class LeaderPeer implements LeaderProtocolEffects, Learners {
   readonly broadcast: LearnerBroadcast;
   readonly committedLog: Database["committedLog"];
   readonly requests: LearnerRequests;
@@ -424,6 +424,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     }
   }
 
+  /** An epoch that cannot be written ends the leadership, not the server. Other errors are thrown again. */
   onThrown(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
     this.#parts.database.onSyncFailed(error);

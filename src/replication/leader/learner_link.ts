@@ -1,6 +1,5 @@
 import { Deque } from "../../base/deque.ts";
 import type { LeaderProtocol } from "../../consensus/leader_protocol.ts";
-import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress } from "../../consensus/learner_progress.ts";
 import { isProbe } from "../../protocol/port_probe.ts";
 import {
@@ -14,26 +13,8 @@ import type { SessionId } from "../../protocol/session_id.ts";
 import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { onActiveSessions } from "../learner/learner_sessions.ts";
 import type { QuorumLink, QuorumLinkOwner } from "../quorum_link.ts";
+import type { LeaderPeer } from "./leader_peer.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
-import type { LeaderRole } from "./leader_role.ts";
-import type { Broadcast } from "./leader_role_parts.ts";
-
-/** What a {@link LearnerLink} uses of its leader. */
-export interface LearnerLinkHost {
-  readonly role: LeaderRole | null;
-  readonly hasEnded: boolean;
-  readonly broadcast: Broadcast;
-  readonly requests: {
-    onRequest(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void;
-    onRenew(learner: LearnerLink, packet: QuorumPacket): void;
-    onRevalidate(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void;
-  };
-  onIntroduced(learner: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void;
-  countQueuedAcks(): void;
-  /** An epoch that cannot be written ends the leadership, not the server. Other errors are thrown again. */
-  onThrown(error: unknown): void;
-  onLinkClosed(learner: LearnerLink, reason: string): void;
-}
 
 /**
  * The leader's end of a learner's connection: decodes its packets, and closes it at one that is out of place.
@@ -55,12 +36,12 @@ export class LearnerLink implements QuorumLinkOwner {
    */
   #ackedUpTo: Zxid = -1;
   readonly #parts: LeaderPeerParts;
-  readonly #leader: LearnerLinkHost;
+  readonly #leader: LeaderPeer;
   readonly #protocol: LeaderProtocol;
 
   constructor(
     parts: LeaderPeerParts,
-    leader: LearnerLinkHost,
+    leader: LeaderPeer,
     protocol: LeaderProtocol,
     link: QuorumLink,
     progress: LearnerProgress,
