@@ -4,12 +4,12 @@ import { formatServer, type ServerAddress } from "../../src/client/connection_st
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
 import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
-import { examineServer, type ServerEvidence } from "../lib/servers/server_evidence.ts";
+import { examineServer, readStatus, type ServerEvidence, waitingIn } from "../lib/servers/server_evidence.ts";
+import { findDiskError } from "../lib/servers/server_findings.ts";
 import { lagTxnsOf, ratesBetween } from "../lib/servers/server_rates.ts";
-import { epochIn, findingOf, lookingFindingOf } from "../lib/servers/server_report.ts";
-import { problemOf, sicknessAdvice, sicknessOf } from "../lib/servers/server_status.ts";
-import { stateOf } from "../lib/servers/status_text.ts";
-import { type Answered, type Waiting, waitingAmong, waitingOf, waitingText } from "../lib/servers/waiting.ts";
+import { epochIn } from "../lib/servers/server_report.ts";
+import { problemOf, sicknessAdvice, stateOf } from "../lib/servers/server_status.ts";
+import { waitingText } from "../lib/servers/waiting.ts";
 import type { EnsembleView, Figures, Sample, ServerView } from "./ensemble_messages.ts";
 import { classifyChange, Happenings, Stage } from "./happenings.ts";
 import type { Member, Members } from "./members.ts";
@@ -29,7 +29,7 @@ interface Watched extends Member {
   /** The reading before, for rates; undefined if the server did not serve then. */
   last: { readonly atMs: number; readonly evidence: ServerEvidence } | undefined;
   /** Its last answer, which may correct the advice of the others. */
-  answered: Answered;
+  answered: ServerEvidence;
   samples: Sample[];
   diskAskedMs: number;
   /** When its last poll began, in ms since 1970. */
@@ -133,7 +133,7 @@ export class EnsembleWatch {
         part,
         view: { ...nothingKnown, server },
         last: undefined,
-        answered: { server },
+        answered: { server, isServing: false, refused: [] },
         samples: [],
         diskAskedMs: -diskMs,
         polledMs: 0,
@@ -178,42 +178,31 @@ export class EnsembleWatch {
     const lastPolledMs = server.polledMs;
     server.polledMs = Date.now();
     const leader = this.#servers.find(({ view }) => view.state === "leader")?.view.zxid ?? undefined;
-    const finding = findingOf(await this.#ask(address, "srvr", answerMaxMs));
-    const sick = sicknessOf({ finding });
-    const sickness = sick === undefined ? null : { cause: sick.cause, text: sicknessAdvice(sick) };
-    const correct = (waiting: Waiting | undefined) => {
-      const mode = finding.kind === "serving" ? finding.report.mode : undefined;
-      server.answered = { server: name, mode, waiting, sickness: sick };
-      return waiting && waitingAmong(waiting, this.#servers.map(({ answered }) => answered));
-    };
-    if (finding.kind !== "serving") {
+    const now = await readStatus(address, answerMaxMs, this.#ask);
+    const { report, figures } = now;
+    server.answered = now;
+    const all = this.#servers.map(({ answered }) => answered);
+    const sickness = now.sickness ? { cause: now.sickness.cause, text: sicknessAdvice(now.sickness) } : null;
+    if (report === undefined) {
       if (this.#ensembleDir !== null) await this.#askLauncher(this.#ensembleDir);
-      const told = finding.kind === "looking"
-        ? lookingFindingOf(finding, await this.#ask(address, "mntr", answerMaxMs))
-        : finding;
-      const waiting = correct(told.kind === "looking" ? told.waiting : undefined);
-      const status = { server: name, finding: { ...told, waiting }, monitor: null };
-      const state = this.#nodeState(name) ?? stateOf(status);
+      const state = this.#nodeState(name) ?? stateOf(now);
       server.last = undefined;
       return this.#see(
         server,
-        { ...nothingKnown, server: name, problem: problemOf(status), sickness, state },
+        { ...nothingKnown, server: name, problem: problemOf(now, all), sickness, state },
         noFigures,
         lastPolledMs,
       );
     }
-    const { report } = finding;
     const atMs = performance.now();
     const isDiskDue = atMs - server.diskAskedMs >= diskMs;
-    const words = ["mntr", ...isDiskDue ? ["dirs" as const] : []] as const;
-    const now = { ...await examineServer(address, answerMaxMs, words, this.#ask), report };
+    const dirs = isDiskDue ? await examineServer(address, answerMaxMs, ["dirs"], this.#ask) : undefined;
     if (isDiskDue) server.diskAskedMs = atMs;
     const rates = ratesBetween(server.last?.evidence, now, (atMs - (server.last?.atMs ?? NaN)) / 1000);
     server.last = { atMs, evidence: now };
-    const { figures } = now;
     const number = (name: string) => figures?.has(name) ? Number(figures.get(name)) : null;
-    const diskError = figures?.get("disk_error_code");
-    const waiting = correct(waitingOf(figures));
+    const diskError = findDiskError(now);
+    const waiting = waitingIn(now, all);
     const election = report.mode === "leader" && figures && readElection(figures);
     if (election && server.explainedEpoch !== epochIn(report.zxid)) {
       server.explainedEpoch = epochIn(report.zxid);
@@ -228,7 +217,7 @@ export class EnsembleWatch {
       server: name,
       state: report.mode,
       problem: diskError !== undefined
-        ? `Its disk refuses writes: ${diskError}`
+        ? `${diskError.seen}. Next: ${diskError.advice}`
         : waiting
         ? waitingText(waiting)
         : null,
@@ -239,7 +228,7 @@ export class EnsembleWatch {
       znodes: report.znodes,
       watches: number("watch_count"),
       dataBytes: number("approximate_data_size"),
-      disk: now.disk ?? server.view.disk,
+      disk: dirs?.disk ?? server.view.disk,
       uptimeMs: number("uptime"),
       version: report.version,
     }, {

@@ -101,7 +101,7 @@ test.skipIf(whyNot !== undefined)(
       expect(await fourLetterWord(server, "mntr")).toMatch(/^zk_disk_error_code\tENOSPC$/m);
       const address = `${server.host}:${server.port}`;
       const { out } = await runZoon(["status", "-s", address]);
-      expect(out).toContain(`${address}: its disk is full (ENOSPC).`);
+      expect(out).toContain(`${address}: its disk is full (ENOSPC): writes fail`);
       const shell = await runShell(["-s", address, "create", "/from-the-shell", "x".repeat(50_000)]);
       expect(shell.err).toStartWith(
         "KeeperErrorCode = SystemError for /from-the-shell\nThe server could not write /from-the-shell: its disk is full or failing.",

@@ -5,7 +5,8 @@ import { writeErr } from "../../lib/kit/output.ts";
 import { reachInstalled } from "../../lib/server_files/installed_server.ts";
 import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
 import { isRunning, notRunning, staleText } from "../../lib/server_files/stale_data.ts";
-import { askServer } from "../../lib/servers/server_report.ts";
+import { readStatus } from "../../lib/servers/server_evidence.ts";
+import { stateOf } from "../../lib/servers/server_status.ts";
 
 const answerMaxMs = 5_000;
 
@@ -29,9 +30,9 @@ export async function checkServing(storage: ServerStorage, isRequired: boolean):
 
 async function problemOf(storage: ServerStorage, address: string | undefined): Promise<string | undefined> {
   if (!address) return isRunning(storage) ? undefined : notRunning;
-  const finding = await askServer(readConnectionString(address).servers[0], answerMaxMs);
-  if (finding.kind === "looking") return "has no leader";
-  if (finding.kind !== "serving") return isRunning(storage) ? `does not answer at ${address}` : notRunning;
-  if (finding.report.mode === "read-only") return "is read-only";
-  return hasFallenBehind(finding.sickness) ? "has a disk that does not keep up" : undefined;
+  const status = await readStatus(readConnectionString(address).servers[0], answerMaxMs);
+  if (stateOf(status) === "looking") return "has no leader";
+  if (!status.report) return isRunning(storage) ? `does not answer at ${address}` : notRunning;
+  if (status.report.mode === "read-only") return "is read-only";
+  return hasFallenBehind(status.sickness) ? "has a disk that does not keep up" : undefined;
 }

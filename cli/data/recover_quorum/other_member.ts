@@ -2,7 +2,8 @@ import { isAnyAddress } from "../../../src/config/client_address.ts";
 import type { ClientAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { connectionProblem } from "../../lib/kit/connect/connection_problem.ts";
-import { problemOf, reportOf, statusOf } from "../../lib/servers/server_status.ts";
+import { readStatus } from "../../lib/servers/server_evidence.ts";
+import { problemOf } from "../../lib/servers/server_status.ts";
 
 const timeoutMs = 2_000;
 
@@ -48,10 +49,9 @@ export async function lookFor(
 async function stateAt(
   address: { readonly host: string; readonly port: number },
 ): Promise<string | undefined> {
-  const status = await statusOf(address, timeoutMs);
-  const report = reportOf(status);
-  if (report !== null) return `${report.mode}, last txn ${report.zxid}`;
-  const { finding } = status;
-  const zxid = finding.kind === "looking" ? finding.zxid : undefined;
+  const status = await readStatus(address, timeoutMs);
+  const { report, figures } = status;
+  if (report !== undefined) return `${report.mode}, last txn ${report.zxid}`;
+  const zxid = figures?.get("last_zxid");
   return zxid === undefined ? problemOf(status) ?? undefined : `has no quorum, last txn ${zxid}`;
 }

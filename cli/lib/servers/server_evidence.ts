@@ -4,7 +4,7 @@ import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import { askWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
-import { figuresOf, pairsOf, readSrvr, type ServerReport } from "./server_report.ts";
+import { figuresOf, findingOf, pairsOf, readSrvr, type ServerReport } from "./server_report.ts";
 import { type Waiting, waitingAmong, waitingOf } from "./waiting.ts";
 
 /** A running server's replies to four-letter words; undefined where it gave none. */
@@ -13,6 +13,8 @@ export interface ServerEvidence {
   readonly server: string;
   /** Why the server did not answer; undefined if it did. */
   readonly problem?: string;
+  /** True if the problem is that no process has its port, or that its host does not exist. */
+  readonly nothingListens?: boolean;
   /** False while it has no quorum. */
   readonly isServing: boolean;
   /** Words that are not on its whitelist. */
@@ -40,6 +42,8 @@ export interface ServerEvidence {
 /** A word that evidence comes from. */
 export type EvidenceWord = "srvr" | "conf" | "mntr" | "cons" | "hash" | "dirs" | "envi";
 
+type Replies = Partial<Record<EvidenceWord, string>>;
+
 /**
  * Asks a server. Never rejects.
  *
@@ -55,19 +59,55 @@ export async function examineServer(
     (word === words[0] ? askOrExplain : askWord)(server, word, ms),
 ): Promise<ServerEvidence> {
   const server = formatServer(address);
-  const refused: string[] = [];
-  const texts: Partial<Record<EvidenceWord, string>> = {};
-  let isServing = true;
+  const replies: Replies = {};
   // One after the other: several connections at once would count among the server's clients.
   for (const word of words) {
     const answer = await ask(address, word, timeoutMs);
-    if (answer.kind === "problem") return { server, problem: answer.problem, isServing: false, refused };
-    if (answer.text.includes("is not in the whitelist")) refused.push(word);
-    else if (answer.text.includes("not currently serving requests")) {
+    if (answer.kind === "problem") {
+      return {
+        server,
+        problem: answer.problem,
+        isServing: false,
+        refused: readReplies(server, replies).refused,
+      };
+    }
+    replies[word] = answer.text;
+  }
+  return readReplies(server, replies);
+}
+
+/** Asks a server for `srvr` and `mntr`. Only `srvr` decides whether it counts as reachable. Never rejects. */
+export async function readStatus(
+  address: ServerAddress,
+  timeoutMs: number,
+  ask: typeof askOrExplain = (server, word, ms) =>
+    (word === "srvr" ? askOrExplain : askWord)(server, word, ms),
+): Promise<ServerEvidence> {
+  const server = formatServer(address);
+  const srvr = await ask(address, "srvr", timeoutMs);
+  const finding = findingOf(srvr);
+  if (finding.kind === "unreachable") {
+    const { problem, nothingListens } = finding;
+    return { server, problem, nothingListens, isServing: false, refused: [] };
+  }
+  const mntr = finding.kind === "forbidden" ? undefined : await ask(address, "mntr", timeoutMs);
+  const [srvrText, mntrText] = [srvr, mntr].map((answer) =>
+    answer?.kind === "text" ? answer.text : undefined
+  );
+  return readReplies(server, { srvr: srvrText, mntr: mntrText });
+}
+
+export function readReplies(server: string, replies: Replies): ServerEvidence {
+  const refused: string[] = [];
+  const texts: Replies = {};
+  let isServing = true;
+  for (const [word, text] of Object.entries(replies) as [EvidenceWord, string | undefined][]) {
+    if (text?.includes("is not in the whitelist")) refused.push(word);
+    else if (text?.includes("not currently serving requests")) {
       isServing = false;
       // Zoon's servers say more below that line.
-      if (word === "srvr" || (word === "mntr" && answer.text.includes("\nzk_"))) texts[word] = answer.text;
-    } else texts[word] = answer.text;
+      if (word === "srvr" || (word === "mntr" && text.includes("\nzk_"))) texts[word] = text;
+    } else texts[word] = text;
   }
   return { server, isServing, refused, ...readTexts(texts) };
 }
@@ -84,7 +124,7 @@ export function waitingIn(
   );
 }
 
-function readTexts({ srvr, conf, mntr, cons, hash, dirs, envi }: Partial<Record<EvidenceWord, string>>) {
+function readTexts({ srvr, conf, mntr, cons, hash, dirs, envi }: Replies) {
   const finding = srvr === undefined ? undefined : readSrvr(srvr);
   return {
     report: finding?.kind === "serving" ? finding.report : undefined,

@@ -1,14 +1,11 @@
 /** Reads the replies to `srvr` and `mntr`. */
 import { limitNames, type LimitUse } from "../../../src/admin/limit_table.ts";
-import { type FailedLookup, readLookupLines } from "../../../src/admin/lookup_text.ts";
-import { readSicknessLine } from "../../../src/admin/sickness_text.ts";
-import type { ServerMode, SicknessStatus, TreeSizeStatus } from "../../../src/admin/status_view.ts";
+import type { ServerMode, TreeSizeStatus } from "../../../src/admin/status_view.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import type { HighCounter } from "../../../src/protocol/sequence_counter.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import type { WordAnswer } from "../kit/connect/four_letter_word.ts";
 import { type Waiting, waitingOf } from "./waiting.ts";
-import { type FollowerFault, followerFaultsOf } from "./present_faults.ts";
 
 const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "observer", "read-only"];
 
@@ -33,23 +30,9 @@ export interface ServerReport {
 
 /** Meaning of a server's reply. */
 export type ServerFinding =
-  | {
-    readonly kind: "serving";
-    readonly report: ServerReport;
-    readonly sickness?: SicknessStatus;
-    readonly failedLookups?: readonly FailedLookup[];
-  }
-  /** It runs but has no quorum or is still starting. It may say why, unless `mntr` is forbidden. */
-  | {
-    readonly kind: "looking";
-    readonly waiting?: Waiting;
-    readonly zxid?: string;
-    /** The number of voters in its ensemble, and whether it is one. */
-    readonly voters?: { readonly count: number; readonly hasThis: boolean };
-    readonly isMntrForbidden?: true;
-    readonly sickness?: SicknessStatus;
-    readonly failedLookups?: readonly FailedLookup[];
-  }
+  | { readonly kind: "serving"; readonly report: ServerReport }
+  /** It runs but has no quorum or is still starting. */
+  | { readonly kind: "looking" }
   /** It runs but may not answer this word. */
   | { readonly kind: "forbidden" }
   | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
@@ -70,27 +53,13 @@ export function findingOf(answer: WordAnswer): ServerFinding {
   return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };
 }
 
-/** Adds to the finding of a server that serves nobody what came back for `mntr`. */
-export function lookingFindingOf(
-  looking: ServerFinding & { kind: "looking" },
-  mntr: WordAnswer,
-): ServerFinding {
-  const text = mntr.kind === "text" ? mntr.text : "";
-  if (readSrvr(text).kind === "forbidden") return { ...looking, isMntrForbidden: true };
-  const figures = figuresOf(text);
-  const count = Number(figures.get("voters"));
-  const voters = count > 0 ? { count, hasThis: figures.get("is_voter") === "1" } : undefined;
-  return { ...looking, voters, waiting: waitingOf(figures), zxid: figures.get("last_zxid") };
-}
-
 /**
  * Reads the reply to `srvr`.
  *
  * @see Apache's StatCommand, AbstractFourLetterCommand.ZK_NOT_SERVING, FourLetterCommands
  */
 export function readSrvr(text: string): ServerFinding {
-  const faults = { sickness: readSicknessLine(text), failedLookups: readLookupLines(text) };
-  if (text.includes("not currently serving requests")) return { kind: "looking", ...faults };
+  if (text.includes("not currently serving requests")) return { kind: "looking" };
   if (text.includes("is not executed because it is not in the whitelist")) return { kind: "forbidden" };
   const fields = pairsOf(text, ": ");
   const mode = modes.find((each) => each === fields.get("Mode"));
@@ -105,7 +74,6 @@ export function readSrvr(text: string): ServerFinding {
   const [min = 0, avg = 0, max = 0] = (fields.get("Latency min/avg/max") ?? "").split("/").map(finite);
   return {
     kind: "serving",
-    ...faults,
     report: {
       mode,
       version: shortVersion(fields.get("Zookeeper version") ?? ""),
@@ -177,8 +145,7 @@ export interface MonitorReport {
 }
 
 /** Reads the reply to `mntr`. @returns Null if the server may not answer it. */
-export function readMntr(text: string): MonitorReport | null {
-  const values = figuresOf(text);
+export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | null {
   if (!values.has("server_state")) return null;
   const number = (name: string) => {
     const value = Number(values.get(name) ?? "");
@@ -206,6 +173,26 @@ export function readMntr(text: string): MonitorReport | null {
     recentFsyncMs: number("recent_fsync_ms"),
     followerFaults: followerFaultsOf(values),
   };
+}
+
+/** What a leader has noticed of one of its followers. */
+export type FollowerFault =
+  | { readonly serverId: number; readonly blockedQuorumPort: string }
+  | { readonly serverId: number; readonly lateAckMs: number };
+
+/** @param figures The `mntr` of a server. @returns Undefined if there is none. */
+export function followerFaultsOf(figures: ReadonlyMap<string, string>): FollowerFault[] | undefined {
+  const faults = [...figures].flatMap(([name, value]): FollowerFault[] => {
+    const [, kind, id] = /^(blocked_quorum_port|late_ack_ms)_(\d+)$/.exec(name) ?? [];
+    if (kind === undefined) return [];
+    const serverId = Number(id);
+    return [
+      kind === "late_ack_ms"
+        ? { serverId, lateAckMs: Number(value) }
+        : { serverId, blockedQuorumPort: value },
+    ];
+  });
+  return faults.length === 0 ? undefined : faults;
 }
 
 /** @param figures The `mntr` of a server. @returns Undefined if it does not tell. */

@@ -1,68 +1,22 @@
-import type { FailedLookup } from "../../../src/admin/lookup_text.ts";
+/** The state of a server, as `status`, `health` and the console name it. */
 import { sicknessRemedy, sicknessText } from "../../../src/admin/sickness_text.ts";
-import type { SicknessStatus } from "../../../src/admin/status_view.ts";
-import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
-import { askWord, seemsFrozen } from "../kit/connect/four_letter_word.ts";
-import {
-  askServer,
-  lookingFindingOf,
-  type MonitorReport,
-  readMntr,
-  type ServerFinding,
-  type ServerReport,
-} from "./server_report.ts";
-import { type Answered, waitingAmong, waitingText } from "./waiting.ts";
+import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
+import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
+import { type ServerEvidence, waitingIn } from "./server_evidence.ts";
+import { type MonitorReport, readMntr } from "./server_report.ts";
+import { waitingText } from "./waiting.ts";
 
-export interface ServerStatus {
-  /** `host:port`. */
-  readonly server: string;
-  readonly finding: ServerFinding;
-  /** Null if it does not serve or may not answer `mntr`. */
-  readonly monitor: MonitorReport | null;
+/** @returns `unknown` if the server may not answer `srvr`. */
+export function stateOf(
+  { problem, report, refused }: ServerEvidence,
+): ServerMode | "looking" | "unknown" | "unreachable" {
+  if (problem !== undefined) return "unreachable";
+  return report?.mode ?? (refused.includes("srvr") ? "unknown" : "looking");
 }
 
-/** Asks one server. Never rejects. */
-export async function statusOf(address: ServerAddress, timeoutMs: number): Promise<ServerStatus> {
-  const server = formatServer(address);
-  const finding = await askServer(address, timeoutMs);
-  if (finding.kind === "looking") {
-    return {
-      server,
-      finding: lookingFindingOf(finding, await askWord(address, "mntr", timeoutMs)),
-      monitor: null,
-    };
-  }
-  if (finding.kind !== "serving") return { server, finding, monitor: null };
-  // One after the other: `srvr` would count a second connection as a client.
-  const answer = await askWord(address, "mntr", timeoutMs);
-  return { server, finding, monitor: answer.kind === "text" ? readMntr(answer.text) : null };
-}
-
-/** @returns The same servers. The advice of those that wait is corrected by what the others have answered. */
-export function seenTogether(servers: readonly ServerStatus[]): ServerStatus[] {
-  const answers = servers.map(answeredBy);
-  return servers.map((status, at) => {
-    const { finding, monitor } = status, own = answers[at].waiting;
-    if (own === undefined) return status;
-    const waiting = waitingAmong(own, answers);
-    return finding.kind === "looking"
-      ? { ...status, finding: { ...finding, waiting } }
-      : { ...status, monitor: { ...monitor!, waiting } };
-  });
-}
-
-function answeredBy(status: ServerStatus): Answered {
-  const { server, finding, monitor } = status;
-  const waiting = finding.kind === "looking" ? finding.waiting : monitor?.waiting;
-  return { server, mode: reportOf(status)?.mode, waiting, sickness: sicknessOf(status) };
-}
-
-export function sicknessOf({ finding }: Pick<ServerStatus, "finding">): SicknessStatus | undefined {
-  return "sickness" in finding ? finding.sickness : undefined;
-}
-
-export function failedLookupsOf({ finding }: ServerStatus): readonly FailedLookup[] | undefined {
-  return "failedLookups" in finding ? finding.failedLookups : undefined;
+/** @returns Null if the server does not serve, or may not answer `mntr`. */
+export function monitorOf({ report, figures }: ServerEvidence): MonitorReport | null {
+  return report === undefined || figures === undefined ? null : readMntr(figures);
 }
 
 /** @returns The cause and the remedy. */
@@ -74,50 +28,45 @@ export const frozenRemedy =
   "check the port, then look on its machine for a stopped process (state T or D in ps), a paused container, " +
   "a used-up CPU quota or swapping";
 
-export function reportOf({ finding }: ServerStatus): ServerReport | null {
-  return finding.kind === "serving" ? finding.report : null;
-}
-
 /** @returns Leaders and standalone servers. More than one means that there are several ensembles. */
-export function leadersOf(servers: readonly ServerStatus[]): readonly ServerStatus[] {
+export function leadersOf(servers: readonly ServerEvidence[]): readonly ServerEvidence[] {
   return servers.filter((each) => {
-    const mode = reportOf(each)?.mode;
+    const mode = each.report?.mode;
     return mode === "leader" || mode === "standalone";
   });
 }
 
 /**
+ * @param all The servers that were asked. Their answers may correct the remedy.
  * @param leader Another server, which leads.
  * @returns Why a server serves nobody, or only reads, and the remedy; null if it serves.
  */
-export function problemOf({ finding, monitor }: ServerStatus, leader?: ServerStatus): string | null {
-  switch (finding.kind) {
-    case "serving":
-      return monitor?.waiting === undefined ? null : `serves only reads: ${waitingText(monitor.waiting)}`;
-    case "looking":
-      if (finding.waiting !== undefined) {
-        return `runs, but serves no clients: ${waitingText(finding.waiting)}`;
-      }
-      return `runs, but serves no clients: ${
-        leader === undefined
-          ? "it has no quorum, or is still starting"
-          : `it does not follow ${leader.server}, or not yet`
-      }. If that lasts, its log says why${
-        finding.isMntrForbidden
-          ? ". Zoon's servers also say it here, if mntr is in their 4lw.commands.whitelist"
-          : ""
-      }`;
-    case "forbidden":
-      return "runs, but may not tell: add srvr to its 4lw.commands.whitelist";
-    case "unreachable":
-      return finding.problem.endsWith(seemsFrozen)
-        ? `${finding.problem}. Next: ${frozenRemedy}`
-        : finding.problem;
+export function problemOf(
+  server: ServerEvidence,
+  all: readonly ServerEvidence[] = [],
+  leader?: ServerEvidence,
+): string | null {
+  const { problem, report, refused } = server;
+  if (problem !== undefined) {
+    return problem.endsWith(seemsFrozen) ? `${problem}. Next: ${frozenRemedy}` : problem;
   }
+  if (refused.includes("srvr")) return "runs, but may not tell: add srvr to its 4lw.commands.whitelist";
+  const waiting = waitingIn(server, all);
+  if (report !== undefined) {
+    return waiting && monitorOf(server) ? `serves only reads: ${waitingText(waiting)}` : null;
+  }
+  if (waiting !== undefined) return `runs, but serves no clients: ${waitingText(waiting)}`;
+  const cause = leader === undefined
+    ? "it has no quorum, or is still starting"
+    : `it does not follow ${leader.server}, or not yet`;
+  const hint = refused.includes("mntr")
+    ? ". Zoon's servers also say it here, if mntr is in their 4lw.commands.whitelist"
+    : "";
+  return `runs, but serves no clients: ${cause}. If that lasts, its log says why${hint}`;
 }
 
 /** True for a follower or observer that serves clients, which it does only while it has a leader. */
-export function isServingLearner(status: ServerStatus): boolean {
-  const mode = reportOf(status)?.mode;
+export function isServingLearner(status: ServerEvidence): boolean {
+  const mode = status.report?.mode;
   return mode === "follower" || mode === "observer";
 }

@@ -1,18 +1,8 @@
 import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
-import type { ServerReport } from "./server_report.ts";
+import { readStatus, type ServerEvidence, waitingIn } from "./server_evidence.ts";
 import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
-import {
-  failedLookupsOf,
-  isServingLearner,
-  leadersOf,
-  problemOf,
-  reportOf,
-  seenTogether,
-  type ServerStatus,
-  sicknessOf,
-  statusOf,
-} from "./server_status.ts";
-import { stateOf, statusText } from "./status_text.ts";
+import { isServingLearner, leadersOf, monitorOf, problemOf, stateOf } from "./server_status.ts";
+import { statusText } from "./status_text.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
 import { openPortText, type TriedPort, tryPorts } from "./port_probes.ts";
@@ -31,14 +21,14 @@ export async function askStatus(
   voters?: readonly string[],
 ): Promise<ServersAnswer & { readonly nothingListens: boolean; readonly areAllLearners: boolean }> {
   const addresses = await distinctServers(readConnectionString(hosts).servers);
-  const servers = seenTogether(await askAll(addresses, timeoutMs));
+  const servers = await askAll(addresses, timeoutMs);
   const open = await openPorts(addresses, servers, timeoutMs);
   return {
     text: ({ paint, width }) => statusText(servers, paint, width, voters) + openText(open ?? []),
     json: { ...statusJson(servers), ...(open && { openPorts: open }) },
     isGood: leadersOf(servers).length === 1,
     areAllLearners: servers.every(isServingLearner),
-    nothingListens: servers.every(({ finding }) => finding.kind === "unreachable" && finding.nothingListens),
+    nothingListens: servers.every(({ nothingListens }) => nothingListens),
   };
 }
 
@@ -47,11 +37,11 @@ export async function askStatus(
  */
 async function openPorts(
   addresses: readonly ServerAddress[],
-  servers: readonly ServerStatus[],
+  servers: readonly ServerEvidence[],
   timeoutMs: number,
 ): Promise<TriedPort[] | undefined> {
   const tls = clientTls();
-  const serving = addresses.filter((_, at) => servers[at].finding.kind === "serving");
+  const serving = addresses.filter((_, at) => servers[at].report !== undefined);
   if (tls === undefined || serving.length === 0) return undefined;
   const { findPorts } = await import("./ensemble_ports.ts");
   const { ports } = await findPorts(serving, tls, timeoutMs);
@@ -59,14 +49,12 @@ async function openPorts(
 }
 
 /** While one server is waited for, the others may elect a leader. So after a long wait, it asks again. */
-async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): Promise<ServerStatus[]> {
+async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): Promise<ServerEvidence[]> {
   const beganMs = performance.now();
-  const first = await Promise.all(addresses.map((each) => statusOf(each, timeoutMs)));
+  const first = await Promise.all(addresses.map((each) => readStatus(each, timeoutMs)));
   if (performance.now() - beganMs < timeoutMs / 2) return first;
   return await Promise.all(
-    first.map((status, at) =>
-      status.finding.kind === "unreachable" ? status : statusOf(addresses[at], timeoutMs)
-    ),
+    first.map((status, at) => status.problem !== undefined ? status : readStatus(addresses[at], timeoutMs)),
   );
 }
 
@@ -77,34 +65,23 @@ function openText(ports: readonly TriedPort[]): string {
 }
 
 /** @returns What `--json` prints. Values that a server does not report are left out. */
-function statusJson(servers: readonly ServerStatus[]) {
+function statusJson(servers: readonly ServerEvidence[]) {
   const leaders = leadersOf(servers);
   return {
     leader: leaders.length === 1 ? leaders[0].server : null,
-    servers: servers.map((status) => ({
-      server: status.server,
-      state: stateOf(status),
-      ...problemJson(status),
-      ...sicknessJson(status),
-      failedLookups: failedLookupsOf(status),
-      ...reportJson(status),
-      ...status.monitor,
-    })),
+    servers: servers.map((status) => {
+      const { server, sickness, failedLookups } = status;
+      const { mode: _mode, ...report } = status.report ?? {};
+      const monitor = monitorOf(status);
+      return {
+        server,
+        state: stateOf(status),
+        problem: problemOf(status, servers) ?? undefined,
+        sickness: sickness && { ...sickness, next: sicknessRemedy(sickness) },
+        failedLookups,
+        ...report,
+        ...(monitor && { ...monitor, waiting: waitingIn(status, servers) }),
+      };
+    }),
   };
-}
-
-function problemJson(status: ServerStatus): { problem?: string } {
-  const problem = problemOf(status);
-  return problem === null ? {} : { problem };
-}
-
-function sicknessJson(status: ServerStatus) {
-  const sickness = sicknessOf(status);
-  return sickness && { sickness: { ...sickness, next: sicknessRemedy(sickness) } };
-}
-
-/** @returns The report without the mode, which is in `state`. */
-function reportJson(status: ServerStatus): Partial<ServerReport> {
-  const { mode: _mode, ...rest } = reportOf(status) ?? {};
-  return rest;
 }

@@ -3,21 +3,12 @@ import { counted, durationText, nounFor } from "../kit/text/quantities.ts";
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
-import type { Finding } from "./finding.ts";
-import { limitFindings } from "./limit_findings.ts";
-import { followerFinding, lookupFinding, slowDiskFinding } from "./present_faults.ts";
+import type { ServerEvidence } from "./server_evidence.ts";
+import { findUrgentFaults } from "./server_findings.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
-import {
-  failedLookupsOf,
-  isServingLearner,
-  leadersOf,
-  problemOf,
-  reportOf,
-  type ServerStatus,
-  sicknessAdvice,
-  sicknessOf,
-} from "./server_status.ts";
+import { isServingLearner, leadersOf, monitorOf, problemOf, stateOf } from "./server_status.ts";
+import { waitingOf } from "./waiting.ts";
 
 const columns: readonly Column[] = [
   { title: "server" },
@@ -45,7 +36,7 @@ const stateStyles: Readonly<Record<string, Style>> = {
  * @returns The table, the problems of single servers, and a sentence about the leader.
  */
 export function statusText(
-  servers: readonly ServerStatus[],
+  servers: readonly ServerEvidence[],
   paint: Paint,
   width: number,
   voters?: readonly string[],
@@ -53,7 +44,7 @@ export function statusText(
   const lines = tableLines(columns, servers.map(rowOf), { width, paint });
   const [leader] = leadersOf(servers);
   const problems = servers.flatMap((each) => {
-    const problem = problemOf(each, leader);
+    const problem = problemOf(each, servers, leader);
     return problem === null ? [] : wrapText(`${each.server}: ${showText(problem)}`, width);
   });
   if (problems.length > 0) lines.push("", ...problems);
@@ -62,40 +53,12 @@ export function statusText(
   lines.push("");
   const { text, style } = verdict(servers, voters);
   say(text, style);
-  for (const status of servers) {
-    const sickness = sicknessOf(status);
-    if (sickness === undefined) continue;
-    const style = sickness.cause === "standstill" ? "yellow" : "red";
-    say(showText(`${status.server}: ${sicknessAdvice(sickness)}.`), style);
-  }
-  const limits = limitFindings(servers.map(({ server, monitor }) => ({ server, ...monitor })));
-  for (const { severity, where, seen, advice } of [...servers.flatMap(presentFaultsOf), ...limits]) {
+  // The figures of a server that serves nobody are covered by its problem above.
+  const current = servers.map((each) => monitorOf(each) === null ? { ...each, figures: undefined } : each);
+  for (const { severity, where, seen, advice } of findUrgentFaults(current)) {
     say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
   }
-  for (const { server, monitor } of servers) {
-    if (monitor?.diskError !== undefined) {
-      say(
-        `${server}: ${diskProblem(monitor.diskError)} (${
-          showText(monitor.diskError)
-        }). Writes fail, reads still work.`,
-        "red",
-      );
-    }
-    const ending = certificateEnding(monitor?.certificateDaysLeft);
-    if (ending !== undefined) say(`${server}: ${ending}. Servers take new files without a restart.`, "red");
-    if (monitor?.healed !== undefined) {
-      say(
-        `${server}: it healed itself with the leader's data. Before: ${showText(monitor.healed)}`,
-        "yellow",
-      );
-      continue;
-    }
-    const count = monitor?.digestMismatches ?? 0;
-    if (count === 0) continue;
-    const found = `${count} digest ${nounFor(count, "mismatch", "mismatches")} since its start`;
-    say(`${server}: its data did not match the digests of its txns (${found}). See its log.`, "red");
-  }
-  const silent = servers.filter((each) => reportOf(each) !== null && each.monitor === null);
+  const silent = servers.filter((each) => each.report !== undefined && monitorOf(each) === null);
   if (silent.length > 0) {
     const names = silent.map(({ server }) => server).join(", ");
     say(
@@ -106,26 +69,14 @@ export function statusText(
   return lines.map((line) => `${line}\n`).join("");
 }
 
-function presentFaultsOf(status: ServerStatus): Finding[] {
-  const { recentFsyncMs, followerFaults = [] } = status.monitor ?? {};
-  const slow = sicknessOf(status)?.cause === "disk" ? undefined : slowDiskFinding(recentFsyncMs);
-  return [lookupFinding(failedLookupsOf(status)), slow, ...followerFaults.map(followerFinding)]
-    .filter((finding) => finding !== undefined)
-    .map((finding) => ({ ...finding, where: status.server }));
-}
-
-export function stateOf({ finding }: ServerStatus): string {
-  if (finding.kind === "serving") return finding.report.mode;
-  return finding.kind === "forbidden" ? "unknown" : finding.kind;
-}
-
-function rowOf(status: ServerStatus): Cell[] {
+function rowOf(status: ServerEvidence): Cell[] {
   const state = stateOf(status);
   const style = stateStyles[state];
   const first: Cell[] = [status.server, style === undefined ? state : { text: state, style }];
-  const report = reportOf(status);
-  if (report === null) return [...first, ...columns.slice(first.length).map(() => "")];
+  const { report } = status;
+  if (report === undefined) return [...first, ...columns.slice(first.length).map(() => "")];
   const { min, avg, max } = report.latencyMs;
+  const uptimeMs = monitorOf(status)?.uptimeMs;
   return [
     ...first,
     report.zxid,
@@ -133,18 +84,18 @@ function rowOf(status: ServerStatus): Cell[] {
     String(report.connections),
     String(report.outstanding),
     String(report.znodes),
-    status.monitor?.uptimeMs === undefined ? "" : durationText(status.monitor.uptimeMs),
+    uptimeMs === undefined ? "" : durationText(uptimeMs),
     showText(report.version),
   ];
 }
 
 /** @returns A sentence about the leader, with a style if something is wrong. */
 function verdict(
-  servers: readonly ServerStatus[],
+  servers: readonly ServerEvidence[],
   voters?: readonly string[],
 ): { text: string; style: Style | null } {
   const leaders = leadersOf(servers);
-  const [{ server, monitor }] = servers;
+  const { server } = servers[0], monitor = monitorOf(servers[0]);
   if (servers.length === 1 && monitor?.mirror !== undefined) {
     const { mirror, mirrorBehindTxns: count } = monitor;
     const behind = count === undefined ? "" : `, ${count} ${nounFor(count, "txn")} behind`;
@@ -157,15 +108,15 @@ function verdict(
     return { text: `${names} all say that they lead: ${why}.`, style: "red" };
   }
   const [leader] = leaders;
-  if (reportOf(leader)?.mode === "standalone") {
+  if (leader.report?.mode === "standalone") {
     return servers.length === 1
       ? { text: `${leader.server} serves, standalone.`, style: null }
       : { text: `${leader.server} is standalone: it forms no ensemble with the others.`, style: "yellow" };
   }
-  const learners = learnersText(leader.monitor);
+  const learners = learnersText(monitorOf(leader));
   // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
-  const isOneBehind = servers.some((each) => hasFallenBehind(sicknessOf(each))) ||
-    leader.monitor?.followerFaults?.some((fault) => "lateAckMs" in fault);
+  const isOneBehind = servers.some((each) => hasFallenBehind(each.sickness)) ||
+    monitorOf(leader)?.followerFaults?.some((fault) => "lateAckMs" in fault);
   const inStep = isOneBehind || countsOneThatLeft(leader, servers) ? "" : " in step";
   return {
     text: `${leader.server} leads${learners === null ? "" : `, with ${learners}${inStep}`}.`,
@@ -174,38 +125,24 @@ function verdict(
 }
 
 /** A leader notices only after `syncLimit` that a learner is cut off. The learner knows it sooner. */
-function countsOneThatLeft({ monitor }: ServerStatus, servers: readonly ServerStatus[]): boolean {
+function countsOneThatLeft(leader: ServerEvidence, servers: readonly ServerEvidence[]): boolean {
+  const monitor = monitorOf(leader);
   const states = servers.map(stateOf);
   const learners = states.filter((state) => state === "follower" || state === "observer").length;
   return states.includes("looking") &&
     (monitor?.syncedFollowers ?? 0) + (monitor?.syncedObservers ?? 0) > learners;
 }
 
-/** Days ahead at which the end of a certificate is worth a line. */
-const certificateDaysMin = 30;
-
-/** @returns What to say of a server's certificate; undefined if it is valid for long. */
-export function certificateEnding(daysLeft = Infinity): string | undefined {
-  if (daysLeft >= certificateDaysMin) return undefined;
-  if (daysLeft < 0) return "a certificate for TLS has expired";
-  return `a certificate for TLS expires in ${daysLeft === 0 ? "less than a day" : counted(daysLeft, "day")}`;
-}
-
-/** @returns What an error code of a server's disk means. */
-export function diskProblem(code: string): string {
-  return code === "ENOSPC" || code === "EDQUOT" ? "its disk is full" : "its disk refuses writes";
-}
-
 /** @returns Why there is no leader. In most cases too few servers run. */
-function noLeaderText(servers: readonly ServerStatus[], listed?: readonly string[]): string {
+function noLeaderText(servers: readonly ServerEvidence[], listed?: readonly string[]): string {
   if (servers.every(isServingLearner)) {
-    const role = reportOf(servers[0])?.mode === "follower" ? "a follower" : "an observer";
+    const role = servers[0].report?.mode === "follower" ? "a follower" : "an observer";
     const state = servers.length === 1
       ? `${servers[0].server} is ${role}`
       : "These servers all follow a leader";
     return `${state}: name the others with -s to see the leader.`;
   }
-  const running = servers.filter(({ finding }) => finding.kind !== "unreachable");
+  const running = servers.filter(({ problem }) => problem === undefined);
   const nameOthers = "Name the others with -s to see which are missing.";
   if (servers.length === 1) {
     return running.length === 0
@@ -222,9 +159,7 @@ function noLeaderText(servers: readonly ServerStatus[], listed?: readonly string
       servers.length < all ? ` ${nameOthers}` : ""
     }`;
   }
-  if (
-    running.some(({ finding }) => finding.kind === "looking" && finding.waiting !== undefined) && up >= needed
-  ) {
+  if (up >= needed && running.some(({ report, figures }) => !report && waitingOf(figures))) {
     return `${count}, and they say above what comes next.`;
   }
   return voters === undefined
@@ -234,15 +169,18 @@ function noLeaderText(servers: readonly ServerStatus[], listed?: readonly string
 
 /** @returns Undefined if neither the running servers nor the zoo.cfg tell which of the servers vote. */
 function countVoters(
-  servers: readonly ServerStatus[],
-  running: readonly ServerStatus[],
+  servers: readonly ServerEvidence[],
+  running: readonly ServerEvidence[],
   listed: readonly string[] = [],
 ): { up: number; all: number } | undefined {
-  const told = running.flatMap(({ finding }) => finding.kind === "looking" && finding.voters || []);
-  if (told.length > 0 && told.length === running.length) {
-    return { up: told.filter(({ hasThis }) => hasThis).length, all: told[0].count };
+  const voterCounts = running.map(({ figures }) => Number(figures?.get("voters")));
+  if (running.length > 0 && running.every(({ report }, at) => !report && voterCounts[at] > 0)) {
+    return {
+      up: running.filter(({ figures }) => figures?.get("is_voter") === "1").length,
+      all: voterCounts[0],
+    };
   }
-  const isListed = ({ server }: ServerStatus) => listed.includes(server);
+  const isListed = ({ server }: ServerEvidence) => listed.includes(server);
   return listed.length > 0 && servers.filter(isListed).length === listed.length
     ? { up: running.filter(isListed).length, all: listed.length }
     : undefined;

@@ -3,8 +3,8 @@ import { srvScheme } from "../../../src/client/connection_string.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { problemOf, sicknessAdvice, sicknessOf, statusOf } from "../../lib/servers/server_status.ts";
-import type { ServerFinding } from "../../lib/servers/server_report.ts";
+import { readStatus } from "../../lib/servers/server_evidence.ts";
+import { problemOf, sicknessAdvice, stateOf } from "../../lib/servers/server_status.ts";
 import { namedServers } from "../../lib/kit/connect/named_servers.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { reachInstalled, reachNamed } from "../../lib/server_files/installed_server.ts";
@@ -26,17 +26,16 @@ export async function runHealth(
       `the dataDir of ${zooCfg} has no readable myid of one of its servers: name the server with -s`,
     );
   }
-  const status = await statusOf(await addressOf(address), timeoutMs);
-  const { finding } = status;
-  const sickness = sicknessOf(status);
+  const status = await readStatus(await addressOf(address), timeoutMs);
+  const { report, sickness } = status;
   const advice = sickness && showText(sicknessAdvice(sickness));
   if (mustServe && hasFallenBehind(sickness)) {
     writeErr(`zoon: ${status.server} is not ready: ${advice}\n`);
     return ExitCode.failed;
   }
   if (advice !== undefined) writeErr(`zoon: warning: ${status.server}: ${advice}\n`);
-  if (isHealthy(finding, mustServe)) {
-    writeOut(`${finding.kind === "serving" ? finding.report.mode : "answers, serves no clients yet"}\n`);
+  if (isHealthy(stateOf(status), mustServe)) {
+    writeOut(`${report?.mode ?? "answers, serves no clients yet"}\n`);
     return ExitCode.done;
   }
   writeErr(`zoon: ${status.server} ${problemOf(status)}\n`);
@@ -54,8 +53,8 @@ function ownServer(): string {
  * A server whose whitelist lacks `srvr` does answer. Whether it serves clients is unknown then, and it counts
  * as healthy.
  */
-function isHealthy({ kind }: ServerFinding, mustServe: boolean): boolean {
-  return kind === "serving" || kind === "forbidden" || (kind === "looking" && !mustServe);
+function isHealthy(state: ReturnType<typeof stateOf>, mustServe: boolean): boolean {
+  return state === "looking" ? !mustServe : state !== "unreachable";
 }
 
 /** A number alone is a port of this machine, as for the script `zookeeper-ready`. */

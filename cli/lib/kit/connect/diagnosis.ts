@@ -125,15 +125,15 @@ function answerProblem(answer: string): string {
     return "is up but serves no clients: it has no quorum, or is still starting";
   }
   const diskError = /^Disk error: (\w+)/m.exec(answer)?.[1];
-  if (diskError !== undefined) {
-    const reason = diskError === "ENOSPC" || diskError === "EDQUOT"
-      ? "its disk is full"
-      : `its disk fails (${diskError})`;
-    return `is up but opens no new session, as ${reason}`;
-  }
+  if (diskError !== undefined) return `is up but opens no new session, as ${describeDiskError(diskError)}`;
   const mode = /^Mode: (.*)$/m.exec(answer)?.[1];
   if (mode === "read-only") return "is read-only at the moment; zoon shell -r accepts that";
   if (mode !== undefined) return `is up (${mode}) but gave no session`;
   if (answer.includes("not in the whitelist")) return "is up but gave no session";
   return "closes connections without an answer: it has too many (see its log), or this is not its client port";
+}
+
+/** @param code The error with which a server's disk refuses writes, such as ENOSPC. */
+export function describeDiskError(code: string): string {
+  return `its disk ${code === "ENOSPC" || code === "EDQUOT" ? "is full" : "refuses writes"} (${code})`;
 }

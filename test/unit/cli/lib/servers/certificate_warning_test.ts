@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { statusOf } from "../../../../kit/status.ts";
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
-import { readMntr, readSrvr } from "../../../../../cli/lib/servers/server_report.ts";
+import { readReplies } from "../../../../../cli/lib/servers/server_evidence.ts";
 import { statusText } from "../../../../../cli/lib/servers/status_text.ts";
 import { prometheusText } from "../../../../../src/admin/http/prometheus.ts";
 import { mntr } from "../../../../../src/admin/words/mntr.ts";
@@ -13,7 +13,7 @@ test("a certificate that ends within 30 days is in mntr, for Prometheus, and nam
     expect(prometheusText(view).includes(`zoon_tls_certificate_days_left ${certificateDaysLeft}.0\n`)).toBe(
       certificateDaysLeft !== undefined,
     );
-    const status = { server: "a:1", finding: readSrvr(srvr(view)), monitor: readMntr(mntr(view)) };
+    const status = readReplies("a:1", { srvr: srvr(view), mntr: mntr(view) });
     return statusText([status], plain, Infinity);
   };
   for (const days of [undefined, 30]) expect(textOf(days)).toEndWith("serves, standalone.\n");
@@ -24,7 +24,7 @@ test("a certificate that ends within 30 days is in mntr, for Prometheus, and nam
 
 test("zoon status asks for the others if it knows only followers", () => {
   const view = statusOf({ mode: "follower" });
-  const status = { server: "a:1", finding: readSrvr(srvr(view)), monitor: readMntr(mntr(view)) };
+  const status = readReplies("a:1", { srvr: srvr(view), mntr: mntr(view) });
   expect(statusText([status], plain, Infinity)).toEndWith(
     "\na:1 is a follower: name the others with -s to see the leader.\n",
   );

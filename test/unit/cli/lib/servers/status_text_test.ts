@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import type { MonitorReport, ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
+import type { ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
-import type { ServerStatus } from "../../../../../cli/lib/servers/server_status.ts";
+import type { ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
 import { durationText } from "../../../../../cli/lib/kit/text/quantities.ts";
 import { statusText } from "../../../../../cli/lib/servers/status_text.ts";
 
@@ -16,33 +16,31 @@ const report: ServerReport = {
   outstanding: 0,
   znodes: 6,
 };
-const monitor: MonitorReport = {
-  uptimeMs: 65_000,
-  ephemerals: 0,
-  watches: 0,
-  dataBytes: 100,
-  syncedFollowers: undefined,
-  syncedNonVotingFollowers: undefined,
-  syncedObservers: undefined,
-  learners: undefined,
-};
 
-function serving(server: string, mode: ServerReport["mode"], more: Partial<MonitorReport> | null = {}) {
-  const status: ServerStatus = {
-    server,
-    finding: { kind: "serving", report: { ...report, mode } },
-    monitor: more === null ? null : { ...monitor, ...more },
-  };
-  return status;
+type Figures = Record<string, string | number>;
+const toMap = (figures: Figures) =>
+  new Map(Object.entries(figures).map(([name, value]) => [name, `${value}`]));
+
+function serving(server: string, mode: ServerReport["mode"], more: Figures | null = {}): ServerEvidence {
+  const figures = more === null ? undefined : toMap({ server_state: mode, uptime: 65_000, ...more });
+  return { server, isServing: true, refused: [], report: { ...report, mode }, figures };
 }
 
-const text = (servers: readonly ServerStatus[], width = Infinity) => statusText(servers, plain, width);
+function electing(server: string, figures: Figures = {}): ServerEvidence {
+  return { server, isServing: false, refused: [], figures: toMap(figures) };
+}
+
+function gone(server: string, problem = "connection refused"): ServerEvidence {
+  return { server, isServing: false, refused: [], problem };
+}
+
+const text = (servers: readonly ServerEvidence[], width = Infinity) => statusText(servers, plain, width);
 
 describe("statusText()", () => {
   test("is one table with the leader named below", () => {
     const servers = [
       serving("zk1:2181", "follower"),
-      serving("zk2:2181", "leader", { syncedFollowers: 1, learners: 1 }),
+      serving("zk2:2181", "leader", { synced_followers: 1, learners: 1 }),
     ];
     expect(text(servers)).toBe(
       "server    state     zxid         latency min/avg/max ms  connections  outstanding  znodes     uptime  version\n" +
@@ -54,22 +52,21 @@ describe("statusText()", () => {
   });
 
   test("names a server with digest mismatches", () => {
-    const servers = [serving("a:1", "leader"), serving("b:1", "follower", { digestMismatches: 2 })];
+    const servers = [serving("a:1", "leader"), serving("b:1", "follower", { digest_mismatches_count: 2 })];
     expect(text(servers)).toContain(
-      "\nb:1: its data did not match the digests of its txns (2 digest mismatches since its start). See its log.\n",
+      "\nb:1: its tree differed from the leader's at 2 txns. Next: if the others agree, stop it",
     );
-    expect(text(servers)).not.toContain("a:1: its data");
+    expect(text(servers)).not.toContain("a:1: its tree");
+    expect(text([serving("a:1", "standalone", { digest_mismatches_count: 2 })])).toContain(
+      "first save the tree",
+    );
   });
 
   test("says why a server reports no numbers", () => {
-    const servers: ServerStatus[] = [
-      { server: "a:1", finding: { kind: "looking" }, monitor: null },
-      { server: "b:1", finding: { kind: "forbidden" }, monitor: null },
-      {
-        server: "c:1",
-        finding: { kind: "unreachable", problem: "no such host", nothingListens: true },
-        monitor: null,
-      },
+    const servers: ServerEvidence[] = [
+      electing("a:1"),
+      { server: "b:1", isServing: true, refused: ["srvr"] },
+      gone("c:1", "no such host"),
     ];
     const shown = text(servers);
     expect(shown).toContain("a:1: runs, but serves no clients");
@@ -81,35 +78,30 @@ describe("statusText()", () => {
   });
 
   test("says for whom a server waits that needs data", () => {
-    const waiting = { seen: "it waits for server 1. It has an empty disk", next: "start server 1" };
-    const status: ServerStatus = { server: "b:1", finding: { kind: "looking", waiting }, monitor: null };
+    const status = electing("b:1", {
+      waiting_reason: "it waits for server 1",
+      waiting_has: "an empty disk",
+      waiting_next: "start server 1",
+    });
     expect(text([status])).toContain(
-      `b:1: runs, but serves no clients: ${waiting.seen}. Next: start server 1`,
+      "b:1: runs, but serves no clients: it waits for server 1. It has an empty disk. Next: start server 1",
     );
-    const whole: ServerStatus = { server: "a:1", finding: { kind: "looking" }, monitor: null };
+    const whole = electing("a:1");
     expect(text([whole, status, status])).toContain(
       "No leader: 3 of 3 servers run, and they say above what comes next.\n",
     );
   });
 
   test("names the leader that a server does not follow", () => {
-    const lost: ServerStatus = { server: "b:1", finding: { kind: "looking" }, monitor: null };
+    const lost = electing("b:1");
     expect(text([serving("a:1", "leader"), lost])).toContain(
       "\nb:1: runs, but serves no clients: it does not follow a:1",
     );
   });
 
   test("tells how many servers are missing when there is no leader", () => {
-    const looking: ServerStatus = { server: "a:1", finding: { kind: "looking" }, monitor: null };
-    const gone = (server: string): ServerStatus => ({
-      server,
-      finding: { kind: "unreachable", problem: "connection refused", nothingListens: true },
-      monitor: null,
-    });
-    const member = (hasThis: boolean): ServerStatus => ({
-      ...looking,
-      finding: { kind: "looking", voters: { count: 3, hasThis } },
-    });
+    const looking = electing("a:1");
+    const member = (isVoter: boolean) => electing("a:1", { voters: 3, is_voter: Number(isVoter) });
     const down = [gone("b:1"), gone("c:1")];
     expect(text([member(true), ...down])).toEndWith("\nNo leader: 1 of 3 servers runs, and 2 are needed.\n");
     const ofVoters = "\nNo leader: 1 of 3 voters runs, and 2 are needed.\n";
@@ -123,23 +115,23 @@ describe("statusText()", () => {
   });
 
   test("shows learners without a vote", () => {
-    const led = (monitor: Partial<MonitorReport>) => text([serving("a:1", "leader", monitor)]);
-    expect(led({ syncedFollowers: 2, syncedNonVotingFollowers: 0, syncedObservers: 0 }))
+    const led = (monitor: Figures) => text([serving("a:1", "leader", monitor)]);
+    expect(led({ synced_followers: 2, synced_non_voting_followers: 0, synced_observers: 0 }))
       .toEndWith("\na:1 leads, with 2 followers in step.\n");
-    expect(led({ syncedFollowers: 2, syncedNonVotingFollowers: 1, syncedObservers: 0 }))
+    expect(led({ synced_followers: 2, synced_non_voting_followers: 1, synced_observers: 0 }))
       .toEndWith("\na:1 leads, with 2 followers (1 of them without a vote) in step.\n");
-    expect(led({ syncedFollowers: 0, syncedNonVotingFollowers: 0, syncedObservers: 1 }))
+    expect(led({ synced_followers: 0, synced_non_voting_followers: 0, synced_observers: 1 }))
       .toEndWith("\na:1 leads, with 0 followers and 1 observer in step.\n");
-    expect(led({ syncedFollowers: 3, syncedNonVotingFollowers: 1, syncedObservers: 2 }))
+    expect(led({ synced_followers: 3, synced_non_voting_followers: 1, synced_observers: 2 }))
       .toEndWith("\na:1 leads, with 3 followers (1 of them without a vote) and 2 observers in step.\n");
   });
 
   test("does not call followers in step if the leader still counts one that looks for a leader", () => {
-    const led = (syncedFollowers: number) =>
+    const led = (count: number) =>
       text([
-        serving("a:1", "leader", { syncedFollowers }),
+        serving("a:1", "leader", { synced_followers: count }),
         serving("b:1", "follower"),
-        { server: "c:1", finding: { kind: "looking" }, monitor },
+        electing("c:1"),
       ]);
     expect(led(2)).toContain("a:1 leads, with 2 followers.\n");
     expect(led(1)).toContain("a:1 leads, with 1 follower in step.\n");
@@ -155,11 +147,11 @@ describe("statusText()", () => {
 
   test("says that a server's disk is full, or refuses writes for another reason", () => {
     const shown = text([
-      serving("a:1", "leader", { diskError: "ENOSPC" }),
-      serving("b:1", "follower", { diskError: "EIO" }),
+      serving("a:1", "leader", { disk_error_code: "ENOSPC" }),
+      serving("b:1", "follower", { disk_error_code: "EIO" }),
     ]);
-    expect(shown).toContain("a:1: its disk is full (ENOSPC). Writes fail, reads still work.\n");
-    expect(shown).toContain("b:1: its disk refuses writes (EIO). ");
+    expect(shown).toContain("a:1: its disk is full (ENOSPC): writes fail, reads still work. Next: make room");
+    expect(shown).toContain("b:1: its disk refuses writes (EIO): ");
   });
 
   test("warns about several leaders, and about a standalone server among others", () => {
@@ -191,7 +183,7 @@ describe("statusText()", () => {
       const shown = text([
         ...servers.slice(1).map((server) => serving(server, "follower")),
         serving(servers[0], "leader", null),
-        { server: "d:1", finding: { kind: "looking" }, monitor: null },
+        electing("d:1"),
       ], width);
       // A single word, such as a server's name in a sentence, may be longer than the terminal.
       const wide = shown.split("\n").filter((line) => line.includes(" ") && Bun.stringWidth(line) > width);
@@ -200,10 +192,9 @@ describe("statusText()", () => {
   });
 
   test("shows nothing a terminal would act on, whatever a server answers", () => {
-    const evil: ServerStatus = {
-      server: "a:1",
-      finding: { kind: "serving", report: { ...report, version: "\x1b[2J" } },
-      monitor,
+    const evil = {
+      ...serving("a:1", "follower", { disk_error_code: "\x1b[2J" }),
+      report: { ...report, version: "\x1b[2J" },
     };
     expect(text([evil])).not.toContain("\x1b");
   });

@@ -1,0 +1,349 @@
+/** The faults that a single server can have. Each row has the test, severity, cause and remedy of one. */
+import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.ts";
+import { hasFallenBehind, sicknessRemedy, sicknessText } from "../../../src/admin/sickness_text.ts";
+import { describeDiskError } from "../kit/connect/diagnosis.ts";
+import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
+import { bytesText, counted } from "../kit/text/quantities.ts";
+import type { Finding } from "./finding.ts";
+import { limitFindings } from "./limit_findings.ts";
+import { type ServerEvidence, waitingIn } from "./server_evidence.ts";
+import {
+  type FollowerFault,
+  followerFaultsOf,
+  highestCounterOf,
+  limitsOf,
+  treeSizeOf,
+} from "./server_report.ts";
+import { frozenRemedy } from "./server_status.ts";
+
+type Fault = Omit<Finding, "where">;
+
+interface Row {
+  /** `status` prints the urgent rows, and `doctor` prints all. */
+  readonly isUrgent?: true;
+  find(server: ServerEvidence, all: readonly ServerEvidence[]): Fault | undefined;
+}
+
+/** A disk with slower fsyncs is a finding, ms. The alert for a slow disk has the same bound. */
+const slowFsyncMs = 100;
+/** Days ahead at which the end of a certificate is worth a line. */
+const certificateDaysMin = 30;
+const fsyncAverageMs = 10;
+const fsyncWorstMs = 1000;
+const filesUsedPart = 0.7;
+const outstandingMax = 10;
+const sameTimeoutsMin = 5;
+/** Default of jute.maxbuffer. No four-letter word tells the value of a server. */
+const defaultBytesMax = 1_048_575;
+const largeReplyBytes = 0.8 * defaultBytesMax;
+
+const table: readonly Row[] = [
+  {
+    find: ({ problem }) => {
+      if (problem === undefined) return undefined;
+      if (problem.endsWith(seemsFrozen)) return { severity: "error", seen: problem, advice: frozenRemedy };
+      if (problem.startsWith("gave no answer")) {
+        return { severity: "error", seen: problem, advice: "ask again with a longer --timeout" };
+      }
+      return {
+        severity: "error",
+        seen: problem.startsWith("does not answer") ? problem : `does not answer: ${problem}`,
+        advice: "start it, or check the address and the firewall",
+      };
+    },
+  },
+  { isUrgent: true, find: ({ failedLookups }) => lookupFinding(failedLookups) },
+  {
+    isUrgent: true,
+    find: ({ sickness }) =>
+      sickness && {
+        severity: sickness.cause === "port" || hasFallenBehind(sickness) ? "error" : "warning",
+        seen: sicknessText(sickness),
+        advice: sicknessRemedy(sickness),
+      },
+  },
+  {
+    find: ({ refused }) =>
+      refused.length === 0 ? undefined : {
+        severity: "note",
+        seen: `may not answer ${refused.join(", ")}, so part of this examination is missing`,
+        advice: `add ${refused.join(",")} to 4lw.commands.whitelist`,
+      },
+  },
+  { isUrgent: true, find: findDiskError },
+  {
+    find: (server, all) => {
+      const waiting = waitingIn(server, all);
+      const serves = server.isServing ? "serves only reads" : "serves no clients";
+      return waiting && { severity: "error", seen: `${serves}: ${waiting.seen}`, advice: waiting.next };
+    },
+  },
+  {
+    isUrgent: true,
+    find: ({ figures }) => {
+      const reason = figures?.get("healed_reason");
+      if (reason === undefined) return undefined;
+      const at = new Date(Number(figures?.get("healed_at_ms"))).toISOString();
+      return {
+        severity: "warning",
+        seen: `it healed itself at ${at} with the data of server ${
+          figures?.get("healed_by_server")
+        }. Before: ${reason}`,
+        advice:
+          "check its disk. Its old files are beside version-2, in version-2.replaced-*; this line goes with its next start",
+      };
+    },
+  },
+  {
+    isUrgent: true,
+    find: (server) => {
+      const recent = figure(server, "recent_fsync_ms");
+      return server.sickness?.cause === "disk" || recent <= slowFsyncMs ? undefined : {
+        severity: "warning",
+        seen: `its disk is slow: an fsync takes ${Math.round(recent)} ms`,
+        advice: sicknessRemedy({ cause: "disk" }),
+      };
+    },
+  },
+  {
+    find: (server) => {
+      const average = figure(server, "avg_fsynctime"), worst = figure(server, "max_fsynctime");
+      if (server.sickness?.cause === "disk") return undefined;
+      const recent = server.figures?.has("recent_fsync_ms") ? figure(server, "recent_fsync_ms") : undefined;
+      if ((recent ?? 0) > slowFsyncMs || (average <= fsyncAverageMs && worst <= fsyncWorstMs)) {
+        return undefined;
+      }
+      if (recent !== undefined && Math.min(recent, average) <= fsyncAverageMs) {
+        return {
+          severity: "note",
+          seen: `its disk is quick now, but the slowest fsync since its start took ${worst} ms`,
+          advice: "look for the cause in the system's log (dmesg); this line goes with its next start",
+        };
+      }
+      return {
+        severity: "warning",
+        seen: `its disk is slow: an fsync takes ${
+          Number(average.toFixed(1))
+        } ms, the slowest took ${worst} ms`,
+        advice: "give the log a device of its own with dataLogDir; slow fsyncs end sessions and leaderships",
+      };
+    },
+  },
+  {
+    find: (server) => {
+      const open = figure(server, "open_file_descriptor_count"),
+        most = figure(server, "max_file_descriptor_count");
+      if (!(most > 0 && open / most > filesUsedPart)) return undefined;
+      return {
+        severity: "warning",
+        seen: `${open} of ${most} file descriptors are in use`,
+        advice: "raise LimitNOFILE in its unit (or ulimit -n)",
+      };
+    },
+  },
+  {
+    find: (server) => {
+      const waiting = figure(server, "outstanding_requests");
+      return waiting <= outstandingMax ? undefined : {
+        severity: "warning",
+        seen: `${waiting} requests wait`,
+        advice: "it is overloaded: look at its disk, its CPU and its busiest clients (cons)",
+      };
+    },
+  },
+  {
+    isUrgent: true,
+    find: (server) => {
+      const mismatches = figure(server, "digest_mismatches_count");
+      // A server that is healing, or has healed, found these in the data that it replaces.
+      const isOld = server.figures?.has("healing_reason") || server.figures?.has("healed_reason");
+      if (isOld || !(mismatches > 0)) return undefined;
+      if (server.figures?.get("server_state") === "standalone") {
+        return {
+          severity: "error",
+          seen: `its tree differed from the digest in its own txns ${mismatches} times`,
+          advice: "its log names the first such txn. Its next start may refuse the data, so first save the " +
+            "tree with zoon backup save -s. Then check the machine's memory and disk",
+        };
+      }
+      return {
+        severity: "error",
+        seen: `its tree differed from the leader's at ${mismatches} txns`,
+        advice:
+          "if the others agree, stop it, move its version-2 directories away and start it: it copies the tree again",
+      };
+    },
+  },
+  {
+    isUrgent: true,
+    find: ({ figures }) => {
+      const days = Number(figures?.get("tls_certificate_days_left") ?? Infinity);
+      if (!(days < certificateDaysMin)) return undefined;
+      const left = days === 0 ? "less than a day" : counted(days, "day");
+      return {
+        severity: days < 0 ? "error" : "warning",
+        seen: `a certificate for TLS ${days < 0 ? "has expired" : `expires in ${left}`}`,
+        advice:
+          "put new files in the place of the old ones: the server takes them without a restart, and its log names them",
+      };
+    },
+  },
+  {
+    find: ({ connections = [], conf }) => {
+      const limit = Number(conf?.get("maxClientCnxns") ?? 0);
+      const [address, count] = busiestAddress(connections);
+      if (limit === 0 || count < limit * 0.8) return undefined;
+      return {
+        severity: "warning",
+        seen: `${address} has ${count} connections, and ${limit} are allowed for one address`,
+        advice: "look for a client that opens and never closes; behind a NAT raise maxClientCnxns",
+      };
+    },
+  },
+  {
+    find: (server) => {
+      const refused = figure(server, "connection_rejected");
+      return !(refused > 0) ? undefined : {
+        severity: "warning",
+        seen: `${refused} connections were refused since its start`,
+        advice: "its log names the addresses and the limit: maxClientCnxns for one address, maxCnxns for all",
+      };
+    },
+  },
+  {
+    find: (server) => {
+      const largest = figure(server, "max_client_response_size"),
+        rejected = figure(server, "large_requests_rejected");
+      if (!(largest > largeReplyBytes || rejected > 0)) return undefined;
+      return {
+        severity: "warning",
+        seen: rejected > 0
+          ? `${rejected} requests were refused as too large`
+          : `a reply took ${bytesText(largest)}, and clients take ${bytesText(defaultBytesMax)} by default`,
+        advice:
+          "split large znodes and long lists of children, or raise jute.maxbuffer on all servers and clients",
+      };
+    },
+  },
+  {
+    find: ({ connections = [], conf }) => {
+      for (const key of ["minSessionTimeout", "maxSessionTimeout"]) {
+        const bound = conf?.get(key);
+        const cut = connections.filter((line) => line.includes(`,to=${bound},`)).length;
+        if (bound === undefined || cut < sameTimeoutsMin || cut < connections.length / 2) continue;
+        return {
+          severity: "warning",
+          seen:
+            `${cut} of ${connections.length} clients have the session timeout ${bound} ms, which is ${key}`,
+          advice: `they probably asked for another one; change ${key} or tickTime if that matters`,
+        };
+      }
+      return undefined;
+    },
+  },
+  {
+    find: ({ conf, members = [] }) => {
+      const id = conf?.get("serverId");
+      if (
+        id === undefined || members.length === 0 || members.some((line) => line.startsWith(`server.${id}=`))
+      ) {
+        return undefined;
+      }
+      return {
+        severity: "error",
+        seen: `its id is ${id}, which is not on its own list of servers`,
+        advice: "write the number of its server line into the file myid in dataDir",
+      };
+    },
+  },
+];
+
+export function findServerFaults(servers: readonly ServerEvidence[], rows = table): Finding[] {
+  return servers.flatMap((server) =>
+    rows.flatMap((row) => {
+      const fault = row.find(server, servers);
+      return fault === undefined ? [] : [{ ...fault, where: server.server }];
+    })
+  );
+}
+
+/** @returns What `status` prints below its table, which already shows the servers that do not serve. */
+export function findUrgentFaults(servers: readonly ServerEvidence[]): Finding[] {
+  const urgentRows = table.filter(({ isUrgent }) => isUrgent);
+  return [
+    ...findServerFaults(servers, urgentRows),
+    ...findFollowerFaults(servers),
+    ...findNearLimits(servers),
+  ];
+}
+
+export function findFollowerFaults(servers: readonly ServerEvidence[]): Finding[] {
+  return servers.flatMap(({ server, figures = new Map() }) =>
+    (followerFaultsOf(figures) ?? []).map((fault) => ({ ...followerFinding(fault), where: server }))
+  );
+}
+
+export function findNearLimits(servers: readonly ServerEvidence[]): Finding[] {
+  return limitFindings(servers.map(({ server, figures = new Map() }) => ({
+    server,
+    highestCounter: highestCounterOf(figures),
+    treeSize: treeSizeOf(figures),
+    limits: limitsOf(figures),
+  })));
+}
+
+export function findDiskError({ figures }: ServerEvidence): Fault | undefined {
+  const code = figures?.get("disk_error_code");
+  return code === undefined ? undefined : {
+    severity: "error",
+    seen: `${describeDiskError(code)}: writes fail, reads still work`,
+    advice: "make room or repair the disk; the server then continues by itself",
+  };
+}
+
+function followerFinding(fault: FollowerFault): Fault {
+  const server = `server ${fault.serverId}`;
+  if ("lateAckMs" in fault) {
+    return {
+      severity: "warning",
+      seen: `${server} has acknowledged no write for ${(fault.lateAckMs / 1000).toFixed(1)} s`,
+      advice: `look at the disk of ${server} (dmesg, iostat -x 1), at its process, and at the network`,
+    };
+  }
+  return {
+    severity: "warning",
+    seen: `${server} could not lead: its quorum port ${fault.blockedQuorumPort} takes no connection`,
+    advice: sicknessRemedy({ cause: "port" }),
+  };
+}
+
+/** @returns One finding for all names, as a DNS outage hits them together; undefined if there is none. */
+function lookupFinding(lookups: readonly FailedLookup[] = []): Fault | undefined {
+  if (lookups.length === 0) return undefined;
+  const hostsOf = (some: readonly FailedLookup[]) => some.map(({ host }) => host).join(", ");
+  const causes = [...Map.groupBy(lookups, ({ reason }) => reason)]
+    .map(([reason, some]) => `the DNS lookup of ${hostsOf(some)} fails: ${reason}`);
+  const unknown = lookups.filter(({ lastAddress }) => lastAddress === undefined);
+  const effect = unknown.length === 0
+    ? "It uses the last known addresses"
+    : `It cannot connect to ${hostsOf(unknown)}`;
+  return {
+    severity: unknown.length === 0 ? "warning" : "error",
+    seen: `${causes.join("; ")}. ${effect}`,
+    advice: lookupRemedy,
+  };
+}
+
+/** @returns 0 where the server does not tell. */
+function figure({ figures }: ServerEvidence, name: string): number {
+  return Number(figures?.get(name) ?? 0);
+}
+
+function busiestAddress(connections: readonly string[]): [address: string, count: number] {
+  const counts = new Map<string, number>();
+  for (const line of connections) {
+    const address = /^ \/(.*):\d+\[/.exec(line)?.[1] ?? "";
+    counts.set(address, (counts.get(address) ?? 0) + 1);
+  }
+  return [...counts].reduce((most, each) => each[1] > most[1] ? each : most, ["", 0]);
+}
