@@ -19,25 +19,8 @@ import type { LeaderMembership } from "../../replication/leader/leader_peer_part
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Proposal } from "../../replication/proposal.ts";
 import type { ServerCore } from "../server_core.ts";
-import type { DesignatedLeader } from "./lifecycle_events.ts";
+import type { Replica } from "./replica.ts";
 import { bestSuccessor } from "./successors.ts";
-
-/** What {@link Reconfiguration} needs of its server. */
-export interface ReconfigurationHost {
-  /** The server that this one follows, or itself. */
-  readonly leaderId: ServerId;
-  /** This server as leader; null if it does not lead. */
-  readonly leader: LeaderPeer | null;
-  /** True while this server serves as an observer. */
-  readonly isObserving: boolean;
-  /** True in the broadcast phase. */
-  readonly isServing: boolean;
-  /** Tells the tree, and a member's election, leader and ports. */
-  onMembershipChanged(): void;
-  /** @param next Who leads after the present role. Default: an election decides. */
-  scheduleEnd(reason: string, next?: DesignatedLeader): void;
-  onDiskFailed(): void;
-}
 
 export interface ReconfigurationParts {
   readonly self: ServerId;
@@ -58,11 +41,11 @@ export interface ReconfigurationParts {
 export class Reconfiguration implements LeaderMembership, FollowerMembership {
   readonly #parts: ReconfigurationParts;
   readonly #members: MembershipKeeper;
-  readonly #host: ReconfigurationHost;
+  readonly #host: Replica;
   /** The configuration that came with NEWLEADER. UPTODATE commits it. */
   #leaderConfig: string | null = null;
 
-  constructor(parts: ReconfigurationParts, host: ReconfigurationHost) {
+  constructor(parts: ReconfigurationParts, host: Replica) {
     this.#parts = parts;
     this.#members = parts.members;
     this.#host = host;

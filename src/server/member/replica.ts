@@ -18,7 +18,7 @@ import type { DesignatedLeader, Facts } from "./lifecycle_events.ts";
 import { MemberNetwork } from "./member_network.ts";
 import type { MemberPorts } from "./member_ports.ts";
 import { ReadOnlyFallback } from "./read_only_fallback.ts";
-import { Reconfiguration, type ReconfigurationHost } from "./reconfiguration.ts";
+import { Reconfiguration } from "./reconfiguration.ts";
 import type { ServerCore } from "../server_core.ts";
 
 export interface ReplicaParts {
@@ -38,10 +38,13 @@ export interface ScheduledEnd {
 
 /** What a member and a mirror have in common: a copy of the data that follows a leader. */
 export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPeer | FollowerPeer>
-  implements FollowerPeerHost, ReconfigurationHost {
+  implements FollowerPeerHost {
   abstract readonly status: EnsembleStatus;
+  /** The server that this one follows, or itself. */
   abstract readonly leaderId: ServerId;
+  /** This server as leader; null if it does not lead. */
   abstract readonly leader: LeaderPeer | null;
+  /** True while this server serves as an observer. */
   abstract readonly isObserving: boolean;
   /** True from the end of a role until the server looks for a leader, or joins one. */
   protected abstract readonly isLeaving: boolean;
@@ -107,6 +110,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     return this.core.database.log.waitingBytes > this.core.budget.logQueueBytesMax;
   }
 
+  /** True in the broadcast phase. */
   get isServing(): boolean {
     return this.peer !== null && this.peer.role !== null;
   }
@@ -131,6 +135,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     peer?.close(reason);
   }
 
+  /** Tells the tree, and a member's election, leader and ports. */
   onMembershipChanged(): void {
     this.reconfiguration.showInTree();
   }
