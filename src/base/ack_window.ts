@@ -4,7 +4,7 @@ export const windowBytesMin = 128 * 1024;
 export const queuedMs = 200;
 /** Only an ack of fewer bytes than this shows the latency without the time for sending. */
 const probeBytesMax = 4096;
-/** A longer latency is taken for a stall, ms. */
+/** Highest latency that is recorded, in ms. A longer one is assumed to be a stall. */
 const latencyMsMax = 1000;
 /** The average is brought up to date at most this often, ms. */
 const decayEveryMs = 10;
@@ -23,9 +23,9 @@ export class AckWindow {
   /** Acknowledged bytes, fading exponentially with the time constant `2 * (queuedMs + latency)`. */
   #recent = 0;
   #decayedMs = 0;
-  /** The time that the last small message took which had nothing in flight before it. */
+  /** Latency of the last probe: a small message that was sent while nothing else was in flight. */
   #latencyMs = 0;
-  /** When such a message was sent; -1 if none is in flight. */
+  /** When the current probe was sent; -1 if none is in flight. */
   #probeMs = -1;
 
   constructor(bytesMax = Infinity) {

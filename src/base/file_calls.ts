@@ -56,7 +56,7 @@ export function callNow(disk: Disk, call: FileCall): unknown {
   }
 }
 
-/** The same for a call that changes nothing. */
+/** Like {@link callNow}, for a call that changes nothing. */
 export function readCallNow(disk: DiskReader, call: ReadCall): unknown {
   if (call.op === "read") return (call.file as ReadableFile).readAt(call.target, call.position);
   if (call.op === "size") return (call.file as ReadableFile).size();

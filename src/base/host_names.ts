@@ -30,13 +30,16 @@ const answerMs = 200;
 const recheckMs = 200;
 /** A lookup that takes longer is reported, ms. */
 const slowMs = 2000;
-/** Certificates and non-members bring names, too. Beyond this number the least recently used is forgotten. */
+/**
+ * Maximum number of cached names, including those of certificates and non-members. Beyond it, the least
+ * recently used name is forgotten.
+ */
 const namesMax = 4096;
 
 interface Name {
-  /** From the last lookup that succeeded. */
+  /** The addresses from the last successful lookup. */
   addresses: readonly string[];
-  /** Of the last lookup that has ended. */
+  /** Error and duration of the last finished lookup. */
   error: (Error & { readonly code?: string }) | null;
   tookMs: number;
   /** The newest lookup, until it ends: when it began, and who waits for it. */

@@ -80,7 +80,7 @@ export const limits = {
   authIdsMax: 4096,
   /** Bytes of a notification between servers. A larger one closes the connection (QuorumCnxManager). */
   electionMessageBytesMax: 512 * 1024,
-  /** The same for a server that is not a member, such as one that is about to join. */
+  /** Maximum bytes of a notification from a non-member, such as a server that is about to join. */
   electionNonMemberBytesMax: 64 * 1024,
   /** Servers that the election port remembers. Further ones are refused if they are not members. */
   electionPeersMax: 1024,

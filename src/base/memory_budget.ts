@@ -15,11 +15,11 @@ const reserveFraction = 1 / 32;
 const wasteFraction = 1 / 2;
 
 const connectionBytes = 2048;
-/** With its session and garbage, and 4 KiB that the kernel takes for its socket. */
+/** Memory of a connection with its session and garbage, and 4 KiB that the kernel takes for its socket. */
 const borrowingConnectionBytes = 8192;
 /** Sessions that reconnect may have this many times the connections of new ones. */
 export const reconnectFactor = 4 / 3;
-/** The most that the runtime delivers from one socket at once. */
+/** Maximum bytes that the runtime delivers from one socket at once. */
 const socketReadBytesMax = 512 * 1024;
 const sessionBytes = 256;
 /** A server also knows the sessions of the other servers, and those that wait to expire. */
@@ -90,7 +90,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     watchShare: shares.watches,
     /** Watches may exceed their bound by this many bytes: see `WatchLimit`. */
     watchReserveBytes: shares.watches / 8,
-    /** The shares of those uses and of watches together. */
+    /** Sum of the shares for requests, replies, long reads and watches. */
     clientBytes: shares.requests + shares.replies + shares.longReads + shares.watches,
     /** @returns Bytes that all clients together may borrow while the tree has this size. */
     unusedByTree: (treeBytes: number) => Math.floor(unused(treeBytes) * (1 + wasteFraction)),
@@ -124,7 +124,10 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
      * those of all servers, in several copies.
      */
     writeWindowBytesMax: shares.writes / 8,
-    /** Applied txns that wait for a member's own disk. Above it, it leaves until the disk has them. */
+    /**
+     * Bytes of applied txns that may wait for a member's own disk. Above this, the member leaves until its
+     * disk has them.
+     */
     logQueueBytesMax: queue(shares.logQueue),
     /** Packets that wait for one other server, or for all non-members. Above it, the link is closed. */
     linkQueueBytesMax: queue(shares.linkQueue),

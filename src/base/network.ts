@@ -14,9 +14,9 @@ export interface Socket {
    * @returns Bytes that wait in memory until the network takes them; 0 if there are none.
    */
   write(bytes: Uint8Array): number;
-  /** As {@link write} for these three in turn. But if the shared bytes have to wait, they are not copied. */
+  /** Like {@link write} for the three parts in order, but shared bytes that have to wait are not copied. */
   writeShared?(head: Uint8Array, shared: SharedBytes, tail: Uint8Array): number;
-  /** Those bytes now. Absent on a socket that no server accepts clients on. */
+  /** Number of bytes that are waiting to be sent. Absent on a socket that no server accepts clients on. */
   readonly unsentBytes?: number;
   /** Limits the unsent bytes that the kernel takes, if the system can. */
   limitSendQueue?(bytes: number): void;

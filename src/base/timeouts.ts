@@ -5,9 +5,9 @@
 import { assert } from "./assert.ts";
 
 export const timeouts = {
-  /** Default of the key: followers leave a leader that sends no heartbeat for this long. */
+  /** Default of `silentLeaderMs`: followers leave a leader that sends no heartbeat for this long. */
   silentLeaderMs: 500,
-  /** Default of the key: a server without a leader keeps its clients for this long. */
+  /** Default of `holdClientsMs`: a server without a leader keeps its clients for this long. */
   holdClientsMs: 2000,
 
   health: {
@@ -36,7 +36,7 @@ export const timeouts = {
   election: {
     /** Once a quorum agrees: the wait for a connected voter (FastLeaderElection.finalizeWait). */
     finalizeMs: 200,
-    /** The same for a voter that is being dialled for the first time. */
+    /** Once a quorum agrees: the wait for a voter that is being dialled for the first time. */
     firstDialMs: 50,
     /** A reply is not repeated within this time, so that two servers do not answer each other for ever. */
     sameReplyMs: 20,
@@ -66,7 +66,10 @@ export const timeouts = {
     silence: { firstMs: 1000, maxMs: 16_000 },
     /** The wait for a server with a higher id to connect back. A second handshake would interrupt it. */
     connectBackMs: 1000,
-    /** A handshake that arrives this soon after a new connection has crossed it, and asks for no other. */
+    /**
+     * A handshake that arrives this soon after a new connection crossed with that connection, so it causes no
+     * further dial.
+     */
     crossingMs: 500,
     /** A connection that ends this soon, and without a message, counts as refused. */
     refusedMs: 500,
@@ -75,11 +78,11 @@ export const timeouts = {
   join: {
     /** How long a member waits for its own disk, before it lets the others go on without it. */
     ownDiskMs: 200,
-    /** How long a learner waits for a winner that runs Zoon. `initLimit` holds as well. */
+    /** How long a learner waits for a winner that runs Zoon. `initLimit` applies as well. */
     answer: { firstMs: 1000, maxMs: Infinity },
     /** How long a server keeps the connection of a learner before it knows that it leads. */
     earlyLearnerMs: 1000,
-    /** The first dials of the leader follow each other after 1, 2, 3 and 4 times this. */
+    /** A learner's first attempts to dial the leader are 1, 2, 3 and 4 times this delay apart. */
     redialMs: 10,
     /** How long a running leader may refuse connections. Apache's opens its quorum port late. */
     openPortMs: 3000,
@@ -90,7 +93,10 @@ export const timeouts = {
     successMs: 250,
     /** Delay of the next election, from the third failed role in a row on. */
     role: { firstMs: 40, maxMs: 1000 },
-    /** The same after a disk error. It doubles only while the leader's snapshot does not fit. */
+    /**
+     * Delay of the next election after a disk error. It doubles only while the leader's snapshot does not
+     * fit.
+     */
     disk: { firstMs: 1000, maxMs: 30_000 },
   },
 
@@ -123,7 +129,7 @@ export const timeouts = {
     retry: { firstMs: 1000, maxMs: 60_000 },
   },
 
-  /** These decide only what a server tells an operator. */
+  /** These times affect only what a server reports to an operator. */
   report: {
     /** A server says why it serves nobody after this time. */
     waitingMs: 1000,
@@ -135,7 +141,7 @@ export const timeouts = {
     openPortMs: 10_000,
     blockedPortMs: 1000,
     silentVoterMs: 3000,
-    /** Limits for a dial of a follower's port, which gets two, and of a silent voter's. */
+    /** Timeouts for dialling a follower's port, which gets two attempts, and a silent voter's port. */
     followerDialMs: 700,
     voterDialMs: 1000,
   },

@@ -61,7 +61,7 @@ export type TraceEvent =
    * monotonic.
    */
   | { readonly kind: "hold"; readonly session: bigint; readonly timeoutMs: number; readonly heardMs: number }
-  /** That connection is served again, or the server has given up waiting. */
+  /** A held connection is served again, or the server has given up waiting. */
   | { readonly kind: "holdEnd"; readonly session: bigint; readonly isKept: boolean }
   /** A packet between servers; `packet` is its name in ZooKeeper. */
   | {
@@ -75,7 +75,7 @@ export type TraceEvent =
    * accepted.
    */
   | { readonly kind: "learnerInfo"; readonly peer: number; readonly link: number; readonly epoch: number }
-  /** That connection ended. */
+  /** The learner's connection `link` ended. */
   | { readonly kind: "learnerLeft"; readonly peer: number; readonly link: number }
   /**
    * ACKEPOCH, sent or received: the learner's newest zxid and its current epoch. With epoch -1 the ack does
