@@ -10,13 +10,13 @@ export interface SummaryShare {
   /** Meaningless while `count` is 0. */
   readonly least: number;
   readonly greatest: number;
-  /** Only from a histogram. */
+  /** Set only by a histogram. */
   readonly sumOfSquares?: number;
-  /** Only from a histogram: index and count of each bucket that is not empty, alternating. */
+  /** Set only by a histogram: index and count of each bucket that is not empty, alternating. */
   readonly buckets?: readonly number[];
 }
 
-/** Count, sum, least and greatest of recorded values (AvgMinMaxCounter). */
+/** Count, sum, minimum and maximum of recorded values (AvgMinMaxCounter). */
 export class Summary {
   count = 0;
   sum = 0;
@@ -51,7 +51,7 @@ export class Summary {
     return this.count === 0 ? 0 : Math.round(this.sum / this.count * 10_000) / 10_000;
   }
 
-  /** Least value, rounded down to a whole number; 0 before the first value. */
+  /** Smallest value, rounded down to a whole number; 0 before the first value. */
   get minimum(): number {
     return this.count === 0 ? 0 : Math.floor(this.#least);
   }

@@ -2,7 +2,7 @@ import { Summary, type SummaryShare } from "./histogram.ts";
 
 /** Largest number of namespaces. Further ones are ignored, so that random names cannot fill the memory. */
 const namespacesMax = 1_000;
-/** The number of all namespaces that are ignored, and of the root with the name "". */
+/** The namespace number that all ignored namespaces share, as does the root with the name "". */
 export const ignoredNumber = 1;
 
 /** Bytes per request in one namespace, which is the first part of a path. */
@@ -62,7 +62,7 @@ export class TreeTraffic {
     for (const name of this.#numbers.keys()) this.remove(name);
   }
 
-  /** @returns The namespaces with such traffic, by name. */
+  /** @returns The summary of each namespace that has traffic in this direction, by name. */
   summaries(direction: Direction): Map<string, Summary> {
     const all = Array.from(this.#numbers, ([name, number]) => [name, this.at(number)[direction]] as const);
     return new Map(all.slice(1).filter(([, { count }]) => count > 0));

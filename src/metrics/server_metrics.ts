@@ -16,9 +16,9 @@ export interface TtlCounts {
 
 /** What a worker process has counted for its clients. */
 export interface MetricsShare {
-  /** In the order in which {@link ServerMetrics} declares them. */
+  /** The values, in the order in which {@link ServerMetrics} declares the metrics. */
   readonly metrics: readonly unknown[];
-  /** By namespace. */
+  /** Read traffic by namespace. */
   readonly reads: readonly (readonly [name: string, SummaryShare])[];
 }
 
@@ -66,13 +66,15 @@ export class ServerMetrics {
   readonly snapshotTime: Histogram = this.#summary("snapshottime");
   /** Duration of loading the tree at the start, in ms. */
   readonly databaseInitTime: Histogram = this.#summary("dbinittime");
-  /** The two parts of that in ms, and the number of replayed txns. */
+  /**
+   * Time to load the snapshot and to replay the txns at the start, in ms, and the number of replayed txns.
+   */
   readonly startupSnapshotLoadTime: Histogram = this.#summary("startup_snap_load_time");
   readonly startupTxnsLoadTime: Histogram = this.#summary("startup_txns_load_time");
   readonly startupTxnsLoaded: Histogram = this.#summary("startup_txns_loaded");
   /** Duration of an election, in ms. */
   readonly electionTime: Histogram = this.#summary("election_time");
-  /** Time outside of the broadcast phase, in ms, and the same before leading. */
+  /** Time outside of the broadcast phase, in ms. The second metric counts only times that end in leading. */
   readonly unavailableTime: Histogram = this.#summary("unavailable_time");
   readonly leaderUnavailableTime: Histogram = this.#summary("leader_unavailable_time");
   /** Time from accepting the epoch to the broadcast phase, in ms. */
@@ -153,7 +155,7 @@ export class ServerMetrics {
   /** Requests for a snapshot over HTTP that failed or came too often. */
   readonly snapshotErrors: Counter = this.#counter("snapshot_error_count");
   readonly snapshotsRateLimited: Counter = this.#counter("snapshot_rate_limited_count");
-  /** The same for restores. */
+  /** Requests for a restore over HTTP that failed or came too often. */
   readonly restoreErrors: Counter = this.#counter("restore_error_count");
   readonly restoresRateLimited: Counter = this.#counter("restore_rate_limited_count");
   /**
