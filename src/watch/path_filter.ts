@@ -38,7 +38,7 @@ export class PathFilter {
   }
 }
 
-/** @returns An int32. */
+/** @returns The hash of the path, as an int32. */
 export function hashOf(path: string): number {
   let hash = 0;
   for (let at = 0; at < path.length; at++) hash = hashWith(hash, path.charCodeAt(at));

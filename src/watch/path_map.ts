@@ -1,6 +1,6 @@
 import { hashOf, PathFilter } from "./path_filter.ts";
 
-/** Entries of the first map. */
+/** Maximum number of entries in the first map. */
 const firstSizeMax = 32_768;
 const partCount = 61;
 
@@ -9,7 +9,7 @@ const partCount = 61;
  * a million entries. So once the first map has been full, new paths are spread over many maps, by their hash.
  */
 export class PathMap<Value> {
-  /** Has the paths of this map. Null until the first one is set, as it takes a megabyte. */
+  /** A filter over this map's paths. Null until the first path is set, as the filter takes a megabyte. */
   filter: PathFilter | null = null;
   readonly #first = new Map<string, Value>();
   /** Empty until the first map is full. */

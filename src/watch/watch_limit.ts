@@ -31,7 +31,7 @@ export class WatchLimit {
     this.#bounds = bounds;
   }
 
-  /** @param allBytes Of all watches, without the new one. @returns False if the watch is refused. */
+  /** @param allBytes Bytes of all watches, without the new one. @returns False if the watch is refused. */
   admits(own: WatcherPaths, growth: number, allBytes: number): boolean {
     if (this.#isWithinLimit(allBytes + growth)) {
       own.bytesWithinLimit = own.bytes + growth;

@@ -49,7 +49,7 @@ type Watchers = WatcherPaths | Set<WatcherPaths>;
  * disconnect at once.
  */
 const pathsAtOnceMax = 8;
-/** The step of {@link WatchManager.onManyEvents}. */
+/** Number of events between two calls of {@link WatchManager.onManyEvents}. */
 const manyEvents = 4096;
 
 /**
@@ -64,9 +64,9 @@ const manyEvents = 4096;
 export class WatchManager {
   /** Number of events sent since the start. */
   eventCount = 0;
-  /** About the memory that the watches of all connected watchers take. */
+  /** Approximate memory of the watches of all connected watchers. */
   bytes = 0;
-  /** Is told of the events in steps, also in the middle of a txn: one txn may fire a million watches. */
+  /** Called after every {@link manyEvents} events, even within a txn: one txn may fire a million watches. */
   onManyEvents: ((count: number) => void) | undefined = undefined;
   readonly #metrics: ServerMetrics;
   readonly #data = new PathMap<Watchers>();
@@ -367,7 +367,8 @@ export class WatchManager {
     if (limit?.admits(paths, bytesOf(path, after) - bytesOf(path, before), this.bytes) === false) {
       return false;
     }
-    // So a client that reconnects cannot add watches faster than its old ones are removed.
+    // Sweep here too, so that a client that reconnects cannot add watches faster than its old ones are
+    // removed.
     if (this.needsSweep) this.sweep(2);
     if (paths.size === 0) this.#watchers.add(paths);
     this.#put(paths, path, before, after);
@@ -398,7 +399,7 @@ export class WatchManager {
     this.bytes += growth;
   }
 
-  /** Removes modes of a watcher at a path, and counts them out. The caller updates the tables. */
+  /** Removes modes of a watcher at a path, and lowers the counts. The caller updates the tables. */
   #removeModes(paths: WatcherPaths, path: string, before: number, lost: number): void {
     const after = before & ~lost;
     this.#put(paths, path, before, after);
@@ -448,7 +449,7 @@ function modesOf(type: WatcherType): number {
   }
 }
 
-/** @returns The offset of the slash behind `path` in the paths below it. */
+/** @returns The offset of the slash that follows `path` in the paths of its descendants. */
 function lengthAbove(path: string): number {
   return path.length === 1 ? 0 : path.length;
 }

@@ -28,7 +28,7 @@ export class WatcherPaths {
   /** Number of its paths in the data table and in the child table. */
   dataPaths = 0;
   childPaths = 0;
-  /** About the memory that its watches and withheld events take. */
+  /** Approximate memory of this watcher's watches and withheld events. */
   bytes = 0;
   /** {@link bytes} after its last watch that was within the limit: see `WatchLimit`. */
   bytesWithinLimit = 0;

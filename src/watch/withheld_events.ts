@@ -6,7 +6,7 @@
 import type { Acl } from "../protocol/acl.ts";
 import type { EventType } from "../protocol/watch_event.ts";
 
-/** About the memory of an event or of an ACL entry, without its text. */
+/** Approximate memory of an event or of an ACL entry, without its text. */
 const objectBytes = 100;
 
 export interface WithheldEvent {
@@ -23,9 +23,9 @@ interface Group {
 
 /** Events of one connection's standard watches that its client had no permission to get. */
 export class WithheldEvents {
-  /** About the memory that the events take. */
+  /** Approximate memory of the events. */
   bytes = 0;
-  /** By the key of the ACL, so that a new credential needs one check for each ACL. */
+  /** The events, grouped by the key of their ACL, so that a new credential needs one check for each ACL. */
   #groups: Map<number, Group> | null = null;
 
   add(event: WithheldEvent, aclKey: number, acl: readonly Acl[]): void {
