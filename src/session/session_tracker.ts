@@ -18,7 +18,7 @@ export class Session {
   heardMs: number;
   /** A closeSession txn is proposed for it: requests of its client are ignored. */
   closing = false;
-  /** {@link heardMs} as {@link SessionTracker.retryClosing} has set it; -1 if it never did. */
+  /** The value that {@link SessionTracker.retryClosing} last gave {@link heardMs}; -1 if it never ran. */
   retriedMs = -1;
   /** Only this server knows it (`localSessionsEnabled`). */
   isLocal = false;
@@ -31,7 +31,7 @@ export class Session {
   owner: unknown = null;
   /** The txn that marks the move to {@link owner}; -1 for none. It may not be committed yet. */
   moveZxid = -1;
-  /** At the leader: its newest proposal. */
+  /** The zxid of the session's newest proposal. Set only at the leader. */
   lastZxid = -1;
 
   /** The bucket that it is in, and its neighbours there. Set by the tracker. */
@@ -70,9 +70,9 @@ export interface SessionBucket {
  */
 export class SessionTracker {
   readonly #tickMs: number;
-  /** By the low half of the id: a number is several times faster as a key than a bigint. */
+  /** Sessions by the low half of their id: a number is several times faster as a key than a bigint. */
   readonly #byLow = new Map<number, Session>();
-  /** By time. None is empty. */
+  /** Buckets by time. No bucket is empty. */
   readonly #buckets = new Map<number, SessionBucket>();
   #earliestMs = Infinity;
   #size = 0;
