@@ -33,7 +33,7 @@ export class Admission {
   readonly #parts: ClientHubParts;
   readonly #connections: ConnectionTable;
   readonly #memory: ClientMemory;
-  /** For what clients can cause at will. */
+  /** A rate-limited log, for warnings that clients can cause at will. */
   readonly #log: LimitedLog;
   #wasFull = false;
   /** Total bytes of the large requests that are pending. */

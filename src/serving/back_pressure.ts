@@ -70,18 +70,22 @@ const reasons = {
 
 export type WaitReason = keyof typeof reasons;
 
-/** More input may be much work: setWatches takes 1 µs for each path. */
+/** Largest input that counts as small. More may be much work: setWatches takes 1 µs for each path. */
 const smallInputBytesMax = 1024;
 
-/** The connections that wait, for all of one server. In each queue the longest waiting comes first. */
+/**
+ * The waiting connections of one server. In each queue, the connection that has waited longest comes first.
+ */
 export class WaitQueues {
-  /** Served in each event-loop turn. */
+  /** This queue is served in each event-loop turn. */
   readonly time = new Set<BackPressure>();
-  /** Tried in each event-loop turn, since a commit may have made room for any of them. */
+  /**
+   * All in this queue are tried in each event-loop turn, since a commit may have made room for any of them.
+   */
   readonly commits = new Set<BackPressure>();
   /** The order in which large writes pass: see `BulkWrites`. */
   readonly bulk = new Set<BackPressure>();
-  // Served while their memory has room.
+  // Each of these queues is served while its kind of memory has room.
   readonly requestMemory = new Set<BackPressure>();
   readonly replyMemory = new Set<BackPressure>();
   readonly kernelMemory = new Set<BackPressure>();
@@ -130,7 +134,7 @@ function serveQueue(queue: ReadonlySet<BackPressure>, flow: FlowControl, hasRoom
 export class BackPressure {
   /** Null while requests are taken. */
   #reason: WaitReason | null = null;
-  /** Those that the reason names. During a {@link retry}, those of the last reason. */
+  /** The queues of the current wait reason. During a {@link retry}, the queues of the last reason. */
   #queues = noQueues;
   #isSocketPaused = false;
   #awaitsEarlierWrite = false;
@@ -159,7 +163,7 @@ export class BackPressure {
     return this.#isSocketPaused && this.#connection.memory.unsent === 0;
   }
 
-  // Input.
+  // Handling input.
 
   /** Bytes have come from a client with a session. A long event-loop turn still takes small reads. */
   beforeInput(bytes: Uint8Array): void {

@@ -10,7 +10,7 @@ import type { SessionIds } from "../session/session_ids.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
 
-/** What a `ClientHub` and its helpers are made of. */
+/** The dependencies of a `ClientHub` and its helpers. */
 export interface ClientHubParts {
   readonly config: ServerConfig;
   readonly budget: MemoryBudget;

@@ -19,7 +19,7 @@ export interface SaslAnswer {
   readonly token: Uint8Array | null;
 }
 
-/** What a login reads and changes of its connection. */
+/** The parts of a connection that a login reads and changes. */
 export interface LoginConnection {
   readonly access: Access;
   readonly socket: Socket;

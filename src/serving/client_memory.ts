@@ -110,17 +110,17 @@ export class ClientMemory {
     return Math.min(room / this.#host.connections.size, limits.outboundBytesPause);
   }
 
-  /** Bytes of admitted requests from which large requests wait. */
+  /** Large requests wait once the admitted requests reach this number of bytes. */
   get largeRequestsMax(): number {
     return Math.floor(this.bytesMaxOf("requests") * largeRequestsFraction);
   }
 
-  /** Bytes of replies from which large reads wait. */
+  /** Large reads wait once the replies reach this number of bytes. */
   get largeRepliesMax(): number {
     return Math.floor(this.bytesMaxOf("replies") * largeRepliesFraction);
   }
 
-  /** Bytes in the kernel's queues from which reads of shared copies wait. */
+  /** Reads of shared copies wait once the kernel's queues reach this number of bytes. */
   get #kernelMax(): number {
     return Math.max(this.#host.budget.clientUses.replies.share, this.kernel + this.#freeBytes);
   }
@@ -150,7 +150,10 @@ export class ClientMemory {
     return Math.max(share, Math.min(this[use] + this.#freeBytes, bytesMax));
   }
 
-  /** Of the clients' shares, and of what the tree leaves free. Negative if the tree has taken back a loan. */
+  /**
+   * Unused bytes of the clients' shares, plus the bytes that the tree leaves free. Negative if the tree has
+   * taken back a loan.
+   */
   get #freeBytes(): number {
     const { budget, tree, watches, connections } = this.#host;
     const used = this.requests + this.replies + this.kernel + this.longReads + watches.bytes +
@@ -158,7 +161,7 @@ export class ClientMemory {
     return budget.clientBytes + budget.unusedByTree(tree.bytes) - used;
   }
 
-  /** Closes the connections with the most, until requests and replies are within their bounds. */
+  /** Closes the connections that hold the most memory, until requests and replies are within their bounds. */
   enforce(): void {
     const { requests, replies } = this.#host.budget.clientUses;
     if (this.requests > requests.share) this.#enforce("requests");
@@ -178,7 +181,10 @@ export class ClientMemory {
     }
   }
 
-  /** Nobody is closed for bytes that were admitted: a long reply, or those from before the bound sank. */
+  /**
+   * @returns The bytes above which connections are closed. No connection is closed for bytes that were
+   * admitted: a long reply, or bytes from before the bound was lowered.
+   */
   #closingBytesOf(use: ClosingUse): number {
     const { clientUses, replyBytesMax } = this.#host.budget;
     const bound = Math.max(

@@ -21,7 +21,7 @@ export class ClientRequest {
   keptBytes = 0;
   /** The client's authenticated identities when the request came. */
   readonly authIds: readonly AuthId[];
-  /** Monotonic ms. */
+  /** When the request arrived, monotonic ms. */
   readonly receivedMs: number;
   /** The error of a request that was refused while an earlier write was pending. */
   error: number;

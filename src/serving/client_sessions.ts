@@ -238,7 +238,7 @@ export class ClientSessions {
   /** Ends expired global sessions, as the leader decides: up to 500 now, and the rest a few ms later. */
   expireSessions(): void {
     const areMore = this.global.expire(this.#turn.nowMs, (session) => {
-      // On a full disk it expires at each tick.
+      // On a full disk the session expires again at each tick, so only the first expiry is logged.
       if (!this.global.isRetry(session)) this.#logExpired(session);
       this.#close(session);
     }, expiriesAtOnceMax);

@@ -69,7 +69,7 @@ export class Connection
   watches: WatcherPaths | null = null;
   session: Session | null = null;
   authIds: readonly AuthId[];
-  /** Monotonic ms of the TCP connection. */
+  /** When the TCP connection was opened, monotonic ms. */
   readonly openedMs: number;
   readonly memory: ConnectionMemory;
   isClickHouse = false;
@@ -290,7 +290,7 @@ export class Connection
   #onWord(word: FourLetterWord, rest: Uint8Array): void {
     this.stats.received++;
     this.host.metrics.packetsReceived.add(1);
-    // Before the reply, which may list this connection: Apache shows it as not being read.
+    // Set the phase first: the reply may list this connection, and Apache shows it as not being read.
     this.#phase = "answering";
     this.host.words.answer(word, rest, (text) => {
       if (this.#phase !== "answering") return;
@@ -299,7 +299,7 @@ export class Connection
     });
   }
 
-  // The session.
+  // Opening the session.
 
   #onConnectFrame(): void {
     const setting = otherFramesSetting(this.host.frameReader);
@@ -419,7 +419,7 @@ export class Connection
     this.#slice.addWork(bytes);
   }
 
-  // Output and the end.
+  // Sending output and ending the connection.
 
   /** Sends the output of this event-loop turn. */
   flush(): void {
@@ -518,7 +518,7 @@ export class Connection
     this.host.onDisconnected(this);
   }
 
-  // Waits that others begin and end.
+  // Waits that are started and ended from outside the connection.
 
   hold(): void {
     this.isHeld = true;

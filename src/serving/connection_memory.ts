@@ -23,11 +23,11 @@ export class ConnectionMemory {
   #withheld = 0;
   /** The unsent and withheld bytes that are not shared. */
   #unshared = 0;
-  /** Bytes that the socket has got while some were unsent. */
+  /** Running total of the bytes written to the socket. Writes count only while some output is unsent. */
   #written = 0;
   /** The shared parts of {@link unsent}, oldest first. `end` is the value of {@link #written} after each. */
   #shared: Deque<{ readonly bytes: SharedBytes; readonly end: number }> | null = null;
-  /** Their whole length. */
+  /** Total length of the shared parts. */
   #sharedBytes = 0;
   readonly #all: ClientMemory;
 
@@ -65,7 +65,7 @@ export class ConnectionMemory {
     this.#countReplies(this.unsent);
   }
 
-  /** The socket has got the output, and has `unsent` bytes left now. May close this connection. */
+  /** The output was written to the socket, which has `unsent` bytes left now. May close this connection. */
   onWritten(output: JuteWriter, unsent: number, nowMs: number): void {
     if (unsent + this.unsent + this.#withheld === 0) return;
     let sharedBytes = 0;

@@ -17,7 +17,7 @@ import type { TimeSlice } from "./time_slice.ts";
  */
 const earlyBytes = 16 * 1024;
 
-/** Of a reply: length, xid, zxid, error. */
+/** Size of a reply's header: length, xid, zxid, error. */
 const replyHeaderBytes = 20;
 
 /**
@@ -64,7 +64,7 @@ export class ConnectionOutput {
     return (this.#buffer === null ? 0 : this.#buffer.sizeFrom(0)) + this.#eventBytes;
   }
 
-  /** The same without shared bytes. */
+  /** Like {@link length}, without the shared bytes. */
   get unsharedBytes(): number {
     return (this.#buffer?.length ?? 0) + this.#eventBytes;
   }
@@ -121,7 +121,7 @@ export class ConnectionOutput {
     this.queue();
   }
 
-  /** Returns the buffer. */
+  /** Returns the buffer to the pool. */
   clear(): void {
     this.isQueued = false;
     if (this.#buffer === null) return;

@@ -20,7 +20,7 @@ import type { Connection } from "./connection.ts";
 import type { ConnectionOutput } from "./connection_output.ts";
 import { LongRead, longReadFromBytes, type LongRequest } from "./long_read.ts";
 
-/** Memory of an id, without its text. */
+/** Memory that an auth id takes, without its text. */
 const authIdBytes = 128;
 
 /**
@@ -53,7 +53,7 @@ export class ConnectionRequests {
   #login: ClientLogin | null = null;
   /** Time of the last reply that was over the default size limit of Apache's clients. */
   #largeReplyMs = -Infinity;
-  /** No request for an operation has come. */
+  /** True until the first request for an operation arrives. */
   #isNew = true;
   /** The read that is answered in portions. It is the last of {@link #pending}. */
   #long: { readonly request: ClientRequest; readonly read: LongRead } | null = null;
@@ -292,7 +292,7 @@ export class ConnectionRequests {
     this.#pending = null;
   }
 
-  /** ClickHouse first asks, on each connection, what the server can do. */
+  /** Detects ClickHouse: its first request on each connection asks what the server can do. */
   #onFirst(code: number): void {
     this.#isNew = false;
     const { bytes, dataView, position, remaining } = this.#reader;

@@ -2,7 +2,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 
 /** Statistics of a connection, as four-letter words show them (ServerCnxn). */
 export class ConnectionStats {
-  /** Wall time in ms. */
+  /** When the connection was established, wall time in ms. */
   readonly establishedAtMs: number;
   /** Granted session timeout; 0 without a session. */
   timeoutMs = 0;

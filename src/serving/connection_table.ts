@@ -5,7 +5,7 @@ import type { Connection } from "./connection.ts";
 export class ConnectionTable {
   readonly #limits: ClientLimitsConfig;
   readonly #connections = new Set<Connection>();
-  /** Those that have not been admitted to a session, oldest first. They may ask a four-letter word. */
+  /** Connections that have not been admitted to a session, oldest first. They may send a four-letter word. */
   readonly #sessionless = new Set<Connection>();
   readonly #byAddress = new Map<string, number>();
 

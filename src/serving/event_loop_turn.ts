@@ -11,7 +11,7 @@ const soonMs = 1;
 const eventsMs = 5;
 const sendsPerClockRead = 64;
 
-/** Has output to send: a client's connection, or a link to another server. */
+/** Something with output to send: a client's connection, or a link to another server. */
 export interface Flushable {
   flush(): void;
 }

@@ -57,7 +57,7 @@ export class HeldConnections {
     return this.#held.size > 0;
   }
 
-  /** Step 1. Their replies so far must have been sent. */
+  /** Holds the connections (step 1 above). Their replies so far must have been sent. */
   hold(connections: Iterable<Connection>, held: HoldOrReason): void {
     if ("reason" in held) {
       this.closeAll(held.reason);
@@ -99,7 +99,7 @@ export class HeldConnections {
     this.#close(this.#takeAll(), reason);
   }
 
-  /** Step 4. */
+  /** Sends the buffered output, and submits the unanswered writes again (step 4 above). */
   #release(): void {
     const connections = this.#stillOpen(this.#takeAll(), true);
     let writesSentAgain = 0;

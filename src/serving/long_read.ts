@@ -30,7 +30,7 @@ export const longReadFromBytes = 1024;
 /** A portion ends after this many bytes of the reply, or this many parts. */
 const portionBytes = 1024 * 1024;
 const portionParts = 2048;
-/** Of a request: xid and operation. */
+/** Size of a request's header: xid and operation. */
 const headerBytes = 8;
 
 /** @returns False if long reads have no room for these bytes. Nothing is taken then. */
@@ -87,7 +87,7 @@ export class LongRequest implements LongFrame {
     return this.#onEnd(this);
   }
 
-  /** Gives its memory back. To be called once. */
+  /** Releases the memory of the request. Call it only once. */
   release(): void {
     if (this.body !== null) this.#memory.longReads -= this.length;
   }
@@ -117,7 +117,7 @@ export class LongRead {
   #portions: Uint8Array[] = [];
   #heldBytes = 0;
 
-  /** @param body Of the request. It must not change. */
+  /** @param body The body of the request. It must not change. */
   constructor(body: Uint8Array, memory: ClientMemory) {
     this.#memory = memory;
     this.#reader.reset(body);
@@ -151,7 +151,7 @@ export class LongRead {
     return this.#portions.shift()!;
   }
 
-  /** Gives its memory back. */
+  /** Releases the memory of this read. */
   release(): void {
     this.#memory.longReads -= this.#heldBytes;
     this.#heldBytes = 0;

@@ -1,11 +1,11 @@
 import { chunks } from "../jute/chunk_pool.ts";
 import { JuteWriter } from "../jute/writer.ts";
 
-/** Enough for one or two small replies. */
+/** Initial size of a buffer: enough for one or two small replies. */
 const bytesAtFirst = 512;
 /** A buffer that has grown beyond this is replaced by one of this size when it is returned. */
 const bytesKept = 64 * 1024;
-/** Memory of a buffer beside its bytes. */
+/** Memory that a buffer takes in addition to its bytes. */
 const bytesBeside = 256;
 const largeBytesMin = 4096;
 const largeBytesMax = 256 * 1024;
@@ -47,7 +47,7 @@ export class OutBuffers {
     return buffer;
   }
 
-  /** Returns a buffer. */
+  /** Returns a buffer to the pool. */
   give(buffer: JuteWriter): void {
     this.#inUse--;
     buffer.reset(bytesKept);

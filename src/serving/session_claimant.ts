@@ -18,7 +18,7 @@ export function isSessionOwner(owner: unknown): owner is SessionOwner {
  * A client that wants to continue its session: its connection, or the worker process with that connection.
  */
 export interface SessionClaimant {
-  /** It disconnected before the answer. */
+  /** True if the client disconnected before the answer. */
   readonly isClosed: boolean;
   readonly remoteAddress: string;
   /** The owner that the session gets. */

@@ -17,7 +17,7 @@ export class TimeSlice {
   /** True if the last requests took long, or there were none yet. */
   isExpensive = true;
   #beganMs = 0;
-  /** Since the clock was last read. */
+  /** Work done since the clock was last read. */
   #work = 0;
 
   begin(nowMs: number): void {
