@@ -8,7 +8,7 @@ export interface ClientPortsParts {
   readonly tls: ServerConfig["tls"];
   /** Takes a new connection. */
   readonly accept: (socket: Socket) => SocketEvents;
-  /** Only in a worker: how it shares the ports with the other processes of the server. */
+  /** How a worker shares the ports with the other processes of the server; undefined outside a worker. */
   readonly portSharing: PortSharing | undefined;
   /** The workers of this process, which listen on the same ports. */
   readonly workers: ServerWorkers | undefined;
@@ -24,7 +24,7 @@ export class ClientPorts {
    * {@link listen}.
    */
   address: string | undefined;
-  /** Number of that port. The system chose it if 0 was asked for. */
+  /** Port number of {@link address}. The system chose it if 0 was asked for. */
   port: number | undefined;
   readonly #parts: ClientPortsParts;
   #ordinary: Listener | null = null;

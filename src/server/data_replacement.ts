@@ -9,7 +9,7 @@ const intervalMs = 3_600_000;
  * time will not either.
  */
 export class DataReplacement {
-  /** Monotonic ms. */
+  /** Earliest time of the next replacement, monotonic ms. */
   #notBeforeMs = 0;
 
   /** @param fields For the log. @returns False if the data came from the leader a short time ago. */

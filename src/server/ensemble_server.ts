@@ -56,7 +56,7 @@ export class EnsembleServer implements RunningServer {
       onFatal,
     });
     this.admin = adminPartsOf(core);
-    // No member has a negative id, and two mirrors hardly ever have the same.
+    // A mirror takes a random negative id: no member has one, and two mirrors hardly ever get the same.
     const self = isMirror ? -1 - randomBelow(world.random, mirrorIdsMax) : config.serverId!;
     const parts = { self, core, ensemble, onServing: this.#serving.resolve, onFatal };
     this.#replica = isMirror ? new Mirror(parts) : new Member(parts);

@@ -102,7 +102,7 @@ export interface RunningServer {
   /** Address of the client port; undefined without one. */
   readonly address: string | undefined;
   readonly port: number | undefined;
-  /** For the HTTP commands. */
+  /** What the HTTP commands use of this server. */
   readonly admin: AdminServiceParts;
   /** Resolves when the server serves clients for the first time, with its role. */
   readonly serving: Promise<ServerMode>;

@@ -43,9 +43,9 @@ export interface ServerCoreOptions {
   readonly sessionIdShare?: SessionIdShare;
   /** Given if other processes of this server listen on the same ports. */
   readonly portSharing?: PortSharing;
-  /** Makes what keeps the state. Default: a {@link Database} on the environment's disk. */
+  /** Creates the database. Default: a {@link Database} on the environment's disk. */
   makeDatabase?(parts: DatabaseParts, user: DatabaseUser): Database;
-  /** Is told which txns are durable. Default: the hub. */
+  /** The object that is told which txns are durable. Default: the hub. */
   readonly databaseUser?: DatabaseUser;
   /** Absent for a standalone server. */
   ensembleStatus?(): EnsembleStatus;
@@ -78,7 +78,7 @@ export class ServerCore {
   readonly pauses: PauseDetector;
   readonly requestNumbers: RequestNumbers;
   readonly ports: ClientPorts;
-  /** Monotonic ms. */
+  /** When the server started, monotonic ms. */
   readonly startedMs: number;
   readonly #options: ServerCoreOptions;
   readonly #ownerRules: OwnerRules;
@@ -212,7 +212,7 @@ export class ServerCore {
   }
 
   #onLoaded(recovered: Recovered): Recovered {
-    // Recovery has decided what they mean.
+    // Marks the digest mismatches so far as known: recovery has already decided what they mean.
     this.findsDigestMismatch();
     recordStart(recovered, this.metrics, this.world.logger);
     const { ttlCreation } = this.config.tree;
@@ -242,7 +242,7 @@ export class ServerCore {
     }, lastZxid);
   }
 
-  /** Starts what is to be done at intervals. */
+  /** Starts the tasks that run at intervals. */
   startPeriodicTasks(recovered: Recovered, ownTasks: readonly PeriodicTask[] = []): void {
     const { config: { storage }, world: { clock }, database, hub, tree } = this;
     const tasks = serverTasks({ config: this.config, clock, hub, tree, database });
@@ -279,7 +279,7 @@ export class ServerCore {
 
   /** Fsyncs the log, and drops the clients. */
   stop(done = () => {}): void {
-    // The files are no longer its own.
+    // After abandon(), the files no longer belong to this object.
     if (this.#isAbandoned) return done();
     this.closePorts();
     this.database.close(() => {

@@ -27,7 +27,7 @@ export interface StatusParts {
   readonly database: Pick<Database, "diskError" | "snapshots" | "survey" | "log">;
   /** The port that clients connect to, once it is open. */
   readonly ports: { readonly port: number | undefined };
-  /** Monotonic ms. */
+  /** When the server started, monotonic ms. */
   readonly startedMs: number;
 }
 

@@ -19,7 +19,7 @@ const refusalLog = { everyMs: 10_000, linesMax: 50, linesPerParentMax: 5 };
 /** Tells operators that the tree is near `maxTreeBytes` or has reached it, and which subtree fills it. */
 export class TreeSize implements PeriodicTask {
   readonly everyMs = 100;
-  /** Infinity for no limit. */
+  /** The value of `maxTreeBytes`; Infinity for no limit. */
   readonly bytesMax: number;
   readonly #tree: DataTree;
   readonly #log: Pick<Logger, "warn">;
@@ -55,7 +55,7 @@ export class TreeSize implements PeriodicTask {
     if (!this.#isNearLimit) {
       this.#search = null;
       this.#largest = undefined;
-      // Not at once: a tree may stay near the threshold.
+      // Allow a new warning only well below the threshold, since a tree may stay near it.
       if (this.#tree.bytes < 0.9 * treeWarningPart * this.bytesMax) this.#isWarned = false;
       return;
     }
@@ -92,7 +92,7 @@ export class TreeSize implements PeriodicTask {
     return this.#tree.bytes >= treeWarningPart * this.bytesMax;
   }
 
-  /** Searches at once if the task has not yet, and one step is enough. */
+  /** If the task has no result yet, searches at once, provided that one step covers the tree. */
   #largestNow(): Subtree | undefined {
     const { store } = this.#tree;
     return this.#largest ??= store.refsEnd <= stepZnodes ? new SubtreeSearch(store).step() : undefined;

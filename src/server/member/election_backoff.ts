@@ -10,7 +10,7 @@ import { timeouts } from "../../base/timeouts.ts";
 export class ElectionBackoff {
   readonly #random: Random;
   readonly #observerMsMax: number;
-  /** Infinity while no clients are served. */
+  /** When this server began to serve clients; Infinity while it serves none. */
   #servingSinceMs = Infinity;
   #notBeforeMs = 0;
   /** Roles in a row that failed. */

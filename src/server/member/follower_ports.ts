@@ -17,7 +17,7 @@ import { firstOpen, quorumAddresses, quorumAddressText } from "./port_probes.ts"
 
 export interface FollowerPortsParts {
   readonly clock: Pick<Clock, "monotonicMs">;
-  /** Without TLS and logins, and with them. */
+  /** `network` dials without TLS and logins; `peerNetwork` dials with them. */
   readonly network: Pick<Network, "dial">;
   readonly peerNetwork: Pick<Network, "dial">;
   readonly logger: Logger;
@@ -27,19 +27,19 @@ export interface FollowerPortsParts {
 }
 
 interface Port {
-  /** Tells one connection of the follower from the next. */
+  /** Distinguishes one connection of the follower from the next. */
   readonly sinceMs: number;
-  /** Infinity during a probe. */
+  /** When the next probe is due; Infinity during a probe. */
   dueMs: number;
   /** The result of the last probe. */
   isOpen?: boolean;
-  /** Its addresses, if they took no connection. */
+  /** The port's addresses, if none of them accepted a connection. */
   blocked?: string;
 }
 
 export class FollowerPorts {
   readonly #parts: FollowerPortsParts;
-  /** Bound: the servers that have been voters. */
+  /** Has at most one entry for each server that has been a voter. */
   readonly #ports = new Map<ServerId, Port>();
 
   constructor(parts: FollowerPortsParts) {
@@ -69,7 +69,7 @@ export class FollowerPorts {
     const { clock, network, peerNetwork, logger, find, followers } = this.#parts;
     port.dueMs = Infinity;
     const member = find(server);
-    // One lost packet, or a pause of this process, is no firewall.
+    // Try twice, so that one lost packet or a pause of this process is not mistaken for a firewall.
     const attempt = () => firstOpen(network, quorumAddresses(member), timeouts.report.followerDialMs);
     const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);

@@ -44,7 +44,7 @@ export type State =
   | { readonly name: "handing over"; readonly to: ServerId; readonly untilMs: number } & HandOverStep
   /** The links are closed. The disk finishes its work, and the tree takes all txns of the log. */
   | { readonly name: "leaving"; readonly next: DesignatedLeader | null; readonly sinceMs: number }
-  /** It waits before the next election: not at all, unless roles keep failing. */
+  /** The server waits before the next election. The wait is zero unless roles keep failing. */
   | { readonly name: "backing off"; readonly untilMs: number }
   /** A leader proposes nothing more, and answers the writes that it has proposed. */
   | { readonly name: "stopping"; readonly untilMs: number }
@@ -239,7 +239,8 @@ export class Lifecycle {
       case "joining":
         return [...this.#onJoinFailed(state), ...this.#leave(reason, next)];
       case "leading":
-        // Only followers without heartbeats stay that long. If it won again, they would wait for initLimit.
+        // Only followers without heartbeats stay until the quorum times out. If this server won again, they
+        // would wait for initLimit.
         this.#wasCutOff = facts.hasQuorumTimedOut;
         return this.#leave(reason, next);
       case "handing over":
@@ -251,7 +252,7 @@ export class Lifecycle {
   }
 
   #onJoinFailed({ leads, sinceMs }: In<"joining">): Effect[] {
-    // Half of the timeout, since leader and learners begin at different times.
+    // Half of the timeout counts as a timeout, since leader and learners begin at different times.
     if (this.#facts.nowMs - sinceMs < this.joinTimeoutMs / 2) return [];
     if (!leads) this.#joinTimeouts++;
     if (!leads || this.#facts.hadQuorum) return [];

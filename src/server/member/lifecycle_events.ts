@@ -7,7 +7,7 @@ import type { Follower } from "../../replication/leader/leader_followers.ts";
 /** The leader that a reconfiguration or a hand-over names. The members follow it without an election. */
 export interface DesignatedLeader {
   readonly leader: ServerId;
-  /** Set if that is known without a vote of the leader: only Zoon's servers take a hand-over. */
+  /** True if the leader is known to run Zoon even without its vote: only Zoon's servers take a hand-over. */
   readonly runsZoon?: boolean;
 }
 
@@ -40,7 +40,7 @@ export type Effect =
   | { readonly kind: "join without disk" }
   /** Tells the leader, which then prefers another successor. */
   | { readonly kind: "tell health"; readonly isSick: boolean }
-  /** Tells the operator. */
+  /** Tells the operator whether the quorum port can be reached. */
   | { readonly kind: "report port"; readonly isReachable: boolean }
   /** Closes the links, prepares the files of the next epoch, and holds the clients unless it drops them. */
   | { readonly kind: "leave"; readonly reason: string; readonly dropsClients?: true }
@@ -58,7 +58,7 @@ export type Effect =
 
 /** The server at the time of an event. */
 export interface Facts {
-  /** Monotonic. */
+  /** The current time, monotonic ms. */
   readonly nowMs: number;
   /** "busy": txns or epochs are not durable yet. "replacing": the tree cannot be used until that ends. */
   readonly disk: "idle" | "busy" | "replacing";
@@ -70,14 +70,14 @@ export interface Facts {
   readonly isSick: boolean;
   readonly isObserver: boolean;
 
-  // As learner.
+  // Facts that apply to a learner.
 
-  /** For how long its ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  /** How long the learner's ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
   readonly ackWaitMs: number;
   /** The leader's vote shows that a quorum follows it in this epoch. */
   readonly isLeaderEstablished: boolean;
 
-  // As leader.
+  // Facts that apply to a leader.
 
   /** A quorum has connected, whether or not it has stayed. */
   readonly hadQuorum: boolean;

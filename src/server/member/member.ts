@@ -248,7 +248,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     if (this.peer === null || this.isLeaving) this.#checkSoon();
   }
 
-  // Looking.
+  // Looking for a leader.
 
   #look(ineligible: IneligibleReason | null): void {
     const { tree, database, world } = this.core;
@@ -289,7 +289,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#handle({ kind: "elected", leader });
   }
 
-  // Joining.
+  // Joining as leader or learner.
 
   /** The leader is known without an election (QuorumPeer.updateVote). */
   #joinDesignated({ leader, runsZoon }: DesignatedLeader): void {
@@ -489,7 +489,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.scheduleEnd(`the leadership is handed over to server ${leader}`, { leader, runsZoon: true });
   }
 
-  // Leaving.
+  // Leaving a role.
 
   onLeadershipEnded(reason: string): void {
     this.scheduleEnd(reason);

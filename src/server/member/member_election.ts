@@ -106,7 +106,7 @@ export class MemberElection {
     return this.#voter.victory;
   }
 
-  /** The last result. */
+  /** The result of the last election. */
   get vote(): Vote | undefined {
     return this.#voter.election.currentVote;
   }
@@ -161,14 +161,14 @@ export class MemberElection {
     this.#step((nowMs) => this.#voter.look(nowMs));
   }
 
-  /** While it looks: why this server should not lead; null if it may. */
+  /** Sets why this server should not lead, while it looks for a leader; null if it may lead. */
   setIneligible(ineligibleReason: IneligibleReason | null): void {
     if (ineligibleReason === this.#ineligibleReason) return;
     this.#ineligibleReason = ineligibleReason;
     this.#step((nowMs) => this.#voter.review(nowMs));
   }
 
-  /** A client was refused. If it has seen data, empty servers are no new ensemble. */
+  /** A client was refused. If that client has seen data, empty servers must not start a new ensemble. */
   onClient(seenZxid: Zxid): void {
     if (seenZxid <= 0 || this.#database.highestZxidSeen > 0 || this.#database.summary.state !== "empty") {
       return;
@@ -185,7 +185,7 @@ export class MemberElection {
   /** The leader's epoch is established. */
   setPeerEpoch(epoch: number): void {
     this.#voter.setPeerEpoch(epoch);
-    // The first one is for voters that still wait for their disks.
+    // The first announcement is for voters that still wait for their disks.
     if (this.state === "LEADING") this.#announceAtMs = this.#clock.monotonicMs() + timeouts.join.ownDiskMs;
   }
 

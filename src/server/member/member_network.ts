@@ -5,7 +5,7 @@ import type { ServingEnvironment } from "../environment.ts";
 
 /** The network between the servers of an ensemble, with TLS and SASL logins if they are configured. */
 export class MemberNetwork {
-  /** For the election port, which sends its own handshake before the login. */
+  /** The network for the election port, which sends its own handshake before the login. */
   readonly withoutLogins: Network;
   /** Undefined if servers do not log in to each other. */
   readonly logins: PeerLogins | undefined;
@@ -22,7 +22,7 @@ export class MemberNetwork {
     });
   }
 
-  /** For the quorum port: its connections are logged in before it gets them. */
+  /** The network for the quorum port: connections are logged in before the port gets them. */
   get withLogins(): Network {
     return this.logins ?? this.withoutLogins;
   }

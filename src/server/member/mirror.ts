@@ -70,7 +70,7 @@ export class Mirror extends Replica<FollowerPeer> {
   get status(): EnsembleStatus {
     const peer = this.#isLed ? this.peer : null;
     return {
-      // As `mntr` names the phase of an observer.
+      // This is how `mntr` names the phase of an observer.
       peerState: peer === null ? "looking" : `observing - ${peer.phaseName}`,
       quorumSize: votersOf(this.members.committed).length,
       mirror: this.#progress(peer),
@@ -161,7 +161,7 @@ export class Mirror extends Replica<FollowerPeer> {
     core.world.logger.info("Now following", { leader: nameOf(this.#voter!), epoch });
   }
 
-  // The end, and the way back.
+  // Leaving a leader, and waiting for the next attempt.
 
   override onFollowingEnded(reason: string, cause?: LeaveCause): void {
     if ((cause === "other history" || cause === "refused truncation") && !this.#isDiverged) {
@@ -199,7 +199,7 @@ export class Mirror extends Replica<FollowerPeer> {
       database.endServing();
       hub.becomeIdle();
     }
-    // What a leader says is more than that others do not lead.
+    // A reason from a leader says more than the news that another voter does not lead.
     if (this.#isLed || this.#failures === 0) this.#problem = `${voter}: ${reason}`;
     database.log.flush();
     this.#finishLeaving();

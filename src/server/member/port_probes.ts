@@ -11,11 +11,11 @@ import type { ServerId } from "../../quorum/quorum.ts";
 
 export interface PortProbesParts {
   readonly clock: Pick<Clock, "monotonicMs">;
-  /** Without TLS and logins: a wrong certificate or password may be the very fault. */
+  /** Dials without TLS and logins, because a wrong certificate or password may itself be the fault. */
   readonly network: Pick<Network, "dial">;
   readonly self: ServerId;
   find(server: ServerId): EnsembleMember | undefined;
-  /** This server's. A member whose line names no client port probably has the same. */
+  /** This server's client port. A member whose line names no client port probably uses the same number. */
   readonly clientPort: number | undefined;
   /** A probe has ended. */
   onProbed(): void;
@@ -29,7 +29,7 @@ interface Probe {
 
 export class PortProbes {
   readonly #parts: PortProbesParts;
-  /** Bound: the members. */
+  /** Has at most one entry for each member. */
   readonly #probes = new Map<ServerId, Probe>();
 
   constructor(parts: PortProbesParts) {

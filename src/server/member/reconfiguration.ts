@@ -97,7 +97,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#host.scheduleEnd("the new membership cannot be written to disk");
   }
 
-  // As leader.
+  // The leader's side.
 
   /**
    * Gives the membership from zoo.cfg a version. The first leader of an ensemble that can be reconfigured
@@ -192,7 +192,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     return leader ?? self;
   }
 
-  // As follower or observer.
+  // The side of a follower or observer.
 
   onLeaderConfig(text: string): void {
     if (!this.#members.isChangeable) return;

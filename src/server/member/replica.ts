@@ -58,7 +58,9 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   protected readonly network: MemberNetwork;
   protected readonly reconfiguration: Reconfiguration;
   protected readonly readOnly: ReadOnlyFallback;
-  /** This server as leader or learner: from its first attempt to join until its tree has taken the log. */
+  /**
+   * This server as leader or learner: set from its first attempt to join until its tree has applied the log.
+   */
   peer: Peer | null = null;
   /** Leaders are asked for a snapshot, until one has replaced the tree. */
   wantsSnapshot = false;
@@ -94,7 +96,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   abstract onUpToDate(role: LearnerRole, epoch: number): void;
   abstract onDiskFailed(wasSnapshot?: boolean): void;
   abstract isLinked(server: ServerId): boolean;
-  /** The log has finished some work. It is in the middle of a call. */
+  /** The log has finished some work. Called while a call of the log is still running. */
   abstract onLogProgress(): void;
   /** See {@link scheduleEnd}. */
   protected abstract onEnd(end: ScheduledEnd): void;
@@ -126,7 +128,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     done();
   }
 
-  /** Neither looks, leads nor follows any more. {@link isStopped} must be true by now. */
+  /** Stops looking, leading and following. {@link isStopped} must already be true. */
   stop(reason: string): void {
     const { peer } = this;
     this.peer = null;

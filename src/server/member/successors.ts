@@ -22,7 +22,7 @@ export function bestSuccessor(
 
 /** Remembers which hand-overs have failed or have not lasted. Times are monotonic ms. */
 export class Successors {
-  /** Bound: the voters. */
+  /** Failed hand-overs, with at most one entry for each voter. */
   readonly #failures = new Map<ServerId, { readonly count: number; readonly atMs: number }>();
   /** The last hand-over to a preferred server, until this server leads again. */
   #lastPreferred: { readonly to: ServerId; readonly atMs: number } | null = null;

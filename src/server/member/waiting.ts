@@ -13,7 +13,7 @@ import { movedName } from "../../storage/recovery/moved_files.ts";
 import { PortProbes, type PortProbesParts, quorumAddressText } from "./port_probes.ts";
 import type { ServerCore } from "../server_core.ts";
 
-/** Bound of the lines about one wait. */
+/** Maximum number of log lines about one wait. */
 const reportedMax = 16;
 
 interface RefusedLeader {
@@ -36,13 +36,13 @@ export class Waiting {
   #damage: string | null = null;
   /** The last leader, if this server refused its data. The votes of an Apache leader do not show why. */
   #refused: RefusedLeader | null = null;
-  /** Infinity while it serves. */
+  /** When the current wait began; Infinity while this server serves. */
   #sinceMs = Infinity;
   /** When the present leader was elected; Infinity while there is none. */
   #electedMs = Infinity;
   /** Connections may come and go, so each line is logged once. */
   readonly #reported = new Set<string>();
-  /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
+  /** Wall time of the start. Advice uses it to name a new directory, so the name is the same each time. */
   readonly #startMs: number;
   readonly #probes: PortProbes;
 

@@ -6,7 +6,7 @@ export type Timers = Pick<Clock, "monotonicMs" | "setTimer">;
 /** A time in which the process read no input. */
 export interface Pause {
   readonly ms: number;
-  /** At least this part of it was work, and at least this part was not. */
+  /** Lower bounds for the time of the pause that was spent working, and the time that was not. */
   readonly busyMs: number;
   readonly idleMs: number;
 }

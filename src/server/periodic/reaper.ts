@@ -47,7 +47,8 @@ export class Reaper {
     if (this.#candidates.length === 0 && nowMs - this.#searchedMs >= this.#config.checkEveryMs) {
       this.#searchedMs = nowMs;
       const { checkEveryMs, deletionsPerMinuteMax, neverUsedMs } = this.#config;
-      // Enough until the next search. The whole tree may be due, and its paths would not fit into memory.
+      // Collect only enough candidates until the next search: the whole tree may be due, and its paths would
+      // not fit into memory.
       const countMax = deletionsPerMinuteMax * (1 + checkEveryMs / 60_000);
       this.#candidates = this.#tree.reapCandidates(wallMs, neverUsedMs, countMax);
       this.#nextMs = nowMs;

@@ -32,7 +32,7 @@ export class Sickness {
     this.#parts = parts;
   }
 
-  /** Undefined while this server is healthy. Of several causes, the gravest. */
+  /** The current sickness, the most serious if there are several; undefined while this server is healthy. */
   get status(): SicknessStatus | undefined {
     const { fsyncs, database } = this.#parts;
     // Txns wait for other files only during a step of the log, such as a new epoch.
@@ -60,7 +60,9 @@ export class Sickness {
     ];
   }
 
-  /** This server was elected, and too few followers came. @param address Of its quorum port. */
+  /**
+   * This server was elected, but too few followers connected. @param address The address of its quorum port.
+   */
   onUnreached(address: string): void {
     const reason = `it was elected, and too few followers reached its quorum port ${address}`;
     this.#past.set("port", { reason, atMs: this.#parts.world.clock.monotonicMs() });
