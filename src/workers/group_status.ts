@@ -103,7 +103,10 @@ export function groupStatus(main: StatusView, shares: readonly StatusShare[]): S
   };
 }
 
-/** Each process has its own limits. The status shows the fullest, and the refusals of all. */
+/**
+ * Each process has its own limits. The status shows the process nearest to its limit, and the refusals of all
+ * processes.
+ */
 function joinLimits(one: LimitUse, other: LimitUse): LimitUse {
   const fuller = other.used / other.max > one.used / one.max ? other : one;
   return { ...fuller, refusals: one.refusals + other.refusals };

@@ -4,7 +4,7 @@ import { JuteWriter } from "../jute/writer.ts";
 import { WorkerPacketType } from "../protocol/worker_packet.ts";
 import type { QuorumLink } from "../replication/quorum_link.ts";
 
-/** Text of one packet: a whole answer may be longer than a packet can be. */
+/** Maximum bytes of text in one packet. A whole answer may be longer than a packet can be. */
 const pieceBytes = 256 * 1024;
 
 /** Sends the reply to four-letter word `number`, in several packets if it is long. */

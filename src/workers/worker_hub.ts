@@ -34,7 +34,7 @@ export interface WorkerDoor {
 
 type WorkerHubParts = Parameters<WorkerSupport["connect"]>[0] & { readonly door: WorkerDoor };
 
-/** @returns What a server with workers finds in its environment. */
+/** @returns The support for workers that goes into a server's environment. */
 export function workersBehind(door: WorkerDoor): WorkerSupport {
   return { sessionIds: sessionIdsOf(0), connect: (server) => new WorkerHub({ ...server, door }) };
 }
@@ -128,7 +128,7 @@ export class WorkerHub implements ServerWorkers {
     for (const { link } of this.#serving) link.send(PacketType.backlog, isFull ? 1 : 0, null);
   }
 
-  /** While this process did not run, nobody could be heard. */
+  /** A pause of this process does not count as silence of the workers. */
   onPause(ms: number): void {
     for (const worker of this.#workers) worker.heardMs += ms;
   }

@@ -13,7 +13,7 @@ const shareMs = 1000;
 /** A four-letter word that waits for the workers' parts of its answer. */
 interface PendingWord {
   readonly waitingFor: Map<WorkerLink, Pieces>;
-  /** Decoded from JSON. */
+  /** The workers' answers, decoded from JSON. */
   readonly answers: unknown[];
   readonly timer: Timer;
   finish(): void;
@@ -24,14 +24,14 @@ interface PendingWord {
  * each worker.
  */
 export class WorkerWords {
-  /** Knows the main process alone. */
+  /** Answers words for the main process alone. */
   readonly #own: WordAnswers;
   readonly #clock: Clock;
   readonly #workers: () => readonly WorkerLink[];
   readonly #open = new Map<number, PendingWord>();
   #lastNumber = 0;
 
-  /** @param workers Returns those that serve clients. */
+  /** @param workers Returns the workers that serve clients. */
   constructor(own: WordAnswers, clock: Clock, workers: () => readonly WorkerLink[]) {
     this.#own = own;
     this.#clock = clock;
