@@ -67,7 +67,7 @@ function installedBun(directories: readonly string[]): string | undefined {
     try {
       return executableIn(dirname(createRequire(join(directory, "_")).resolve("bun/package.json")));
     } catch {
-      // Not installed there.
+      // The package is not installed in this directory.
     }
   }
   return undefined;

@@ -6,7 +6,7 @@
 import { constants } from "node:os";
 import { loadCall, loadCallSource } from "./libc.ts";
 
-/** The command of macOS. */
+/** The `fcntl` command F_FULLFSYNC of macOS. */
 export const fullFsync = 51;
 
 /**
@@ -24,7 +24,7 @@ export class DriveFlush {
   readonly #command: number;
   readonly #call = loadCall("fcntl");
   #thread: Worker | null = null;
-  /** The thread answers in this order. */
+  /** Callbacks of the pending calls, in the order in which the thread answers. */
   readonly #waiting: ((error: Error | null) => void)[] = [];
 
   constructor(command: number) {

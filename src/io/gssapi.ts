@@ -64,14 +64,14 @@ const cString = (value: string) => text.encode(`${value}\0`);
 /** Set by {@link load}, with which every login begins. */
 let gss: Library;
 
-/** @throws {GssError} If it is not installed. */
+/** Loads the Kerberos library. @throws {GssError} If it is not installed. */
 function load(): void {
   for (const name of libraries) {
     try {
       gss ??= dlopen(name, symbols).symbols;
       return;
     } catch {
-      // The next one may be there.
+      // Try the next name of the library.
     }
   }
   throw new GssError(missing);

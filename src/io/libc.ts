@@ -49,7 +49,7 @@ function load({ libraries, errnoFunction, name, args }: ReturnType<typeof descri
       const call = symbols[name];
       return (...values) => call(...values) === -1 ? read.i32(errno) : 0;
     } catch {
-      // This system has the next one.
+      // Try the next name of the library.
     }
   }
   return undefined;

@@ -7,7 +7,9 @@
 import type { JSCallback, Pointer } from "bun:ffi";
 import { type LibcCall, loadCall, loadCallSource } from "./libc.ts";
 
-/** Bytes reach the thread by copy. For a larger write the second wake-up is cheaper than that. */
+/**
+ * Largest write for this thread. Its bytes are copied, and a larger copy costs more than a second wake-up.
+ */
 const bytesMax = 256 * 1024;
 /** The thread takes 4 MB. So it starts after this many writes, and never on a server that is hardly used. */
 const startsAfterWrites = 100;
@@ -22,7 +24,7 @@ interface Shared {
   readonly onSuccess: Pointer;
 }
 
-/** Null for success. */
+/** Why a write or its fsync failed; null if both succeeded. */
 export type WriteFailure = { readonly code?: string; readonly isWritten: boolean } | null;
 
 export class LogThread {

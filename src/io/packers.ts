@@ -22,7 +22,7 @@ const snappyPacker: SnapshotPacker = {
   },
 };
 
-/** @returns What compresses snapshots in that way; null for uncompressed ones. */
+/** @returns The compressor for snapshots of this format; null for no compression. */
 export function packerFor(compression: Compression): SnapshotPacker | null {
   return compression === "gz" ? gzipPacker : compression === "snappy" ? snappyPacker : null;
 }

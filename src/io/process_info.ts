@@ -32,7 +32,7 @@ export const processStatus: ProcessStatus = {
 
 const notAvailable = "<NA>";
 const megabyte = 1024 * 1024;
-/** The names Java gives them. */
+/** Java's names for operating systems and architectures. */
 const osNames: Readonly<Record<string, string>> = { Darwin: "Mac OS X", Windows_NT: "Windows" };
 const archNames: Readonly<Record<string, string>> = { x64: "amd64", arm64: "aarch64" };
 

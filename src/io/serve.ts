@@ -10,7 +10,7 @@ export type { RunningServer } from "../server/server.ts";
 const expiryCheckMs = 3_600_000;
 
 export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onRole"> {
-  /** Default: this process only. */
+  /** The worker processes to start. Default: none. */
   readonly workers?: WorkersOptions;
   /** True in a local ensemble: orders on stdin then cut the server off, or slow its disk. */
   readonly takesFaults?: boolean;

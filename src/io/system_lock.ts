@@ -55,7 +55,7 @@ function flockDirectory(directory: string): SystemLock {
   try {
     descriptor = openSync(directory, "r");
   } catch {
-    // The first use of the directory reports that.
+    // The first use of the directory reports why it cannot be opened.
     return "unsupported";
   }
   const errno = flock(descriptor, exclusiveAtOnce);

@@ -20,7 +20,7 @@ import { certificateOf, TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
 export interface BunNetworkOptions {
   /** Turns on TCP keepalive for accepted connections. Default: off. */
   readonly keepAlive?: boolean;
-  /** The same for connections that this process dials. */
+  /** Turns on TCP keepalive for connections that this process dials. */
   readonly dialKeepAlive?: boolean;
   /** File descriptors of this process (`ulimit -n`); -1 for no limit. */
   readonly openFilesMax?: number;

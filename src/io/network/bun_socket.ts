@@ -187,7 +187,7 @@ export class BunSocket implements Socket, RawEvents {
     if (bytes.length >= freedBytesMin) (bytes.buffer as ArrayBuffer).transfer(0);
   }
 
-  /** The kernel takes bytes again. */
+  /** The kernel has room for more bytes. */
   onRawDrain(): void {
     const waiting = this.#waiting;
     if (waiting === null) return;

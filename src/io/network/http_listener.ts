@@ -32,7 +32,7 @@ export function listenHttp(host: string, port: number, service: HttpService): Ht
     // "::" takes IPv4 connections, too.
     return listenAt(listensOnIpv6() ? "::" : "0.0.0.0", port, service);
   } catch {
-    // A machine without IPv6 does not have it.
+    // A machine without IPv6 does not have the address "::".
     return listenAt("0.0.0.0", port, service);
   }
 }

@@ -15,7 +15,7 @@ export async function answersOnLoopback(port: number): Promise<boolean> {
 function answers(hostname: string, port: number): Promise<boolean> {
   return new Promise((done) => {
     const timer = setTimeout(done, answerMs, false);
-    // Not node:net, which makes the start of a server slower.
+    // This avoids node:net, because loading it slows the start of a server.
     void Bun.connect({
       hostname,
       port,

@@ -20,7 +20,7 @@ export interface ResolverSources {
   readonly localDomain?: string;
   /** `RES_OPTIONS`, which adds to the options. */
   readonly resOptions?: string;
-  /** Its domain is the default search domain. */
+  /** This machine's name. Its domain is the default search domain. */
   readonly hostName?: string;
 }
 

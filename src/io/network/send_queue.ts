@@ -4,9 +4,9 @@ import { ByteQueue } from "../../jute/byte_queue.ts";
 
 interface SharedPart {
   readonly bytes: SharedBytes;
-  /** It follows this many copied bytes, counted since the queue was made. */
+  /** Number of copied bytes that precede these shared bytes, counted since the queue was made. */
   readonly after: number;
-  /** Its first byte that is not sent yet. */
+  /** Offset of the first shared byte that is not sent yet. */
   start: number;
 }
 

@@ -42,7 +42,7 @@ type Answer = readonly ServerAddress[] | string;
 
 class SrvLookup {
   readonly #settings: ResolverSettings;
-  /** Those of the system, unless the program has chosen others. Deno lists each twice. */
+  /** The system's name servers, unless the program has chosen others. Deno lists each twice. */
   readonly #nameServers = [...new Set(dns.getServers())];
   /** Name servers that let a query time out. They are asked last. */
   readonly #silent = new Set<string>();

@@ -42,7 +42,7 @@ function openLibc() {
     try {
       return dlopen(library, functions).symbols;
     } catch {
-      // musl has the second name.
+      // Try the next name of the library: musl uses the second.
     }
   }
   return undefined;

@@ -7,10 +7,10 @@ const warnDays = [0, 1, 7, 30];
 
 /** A certificate or revocation list, and when it expires. */
 export interface Ending {
-  /** As the subject of a sentence: `This server's certificate`. */
+  /** What expires, worded as the subject of a sentence: `This server's certificate`. */
   readonly what: string;
   readonly path: string;
-  /** In ms since 1970. */
+  /** When it expires, in ms since 1970. */
   readonly endsMs: number;
 }
 
@@ -18,7 +18,7 @@ export interface Ending {
 export class ExpiryWarnings implements CertificateTimes {
   readonly #logger: Logger;
   readonly #wallMs: () => number;
-  /** By owner. `warnedDays` is the lowest of {@link warnDays} that was logged. */
+  /** The expiry times by owner. `warnedDays` is the lowest of {@link warnDays} that was logged. */
   readonly #endings = new Map<object, readonly (Ending & { warnedDays: number })[]>();
 
   constructor(logger: Logger, wallMs: () => number) {
@@ -26,7 +26,7 @@ export class ExpiryWarnings implements CertificateTimes {
     this.#wallMs = wallMs;
   }
 
-  /** When the first of them expires, in ms since 1970; undefined if there are none. */
+  /** When the first certificate or revocation list expires, in ms since 1970; undefined if there are none. */
   get firstEndMs(): number | undefined {
     const times = this.#all.map(({ endsMs }) => endsMs);
     return times.length === 0 ? undefined : Math.min(...times);

@@ -13,7 +13,7 @@ export interface PendingHandshake {
 export class PendingHandshakes {
   readonly #max: number;
   readonly #replacesOldest: boolean;
-  /** From the oldest to the newest. */
+  /** All pending handshakes, oldest first. */
   readonly #all = new Set<PendingHandshake>();
   readonly #byAddress = new Map<string, number>();
 
@@ -60,7 +60,10 @@ export class PendingHandshakes {
     };
   }
 
-  /** @returns The oldest from the address with the most; undefined if no address has more than `least`. */
+  /**
+   * @returns The oldest handshake of the address that has the most handshakes; undefined if no address has
+   * more than `least`.
+   */
   #oldestOfMost(least: number): PendingHandshake | undefined {
     let most = least;
     let found: string | undefined;

@@ -91,7 +91,7 @@ export class TlsGate {
       : new PendingHandshakes(peerHandshakesMax, { replacesOldest: true });
   }
 
-  /** Takes a connection that has just been opened. */
+  /** Handles a connection that has just been opened. */
   open(raw: RawSocket, remoteAddress: string, port: number): void {
     const { use, identity, counts, accept, peers } = this.#parts;
     const address = normalAddress(remoteAddress);

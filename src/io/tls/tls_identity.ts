@@ -26,7 +26,7 @@ const lookEveryMs = 1000;
  * revoked.
  */
 const revokedLookMs = 2000;
-/** Most names of revoked certificates in one log line. */
+/** Maximum number of revoked certificates that one log line names. */
 const namesMax = 10;
 
 /** TLS options of Bun's sockets. */

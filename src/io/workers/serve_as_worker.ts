@@ -17,7 +17,7 @@ const ordersSchema = z.object({
   version: z.string(),
   index: z.number().int().positive(),
   socketPath: z.string(),
-  /** The main process has checked it. */
+  /** The main process has already checked the configuration. */
   config: z.custom<ServerConfig>((value) => typeof value === "object" && value !== null),
   logLevel: z.enum(["debug", "info", "warn", "error"]),
   logFormat: z.enum(["text", "json"]),

@@ -39,7 +39,7 @@ export async function startWithWorkers(
     processes.start();
     const stop = server.stop.bind(server);
     server.stop = async () => {
-      // A leader first answers what is open, also for the workers' clients.
+      // A leader first answers the pending requests, including those of the workers' clients.
       await stop();
       await processes.stop();
       remove();
