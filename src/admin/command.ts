@@ -31,7 +31,7 @@ export interface CommandContext {
 /** Fields of a reply, before `command` and `error`. If there is a field `error`, it comes first. */
 export type CommandFields = { readonly [key: string]: Json };
 
-/** A question to a server: a four-letter word, an HTTP command, or both. */
+/** An admin command: a four-letter word, an HTTP command, or both. */
 export interface AdminCommand {
   /** The four-letter word; it is a name of the HTTP command, too. */
   readonly word?: string;
@@ -47,7 +47,7 @@ export interface AdminCommand {
   readonly aliases?: readonly string[];
   /** Answers the HTTP command. */
   fields?(context: CommandContext): CommandFields;
-  /** Which of the two works while the server serves no clients. */
+  /** Which form of the command is answered even while the server serves no clients. */
   readonly answersUnserved?: "word" | "http" | "both";
   /** True if it changes something. Web pages of other sites may not call it. */
   readonly changes?: true;

@@ -8,7 +8,9 @@ const reasons: Readonly<Record<ElectionStatus["decidedBy"], string>> = {
   default: "it knew of no other candidate",
 };
 
-/** @returns Such as `Server 3 won the election with the votes of 2 and 3: it had the latest epoch`. */
+/**
+ * @returns A sentence such as `Server 3 won the election with the votes of 2 and 3: it had the latest epoch`.
+ */
 export function electionText({ winner, voters, decidedBy }: ElectionStatus): string {
   const votes = voters.length === 1
     ? "its own vote"
@@ -16,7 +18,7 @@ export function electionText({ winner, voters, decidedBy }: ElectionStatus): str
   return `Server ${winner} won the election with ${votes}: ${reasons[decidedBy]}`;
 }
 
-/** For `mntr`. The value of each is the winner's id, since some collectors accept only numbers. */
+/** @returns Metrics for `mntr`. Each has the winner's id as value, as some collectors accept only numbers. */
 export function electionFigures({ winner, voters, decidedBy }: ElectionStatus): [string, number][] {
   return [`elected_by_${decidedBy}`, ...voters.map((id) => `vote_of_${id}`)].map((name) => [name, winner]);
 }

@@ -8,7 +8,7 @@ export type Gauge = readonly [name: string, value: number | string];
 
 /** A metric with one value for each key, such as the first part of the path. */
 export interface KeyedFigures {
-  /** Without the key: `quota_count_limit_per_namespace`. */
+  /** The metric's name without the key, such as `quota_count_limit_per_namespace`. */
   readonly name: string;
   readonly kind: "gauge" | "counter";
   readonly values: ReadonlyMap<string, number>;

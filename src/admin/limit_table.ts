@@ -5,7 +5,7 @@
 
 interface LimitRow {
   readonly unit: "bytes" | "count";
-  /** From this part of the maximum on, the limit is reported. */
+  /** The limit is reported once usage reaches this fraction of the maximum. */
   readonly warningPart: number;
   /** What the server does at the maximum. */
   readonly effect: string;
@@ -62,13 +62,13 @@ export const limitNames = Object.keys(limitTable) as readonly LimitName[];
 export interface LimitUse {
   readonly name: LimitName;
   readonly used: number;
-  /** It changes with what the tree and the other uses leave free. */
+  /** The current maximum. It changes with the memory that the tree and the other uses leave free. */
   readonly max: number;
   /** Requests and connections that were refused or closed at this limit, since the start. */
   readonly refusals: number;
 }
 
-/** @returns The use from which a limit is reported. */
+/** @returns The usage at which a limit begins to be reported. */
 export function warningLevelOf({ name, max }: LimitUse): number {
   return Math.ceil(max * limitTable[name].warningPart);
 }

@@ -80,7 +80,7 @@ export interface ElectionStatus {
   readonly decidedBy: "epoch" | "zxid" | "id" | "default";
 }
 
-/** What a member or a mirror tells of its ensemble. */
+/** The state of the ensemble, as a member or a mirror reports it. */
 export interface EnsembleStatus {
   /** Such as `following - broadcast`. */
   readonly peerState: string;
@@ -88,13 +88,13 @@ export interface EnsembleStatus {
   readonly quorumSize: number;
   /** Undefined for a mirror. `leaderId` is undefined during an election. */
   readonly member?: { readonly membership: Membership; readonly leaderId: ServerId | undefined };
-  /** Only while leading. */
+  /** Set only while this server leads. */
   readonly leader?: LeaderStatus;
-  /** Only of a leader that was elected, not designated. */
+  /** Set only on a leader that was elected, not designated. */
   readonly election?: ElectionStatus;
   /** The quorum ports of followers that this leader cannot reach, by server. */
   readonly blockedPorts?: ReadonlyMap<ServerId, string>;
-  /** For how long followers have owed this leader an ack, in ms, if that is long. */
+  /** How long this leader has waited for each follower's ack, in ms. Lists only long waits. */
   readonly lateAcks?: ReadonlyMap<ServerId, number> | undefined;
   /**
    * Connections of other servers that were refused since the start, by cause; undefined without TLS and
@@ -106,16 +106,16 @@ export interface EnsembleStatus {
   readonly healed?: HealedStatus;
   /** Undefined unless this member has served nobody for a while. */
   readonly waiting?: WaitingStatus;
-  /** Only of a mirror. */
+  /** Set only on a mirror. */
   readonly mirror?: MirrorStatus;
 }
 
-/** How far a mirror is (`zoon mirror`). */
+/** The progress of a mirror (`zoon mirror`). */
 export interface MirrorStatus {
   readonly phase: "looking" | "copying" | "following";
   /** The leader that sends its data, such as `server 2 (zk2:2888)`; undefined while none is known. */
   readonly leader?: string;
-  /** Txns that the leader had at its last PING, and the mirror has not; undefined unless it follows. */
+  /** Number of txns that the mirror lags behind the leader's last PING; undefined unless it follows. */
   readonly behindTxns?: number;
   /** Time since the mirror last followed a leader, ms: 0 while it does, undefined if it never has. */
   readonly behindMs?: number;
@@ -128,7 +128,7 @@ export interface WaitingStatus {
   /** In a few words, for programs: such as `full disk` or `other history`. */
   readonly cause: string;
   readonly reason: string;
-  /** What data it has, and what is wrong with it. */
+  /** Describes the member's data, and what is wrong with that data. */
   readonly has: string;
   /** Why it needs the data of a leader; undefined if its own is whole. */
   readonly damage?: string;
@@ -140,7 +140,7 @@ export interface WaitingStatus {
 
 /** Data of a server was damaged, and a leader's data has replaced it. */
 export interface HealedStatus {
-  /** What was wrong. */
+  /** What was wrong with the replaced data. */
   readonly reason: string;
   readonly leader: number;
   /** Unix time, ms. */
@@ -176,7 +176,10 @@ export interface TreeSizeStatus {
   readonly bytesMax: number;
   /** Writes that this server has refused as leader since its start, because they did not fit. */
   readonly refusedWrites: number;
-  /** An estimate. Only from {@link treeWarningPart} on; in a large tree it takes some seconds to find. */
+  /**
+   * The largest subtree, as an estimate. Set only from {@link treeWarningPart} on. In a large tree the search
+   * takes some seconds.
+   */
   readonly largestSubtree?: { readonly path: string; readonly bytes: number };
 }
 
@@ -216,7 +219,7 @@ export interface StatusView {
   readonly logDir: string;
   readonly process: ProcessStatus;
   readonly ensemble: EnsembleStatus | undefined;
-  /** Since the server started to serve. */
+  /** Time since the server started to serve. */
   readonly uptimeMs: number;
   /** The last zxid applied. */
   readonly lastZxid: Zxid;
@@ -229,7 +232,7 @@ export interface StatusView {
   readonly diskError: DiskErrorStatus | undefined;
   /** Undefined while the server is healthy. */
   readonly sickness?: SicknessStatus | undefined;
-  /** How long an fsync of the txn log takes now, ms; undefined if there were too few of late. */
+  /** How long an fsync of the txn log takes now, in ms; undefined if there were too few recent fsyncs. */
   readonly recentFsyncMs?: number | undefined;
 
   /** Whole days until the first of this server's certificates expires; undefined without TLS. */
@@ -262,7 +265,7 @@ export interface StatusView {
   connectionExpirySets(): readonly ExpirySet<ConnectionStatus>[];
   /** Only sessions that own ephemerals. */
   ephemeralsBySession(): Iterable<readonly [owner: SessionId, paths: Iterable<string>]>;
-  /** This and the next count only data watches, as in Apache. */
+  /** This method and the next cover only data watches, as in Apache. */
   dataWatchCounts(): WatchCounts;
   dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]>;
   watchesByPath(kind: "data" | "child"): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]>;
@@ -286,7 +289,7 @@ export interface AdminActions {
   leadership?: LeadershipActions;
 }
 
-/** Each returns why it is not possible, or null if it has begun. */
+/** Starts a hand-over. Each method returns why that is not possible, or null if it has begun. */
 export interface LeadershipActions {
   yieldLeadership(): string | null;
   askForLeadership(): string | null;

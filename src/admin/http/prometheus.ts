@@ -15,7 +15,7 @@ const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "obser
 export function prometheusText(view: StatusView): string {
   const out = new FamilyText();
   for (const [name, value] of gaugesOf(view)) {
-    // Not every system tells of its file descriptors.
+    // Not every system reports its file descriptors.
     if (value !== -1 || !name.endsWith("file_descriptor_count")) out.single(name, "gauge", value);
   }
   const { counters, summaries, histograms } = view.metrics;
@@ -27,7 +27,7 @@ export function prometheusText(view: StatusView): string {
   }
   out.keyedSums("read_per_namespace", view.metrics.traffic.summaries("reads"));
   out.keyedSums("write_per_namespace", view.metrics.traffic.summaries("writes"));
-  // Prometheus' own names, which every client library gives them.
+  // These are the standard names that every Prometheus client library uses.
   out.single("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
   out.single("process_resident_memory_bytes", "gauge", view.process.residentBytes());
   out.single("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
@@ -105,7 +105,7 @@ class FamilyText {
   }
 }
 
-/** @returns A label's value with escapes. */
+/** Escapes a label's value for the Prometheus text format. */
 function escaped(text: string): string {
   return text.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 }

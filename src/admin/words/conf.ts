@@ -25,7 +25,7 @@ export function conf(view: StatusView): string {
   return lines.join("\n");
 }
 
-/** @returns The same for HTTP. */
+/** @returns The reply to `conf` for HTTP. */
 export function configuration({ view }: CommandContext): CommandFields {
   const { config } = view;
   const securePort = config.tls?.port?.port ?? -1;
@@ -47,7 +47,7 @@ export function configuration({ view }: CommandContext): CommandFields {
   };
 }
 
-/** @returns What both add for a member of an ensemble. */
+/** @returns The settings that both forms of `conf` add for a member of an ensemble. */
 function memberSettings({ config, ensemble }: StatusView): Record<string, number> {
   if (ensemble?.member === undefined) return {};
   const own = serverOf(ensemble.member.membership, config.serverId!);

@@ -9,7 +9,7 @@ export function* cons(view: StatusView): Iterable<string> {
   yield "\n";
 }
 
-/** @param isFull False leaves out sessions and latencies, as `stat` does. @returns The same for HTTP. */
+/** @param isFull False omits sessions and latencies, as in `stat`. @returns The reply to `cons` for HTTP. */
 export function connectionFields(view: StatusView, isFull: boolean): CommandFields {
   return {
     connections: Array.from(view.connections(), (one) => fieldsOf(one, isFull)),

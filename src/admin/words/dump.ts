@@ -46,7 +46,7 @@ function setsText<Member>(sets: readonly ExpirySet<Member>[], textOf: (member: M
 }
 
 function* ephemerals(view: StatusView): Iterable<string> {
-  // A list, since their number is written first.
+  // The owners are collected first, because their number is printed before them.
   const owners = [...view.ephemeralsBySession()];
   yield `Sessions with Ephemerals (${owners.length}):\n`;
   for (const [owner, paths] of owners) {

@@ -28,7 +28,7 @@ export function lgif(view: StatusView): string {
     ["last_log_term", epochOf(lastZxid)],
     ["last_committed_log_idx", lastZxid],
   ];
-  // Only this server's own progress is known on others.
+  // Only the leader knows what the leader has committed.
   if (view.mode === "leader" || view.mode === "standalone") {
     lines.push(["leader_committed_log_idx", lastZxid]);
   }

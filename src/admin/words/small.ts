@@ -55,7 +55,7 @@ export function traceMaskFrom(bytes: Uint8Array, settings: FourLetterSettings): 
   return String(settings.traceMask);
 }
 
-/** The same by HTTP. */
+/** Sets the trace mask over HTTP. */
 export function setTraceMask({ settings, parameter }: CommandContext): CommandFields {
   const text = parameter("traceMask");
   if (text === undefined) return { error: "setTraceMask requires long traceMask argument" };

@@ -62,7 +62,7 @@ function summary(view: StatusView): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** @returns What `srvr` tells, for HTTP. */
+/** @returns The reply to `srvr` for HTTP. */
 export function serverStats(view: StatusView): CommandFields {
   const { metrics } = view;
   const response = sizes(metrics.clientResponseSize);

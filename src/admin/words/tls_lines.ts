@@ -5,7 +5,7 @@
  */
 import type { ServerConfig } from "../../config/server_config.ts";
 
-/** The names of the lines. */
+/** The labels of the lines that `srvr` adds on a server with TLS. */
 export const tlsLineNames = {
   clientPort: "Client port",
   secureClientPort: "Secure client port",
@@ -13,7 +13,7 @@ export const tlsLineNames = {
   dialsByTls: "Connects to servers by TLS",
 } as const;
 
-/** @returns The lines, each with its end; none for a server without TLS. */
+/** @returns The TLS lines of `srvr`, each ending in a newline; none for a server without TLS. */
 export function tlsLines({ client, tls, ensemble, http: { admin } }: ServerConfig): string {
   if (tls === undefined && ensemble?.tls === undefined) return "";
   const values: Record<keyof typeof tlsLineNames, number | boolean | undefined> = {
