@@ -61,7 +61,7 @@ function enforcedSchemes(parts: ConfigParts, available: readonly string[]): read
   return schemes;
 }
 
-/** Warns of super users that no client can be. They would be missed on the day when one is needed. */
+/** Warns of super users that no client can log in as. Otherwise that would show only when one is needed. */
 function checkSuperUsers(
   { values, notices }: ConfigParts,
   sasl: SaslConfig | undefined,

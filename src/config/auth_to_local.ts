@@ -6,7 +6,10 @@ import type { ValueType } from "./values.ts";
  * principals of the own realm.
  */
 export type PrincipalRule = "DEFAULT" | {
-  /** It is for principals with so many parts before the realm: 1 for `ada`, 2 for `zookeeper/zk1`. */
+  /**
+   * The rule applies to principals with this number of parts before the realm: 1 for `ada`, 2 for
+   * `zookeeper/zk1`.
+   */
   readonly parts: number;
   /** Text with `$0` for the realm, `$1` and `$2` for the parts. */
   readonly format: string;

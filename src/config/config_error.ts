@@ -2,9 +2,9 @@
 export interface ConfigProblem {
   /** File and line (`zoo.cfg:12`), file alone, or flag (`--tick-time`). */
   readonly where: string;
-  /** Undefined if it is not about a single key. */
+  /** The key at fault; undefined if the mistake is not about a single key. */
   readonly key?: string;
-  /** As written; undefined if the key is missing. */
+  /** The value as written; undefined if the key is missing. */
   readonly value?: string;
   /** The rule that it breaks, and the remedy. In the message it follows key and value. */
   readonly rule: string;

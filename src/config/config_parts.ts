@@ -33,9 +33,9 @@ export interface ConfigParts {
   /** Text of a file; undefined if there is none. */
   readonly readText: (path: string) => string | undefined;
   readonly propertyOf: JavaProperties;
-  /** Takes the notices. */
+  /** Collects the notices. */
   readonly notices: ConfigNotice[];
-  /** Takes the mistakes, which stop the start. */
+  /** Collects the mistakes, which stop the start. */
   readonly problems: ConfigProblem[];
 }
 

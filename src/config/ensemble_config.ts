@@ -106,19 +106,19 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
     observerSync: values.syncEnabled,
     /** The leader serves clients, too. */
     leaderServes: values.leaderServes,
-    /** Servers give up a peer that has been silent for this long; 0 leaves that to `syncLimit`. */
+    /** Servers disconnect from a peer that has been silent for this long; 0 leaves that to `syncLimit`. */
     silentLeaderMs: values.silentLeaderMs,
     /** A leader that is not among these hands its leadership over to one that is. */
     preferredLeaders: values.preferredLeaders ?? [],
-    /** Servers speak TLS to each other; undefined if they do not. */
+    /** Settings of TLS between servers; undefined if it is off. */
     tls: buildQuorumTls(parts),
-    /** Servers log in to each other by SASL; undefined if they do not. */
+    /** Settings of SASL logins between servers; undefined if they are off. */
     sasl: readQuorumSasl(parts),
     /** Time to open an election connection. */
     electionConnectMs: values.cnxTimeout,
     /** A server that connects to the election port must introduce itself in this time. */
     electionHandshakeMs: quorumCnxnTimeoutMs > 0 ? quorumCnxnTimeoutMs : tickMs * syncLimit,
-    /** Wait of a learner before it dials its leader again. */
+    /** How long a learner waits before it dials its leader again. */
     leaderRedialMs: values.leaderConnectDelayDuringRetryMs,
     /**
      * A leader without followers steps down if a voter still looks for a leader after this time. Infinity
@@ -135,7 +135,9 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
     zxidCounterMax: defaults.zxidCounterMax,
     /** Attempts to open the election port; 0 is no limit. */
     electionBindAttempts: values.electionPortBindRetry,
-    /** Learners without a vote that are synchronized at once, by a snapshot and by txns. */
+    /**
+     * Maximum number of learners without a vote that are synchronized at once: by a snapshot, and by txns.
+     */
     concurrentSnapshotSyncsMax: values["leader.maxConcurrentSnapSyncs"],
     concurrentDiffSyncsMax: values["leader.maxConcurrentDiffSyncs"],
     /** Longest random waits of an observer after it has lost its leader. */

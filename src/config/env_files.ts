@@ -14,11 +14,13 @@ export const envFilesVariable = "ZOON_ENV_FILES";
 const [zookeeperEnv, javaEnv, debianEnv] = ["zookeeper-env.sh", "java.env", "environment"];
 const debianDefaults = "/etc/default/zookeeper";
 
-/** The variables that the files of one directory leave. */
+/** The variables that are set after the files of one directory have been sourced. */
 export interface EnvFiles {
-  /** After the files of Apache's zkEnv.sh. */
+  /** The variables after the files that Apache's zkEnv.sh sources. */
   readonly apache: ShellScript;
-  /** After the files of Debian's service. It does not pass on the flags of its environment. */
+  /**
+   * The variables after the files of Debian's service, which does not pass on the flags of its environment.
+   */
   readonly debian: ShellScript;
 }
 
@@ -67,7 +69,7 @@ function readDirectory(
   );
   if (directory === undefined) return { apache, debian };
   apache.source(directory + zookeeperEnv);
-  // That file may have named another directory.
+  // The file just sourced may have set ZOOCFGDIR to another directory.
   const named = textOf(apache.valueOf("ZOOCFGDIR") ?? []);
   if (named === ZOOCFGDIR || named === undefined || !apache.source(`${named}/${javaEnv}`)) {
     apache.source(directory + javaEnv, named === ZOOCFGDIR);

@@ -8,7 +8,7 @@ export interface HttpPort {
   /** "" listens on every address. */
   readonly host: string;
   readonly port: number;
-  /** Undefined speaks no TLS. */
+  /** TLS settings of the port; undefined for plain HTTP. */
   readonly tls?: HttpTlsConfig;
 }
 
@@ -26,12 +26,12 @@ export function buildHttp(parts: ConfigParts) {
     admin,
     /** `/metrics`, `/health` and `/ready` alone. Undefined if `admin` has the same port. */
     metrics: admin !== undefined && isSamePlainPort(admin, plain) ? undefined : plain,
-    /** The same with TLS. */
+    /** A port like `metrics`, with TLS. */
     secureMetrics: secure,
-    /** The commands `snapshot` and `restore` answer. */
+    /** Whether the commands `snapshot` and `restore` are enabled. */
     sendsSnapshots: values["admin.snapshot.enabled"],
     restoresSnapshots: values["admin.restore.enabled"],
-    /** Least time between two restores. */
+    /** Minimum time between two restores. */
     rateLimitMs: values["admin.rateLimiterIntervalInMS"],
     /** Path of the commands. */
     commandPath: `/${path.replace(/^\/+|\/+$/g, "")}`,
@@ -44,7 +44,7 @@ function isSamePlainPort(admin: HttpPort, metrics: HttpPort | undefined): boolea
     admin.host === metrics.host;
 }
 
-/** With TLS it has the stores of TLS between servers (JettyAdminServer). */
+/** With TLS, the admin port uses the same stores as TLS between servers (JettyAdminServer). */
 function adminPort(parts: ConfigParts): HttpPort | undefined {
   const { values } = parts;
   const port = values["admin.serverPort"], host = values["admin.serverAddress"];

@@ -22,15 +22,15 @@ export interface LoginModule {
 /** The sections of a file by their names. */
 export type JaasConfig = ReadonlyMap<string, readonly LoginModule[]>;
 
-/** Longest file that is read, in characters. Usual ones have some hundred. */
+/** Maximum length of a JAAS file, in characters. A typical file has a few hundred. */
 const textMax = 1024 * 1024;
 const flags: ReadonlySet<string> = new Set(["required", "requisite", "sufficient", "optional"]);
 
 /** The Kerberos identity of a section. */
 export interface KerberosSection {
-  /** Undefined: the user whose ticket is in the cache. */
+  /** The principal; undefined means the user whose ticket is in the cache. */
   readonly principal: string | undefined;
-  /** Undefined means the system's, or the tickets that `kinit` got. */
+  /** Path of the keytab; undefined means the system's keytab, or the tickets that `kinit` got. */
   readonly keyTab: string | undefined;
 }
 

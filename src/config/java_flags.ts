@@ -69,7 +69,7 @@ export function readJavaFlags(
   return flags;
 }
 
-/** Words. Quotes around a flag or its value keep blanks together. */
+/** Matches one word. Blanks inside quotes around a flag or its value do not end the word. */
 const wordPattern = /(?:(?<![^\s=])(?:"[^"]*"|'[^']*')|(?!\\\s)\S)+/g;
 /** Flags that open a port for JMX, or load an exporter. */
 const monitoring = /^-javaagent:|^-Dcom\.sun\.management\.jmxremote\.port=/;

@@ -12,7 +12,7 @@ import { isSuperUserKey } from "./sasl.ts";
 
 export const onlyInZoon = "This setting takes effect in Zoon, but Apache ZooKeeper ignores it";
 
-/** @param entries Those that are in force. */
+/** @param entries The entries that are in force. */
 export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[] {
   const notices: ConfigNotice[] = [];
   const flags: string[] = [];

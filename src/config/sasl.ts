@@ -22,7 +22,7 @@ export interface KerberosConfig {
 
 /** Users that log in by SASL (the JAAS file that `java.security.auth.login.config` names). */
 export interface SaslConfig {
-  /** Undefined lets users log in with passwords. */
+  /** Settings for logins by Kerberos; undefined if users log in with passwords. */
   readonly kerberos: KerberosConfig | undefined;
   /** Passwords by user: `user_…` in the `Server` section. */
   readonly passwords: Readonly<Record<string, string>>;

@@ -23,7 +23,7 @@ export type { HttpConfig, HttpPort } from "./http_config.ts";
 export type { KerberosConfig } from "./sasl.ts";
 export type { PurgeConfig, StorageConfig } from "./storage_config.ts";
 
-/** Checked, and with all defaults. `loadServerConfig` makes it from a zoo.cfg and flags. */
+/** A checked configuration with all defaults. `loadServerConfig` makes it from a zoo.cfg and flags. */
 export type ServerConfig = Readonly<ReturnType<typeof buildServerConfig>>;
 export type GroupCommitConfig = ServerConfig["groupCommit"];
 export type ClientLimitsConfig = Readonly<ReturnType<typeof buildLimits>>;
@@ -80,16 +80,16 @@ export function buildServerConfig(parts: ConfigParts) {
   return {
     /** Path of the zoo.cfg; undefined without one. */
     configFile: parts.file,
-    /** From `myid` or `--id`. Only an ensemble needs one. */
+    /** This server's id, from `myid` or `--id`. Only an ensemble needs one. */
     serverId: parts.serverId,
     /**
      * The client port (`clientPort`, `clientPortAddress`, or the server's own line). Undefined if there is
      * none.
      */
     client,
-    /** Undefined speaks no TLS. */
+    /** Settings of TLS for clients; undefined if it is off. */
     tls,
-    /** Only shown: the runtime always uses the system's default. */
+    /** This value is only displayed: the runtime always uses the system's default. */
     listenBacklog: values.clientPortListenBacklog ?? -1,
     clientTcpKeepAlive: values.clientTcpKeepAlive,
     ipVersions: readIpVersions(parts),
@@ -113,14 +113,14 @@ export function buildServerConfig(parts: ConfigParts) {
     limits: buildLimits(parts),
     auth,
     tree: buildTree(parts, ensemble !== undefined),
-    /** As written. */
+    /** The whitelist as it is written in the configuration. */
     fourLetterWhitelist: values["4lw.commands.whitelist"],
     http,
     /** Log who changed what. */
     audit: values["audit.enable"],
     /** Every key that is set, with its value as written, to show to operators. Secrets are masked. */
     settings: shownSettings(parts),
-    /** Where this server runs, for ClickHouse servers that prefer a near one. Undefined does not tell. */
+    /** Where this server runs, for ClickHouse servers that prefer a near one. Not reported if undefined. */
     availabilityZone: values.availabilityZone,
     /** Features that ClickHouse is not told of. */
     disabledKeeperFeatures: values["keeper.disabledFeatures"],
@@ -130,7 +130,7 @@ export function buildServerConfig(parts: ConfigParts) {
     holdClientsMs: values.holdClientsMs,
     /** A standalone server cannot be reconfigured. This only decides with which error it refuses. */
     reconfigEnabled: values.reconfigEnabled,
-    /** Undefined runs standalone. */
+    /** Settings of the ensemble; undefined for a standalone server. */
     ensemble,
   };
 }

@@ -39,7 +39,7 @@ export interface ShellWorld {
   isDirectory(path: string): boolean;
 }
 
-/** Undefined if only a shell can tell. */
+/** The result of a condition; undefined if only a shell can evaluate it. */
 type Truth = boolean | undefined;
 const not = (truth: Truth): Truth => truth === undefined ? undefined : !truth;
 const and = (left: Truth, right: Truth): Truth => left === false || right === false ? false : left && right;
@@ -52,7 +52,7 @@ const presetVariable =
 const setsNamed = /^(?:for|read|readarray|mapfile|getopts|let|printf -v|\(\(|\w+\[)/;
 /** Commands that may set any variable, or end the shell. */
 const setsAny = /^(?:eval |builtin |command (?!-[vV])|exec |exit\b|shopt .*aliases|trap .*(?:RETURN|DEBUG))/;
-/** Most files and functions that are read. It ends a recursion. */
+/** Maximum number of sourced files and function calls. This limit ends a recursion. */
 const callsMax = 100;
 
 /** The variables of scripts that are sourced one after the other. */
@@ -160,7 +160,7 @@ export class ShellScript {
     else if (name === "test") return this.#test(words.slice(1), false);
     else if (name === "true" || name === "false" || name === ":") return name !== "false";
     else if (name === "return") this.#call.continues = this.#isCertain ? false : undefined;
-    // If it ran, no server would start. So it does not matter to one that starts.
+    // A conditional `exit` is ignored: if it ran, no server would start.
     else if (name === "exit" && !this.#isCertain) return undefined;
     else if (name === "cd" || name === "pushd") {
       this.#hasChangedDirectory = true;

@@ -26,11 +26,13 @@ export function buildStorage(parts: ConfigParts) {
     createDirectories: values["datadir.autocreate"],
     /** Start with an empty database if there is none. */
     createDatabase: values["db.autocreate"],
-    /** Most txns between two snapshots. The actual number is random, between half of it and all. */
+    /**
+     * Maximum number of txns between two snapshots. The actual number is random, from half of this to all.
+     */
     snapshotEveryTxns: raised(parts, "snapCount", values.snapCount, 2),
-    /** Most log bytes between two snapshots, random as well; undefined is no limit. */
+    /** Maximum log bytes between two snapshots, randomized in the same way; undefined for no limit. */
     snapshotEveryBytes: snapshotEveryKb > 0 ? snapshotEveryKb * 1024 : undefined,
-    /** Most bytes of a log file; undefined is no limit. */
+    /** Maximum size of a log file; undefined for no limit. */
     logFileBytesMax: logFileKb > 0 ? logFileKb * 1024 : undefined,
     /** A log file grows by this many bytes at once; 0 does not preallocate. */
     logPreallocateBytes: Math.max(0, values.preAllocSize) * 1024,

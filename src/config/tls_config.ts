@@ -31,11 +31,11 @@ export interface TlsSettings {
   readonly trustStore: StoreFile | undefined;
   /** File with lists of revoked certificates; undefined if none are checked (`crl`, `crl.location`). */
   readonly revokedPath: string | undefined;
-  /** Who connects must have a certificate, may have one, or is not asked for one (`clientAuth`). */
+  /** Whether a caller must have a certificate, may have one, or is not asked for one (`clientAuth`). */
   readonly clientAuth: "need" | "want" | "none";
   /** In ascending order (`enabledProtocols`, `protocol`). */
   readonly versions: readonly TlsVersion[];
-  /** Java's names; undefined for the default (`ciphersuites`). */
+  /** The cipher suites by their names in Java; undefined for the default (`ciphersuites`). */
   readonly cipherSuites: readonly string[] | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface DialStores {
 
 /** TLS for clients. */
 export interface TlsConfig extends TlsSettings {
-  /** For commands that connect to this server. Undefined if they use the stores of its port. */
+  /** The stores for commands that connect to this server. Undefined if they use the stores of its port. */
   readonly dialStores?: DialStores;
   /** Port for TLS only; undefined if there is none (`secureClientPort`, `secureClientPortAddress`). */
   readonly port: ClientAddress | undefined;
@@ -77,7 +77,10 @@ export interface QuorumTlsConfig extends TlsSettings {
    * (`ssl.quorum.hostnameVerification`).
    */
   readonly checksNames: boolean;
-  /** The same for servers that connect to this one (`ssl.quorum.clientHostnameVerification`). */
+  /**
+   * Servers that connect to this one must have their host in their certificate
+   * (`ssl.quorum.clientHostnameVerification`).
+   */
   readonly checksCallers: boolean;
 }
 
@@ -183,7 +186,7 @@ export function anyAddress(host: string | undefined): string {
   return host === undefined || host === "0.0.0.0" ? "" : host;
 }
 
-/** @param report Takes what is missing. */
+/** @param report Called with a message if a setting is missing. */
 function settingsOf(
   parts: ConfigParts,
   prefix: TlsPrefix,

@@ -35,7 +35,7 @@ export const bytes = "bytes";
 export interface WholeOptions {
   readonly min?: number;
   readonly max?: number;
-  /** Such as "milliseconds", for messages. */
+  /** The unit to name in messages, such as "milliseconds". */
   readonly unit?: string;
 }
 
