@@ -62,7 +62,7 @@ export function isPkcs12(bytes: Uint8Array): boolean {
 interface Bag {
   readonly kind: string;
   readonly value: DerValue;
-  /** A key and its certificate have the same one; "" for none. */
+  /** The id that a key shares with its certificate; "" for none. */
   readonly localKeyId: string;
   readonly isTrusted: boolean;
 }

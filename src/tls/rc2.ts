@@ -60,7 +60,7 @@ function decryptBlock(key: Uint16Array, block: Uint8Array): Uint8Array {
       const rotated = (r[at] >>> rotations[at]) | (r[at] << (16 - rotations[at]));
       r[at] = rotated - key[4 * round + at] - (word(at - 1) & word(at - 2)) - (~word(at - 1) & word(at - 3));
     }
-    // After 5 and after 6 more rounds.
+    // Undoes RC2's mashing rounds, which follow mixing rounds 5 and 11.
     if (round === 11 || round === 5) {
       for (let at = 3; at >= 0; at--) r[at] -= key[word(at - 1) & 63];
     }

@@ -13,7 +13,7 @@ export interface Store {
 
 /** A private key, and the certificates that prove its owner. */
 export interface StoredKey {
-  /** PEM. Encrypted if there is a `passphrase`. */
+  /** The private key as PEM. It is encrypted if there is a `passphrase`. */
   readonly key: string;
   readonly passphrase?: string;
   /**
