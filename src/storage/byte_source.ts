@@ -14,7 +14,7 @@ export interface ByteSource {
 /** The bytes of a file. */
 export class FileSource implements ByteSource {
   readonly #file: ReadableFile;
-  /** Of the next byte. */
+  /** Position of the next byte in the file. */
   position: number;
 
   constructor(file: ReadableFile, position = 0) {

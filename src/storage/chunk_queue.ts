@@ -68,7 +68,7 @@ export class ChunkQueue {
   }
 }
 
-/** Empties the list. */
+/** Returns all chunks of the list to the pool. */
 function recycle(list: Chunk[]): void {
   while (list.length > 0) chunks.give(list.pop()!);
 }

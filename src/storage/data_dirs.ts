@@ -9,7 +9,7 @@ export interface DataDirs {
   readonly logs: string;
 }
 
-/** The files of a server, and the log for what happens to them. */
+/** The files of a server, and the logger that reports what happens to them. */
 export interface DataFiles {
   readonly disk: AsyncDisk;
   readonly dirs: DataDirs;

@@ -7,7 +7,7 @@ import { runNow } from "./disk_work.ts";
 
 /** The process that locks a data directory, and how it recognises others. */
 export interface LockHolder {
-  /** This process: its id, and what distinguishes it from a later one with the same id. One line. */
+  /** One line that identifies this process: its id, and what tells it from a later one with that id. */
   readonly identity: string;
   /** @returns True if the process with this identity runs. */
   isRunning(identity: string): boolean;
@@ -17,7 +17,7 @@ export interface LockHolder {
   takeSystemLock?(directory: string): SystemLock;
 }
 
-/** The lock; "taken" if another process has it; or why there is none. */
+/** The lock, or "taken" if another process holds it, or the reason why there is no lock. */
 export type SystemLock = DataLock | "taken" | keyof typeof missingLocks;
 
 export const missingLockWarning =
@@ -42,7 +42,7 @@ export interface DataLock {
 }
 
 export const lockName = ".zoon.lock";
-/** Third line of the file, if its process has the system's lock, too. */
+/** Third line of the lock file if its process also holds the operating system's lock. */
 export const systemLine = "locked by the system";
 
 /**

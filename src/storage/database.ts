@@ -31,7 +31,7 @@ import type { MemoryBudget } from "../base/memory_budget.ts";
 import { settlingPendingLogs } from "./recovery/pending_log.ts";
 import { type LeaderData, type OldData, TruncAndSnap } from "./trunc_and_snap.ts";
 
-/** The server of a {@link Database}, which is told what becomes of its txns. */
+/** The server that owns a {@link Database}. It is told what happens to its txns. */
 export type DatabaseUser =
   & Pick<ServerLogUser, "onDurable" | "onRefused" | "onFatal">
   & Partial<Pick<ServerLogUser, "onStepEnd">>;
@@ -47,7 +47,7 @@ export interface Recovered {
   readonly replayMs: number;
 }
 
-/** What a {@link Database} is made of. */
+/** The dependencies of a {@link Database}. */
 export interface DatabaseParts extends ServerLogParts {
   readonly budget: MemoryBudget;
   readonly tree: DataTree;
@@ -70,7 +70,7 @@ type Use =
   | { readonly name: "idle" }
   /** The tree has only committed txns. */
   | { readonly name: "serving" }
-  /** A TRUNC or SNAP changes the files. Until it ends, other servers are told of the old data. */
+  /** A TRUNC or SNAP is changing the files. Until it ends, this server reports its old data to others. */
   | { readonly name: "changing"; readonly old: OldData };
 
 /**
@@ -99,7 +99,7 @@ export class Database {
   /** Why an epoch or a leader's data could not be written; null once clients are served. */
   #syncError: DiskError | null = null;
   #isDeclaredNew = false;
-  /** For files that have no order with the txns. */
+  /** Queue for the files whose writes need no ordering with the txns. */
   readonly #otherFiles: DiskQueue;
 
   constructor(parts: DatabaseParts, user: DatabaseUser) {
@@ -360,7 +360,7 @@ export class Database {
     if (endsNew) this.#addStep(this.#removeInitializeFiles(), (error) => done(error as DiskError | null));
   }
 
-  /** Tests that the disk takes this accepted epoch. An error goes to the {@link saveEpochLater} behind it. */
+  /** Tests that this accepted epoch can be written. An error goes to the next {@link saveEpochLater}. */
   stageAcceptedEpoch(epoch: number, onStaged: () => void): void {
     this.#addStep(this.#epochs.stageAccepted(epoch), (error) => error === null && onStaged());
   }
@@ -369,7 +369,7 @@ export class Database {
     this.#epochs.stage(epoch, this.#parts.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
-  /** Expects the next epoch. The log is busy until the disk has taken or refused the files for that. */
+  /** Stages the files of the next epoch. The log is busy until the disk has taken or refused them. */
   prepareEpoch(): void {
     this.#stageEpoch(this.acceptedEpoch + 1);
     this.#addStep(this.#epochs.awaitStaged(), () => {});

@@ -32,7 +32,7 @@ export type ReadWork<Result> = Generator<ReadCall, Result, unknown>;
 
 export type StorageError = DiskError | RecoveryError | CorruptLogError;
 
-/** Gets the end of some work. There is a result only without an error. */
+/** Called when the work ends. There is a result only if there is no error. */
 export type WorkDone<Result = void> = (error: StorageError | null, result?: Result) => void;
 
 type Starter = Pick<AsyncDisk, "start">;
@@ -105,7 +105,7 @@ export function runNow<Result>(disk: Disk, work: DiskWork<Result>): Result {
   return runBlocking(work, (call) => callNow(disk, call));
 }
 
-/** The same for work that changes nothing. @throws {StorageError} */
+/** Like {@link runNow}, for work that changes nothing. @throws {StorageError} */
 export function readNow<Result>(disk: DiskReader, work: ReadWork<Result>): Result {
   return runBlocking(work, (call) => readCallNow(disk, call as ReadCall));
 }
@@ -145,7 +145,7 @@ function isStorageError(error: unknown): error is StorageError {
  */
 export class DiskQueue {
   readonly #disk: Starter;
-  /** The first one is running. */
+  /** The queued work. The first entry is running. */
   readonly #waiting: { readonly work: DiskWork | null; readonly done?: WorkDone }[] = [];
 
   constructor(disk: Starter) {

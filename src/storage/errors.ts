@@ -4,7 +4,7 @@ import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 interface Place {
   readonly file: string;
   readonly offset: number;
-  /** A sentence about what follows there. */
+  /** A sentence about what follows the damage in the file. */
   readonly behind?: string;
 }
 
@@ -58,7 +58,7 @@ export class MissingTxnsError extends CorruptLogError {
 /** A snapshot cannot be used: it is cut short or damaged. An older one may be whole. */
 export class BadSnapshotError extends Error {
   override name = "BadSnapshotError";
-  /** It lacks its end, like a file that was still being written. */
+  /** True if the snapshot lacks its end, like a file that was still being written. */
   readonly isCut: boolean;
 
   constructor(message: string, isCut = false) {
@@ -67,7 +67,7 @@ export class BadSnapshotError extends Error {
   }
 }
 
-/** The file is no snapshot at all, but something else that is whole. */
+/** The file is intact, but it has another format and is not a snapshot. */
 export class OtherFormatError extends BadSnapshotError {
   override name = "OtherFormatError";
 }

@@ -26,7 +26,7 @@ interface TimedCall {
 export class FsyncTimer {
   /** The given disk, with its calls timed. */
   readonly disk: AsyncDisk;
-  /** Oldest first. */
+  /** The calls in flight, oldest first. */
   readonly #inFlight: TimedCall[] = [];
   /** The last slow call of each slow directory. */
   readonly #slow = new Map<string, SlowCall>();
@@ -45,12 +45,12 @@ export class FsyncTimer {
     });
   }
 
-  /** The call that shows that a disk is slow, whichever file it is for; undefined if there is none. */
+  /** A call, on any file, that shows that a disk is slow; undefined if there is none. */
   get slow(): SlowCall | undefined {
     return slowerOf(this.#inFlight[0], this.#slow.values().next().value);
   }
 
-  /** The same for the txn log alone. */
+  /** Like {@link slow}, for the txn log alone. */
   get slowLog(): SlowCall | undefined {
     return slowerOf(this.#inFlight.find(({ call }) => isForLog(call)), this.#slowLog);
   }

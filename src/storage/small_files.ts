@@ -38,12 +38,12 @@ export function* readingText(path: string): ReadWork<string | null> {
   }
 }
 
-/** The same, blocking. */
+/** Reads a text file, and blocks. @returns Null if there is no such file. */
 export function readText(disk: DiskReader, path: string): string | null {
   return readNow(disk, readingText(path));
 }
 
-/** Writes a file, durably. After an error or a crash it is as before or complete. */
+/** Writes a file, durably. After an error or a crash, the file is either unchanged or complete. */
 export function* writingWhole(path: string, content: string | Uint8Array): DiskWork {
   yield* creating(`${path}.tmp`, content);
   yield* renaming(`${path}.tmp`, path);

@@ -10,7 +10,7 @@ export class StagedFile<Content> {
   readonly #queue: DiskQueue;
   readonly #path: string;
   readonly #creating: (path: string, content: Content) => DiskWork;
-  /** What the file is to have, and what it has durably; null for no file. */
+  /** The wanted content of the file, and its durable content; null means no file. */
   #wanted: Content | null = null;
   #staged: Content | null = null;
 

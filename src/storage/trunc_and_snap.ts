@@ -48,15 +48,15 @@ import type { DataVerdict } from "./recovery/verdict.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
 import type { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
 
-/** The data of a leader, as it has told it. */
+/** What a leader has reported about its data. */
 export interface LeaderData {
-  /** Undefined from Apache's servers and earlier releases. */
+  /** The leader's history. Apache's servers and earlier releases send none. */
   readonly data: HistoryUpTo | undefined;
-  /** By a decision it replaces all data here. */
+  /** True if a decision lets the leader's data replace all data here. */
   readonly replaces: boolean;
 }
 
-/** The parts of a database that the orders change. */
+/** The parts of a database that a TRUNC or SNAP changes. */
 export interface TruncAndSnapParts extends ServerLogParts {
   readonly tree: DataTree;
   readonly log: ServerLog;
@@ -73,7 +73,7 @@ export interface TruncAndSnapParts extends ServerLogParts {
   onReplaced(): void;
 }
 
-/** The data of this server before an order. */
+/** The data of this server before a TRUNC or SNAP. */
 export interface OldData {
   readonly summary: DataSummary;
   readonly damage: DataVerdict | null;
@@ -81,7 +81,7 @@ export interface OldData {
 
 export class TruncAndSnap {
   readonly #parts: TruncAndSnapParts;
-  /** The file for the tree of a leader, until it has its name. */
+  /** The file that receives a leader's tree, until it gets its final name. */
   #received: ReceivedSnapshot | null = null;
 
   constructor(parts: TruncAndSnapParts) {

@@ -53,7 +53,7 @@ export class FsyncPacer {
     this.#log.flush();
   }
 
-  /** With `forceSync=no` there was none. */
+  /** Records the latest fsync in the metrics. With `forceSync=no` there is none. */
   #recordFsync(): void {
     const { counters } = this.#log;
     if (counters.fsyncs === this.#fsyncsSeen) return;

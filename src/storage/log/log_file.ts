@@ -25,7 +25,7 @@ export class LogFile {
   /** End of the last whole entry. */
   #endBytes = logHeaderBytes;
   #fileBytes: number;
-  /** The file has blocks up to here, and possibly a hole behind. */
+  /** The file has disk blocks up to this offset. A hole may follow. */
   #blocksEnd = logHeaderBytes;
 
   /** @param file Made by {@link creatingLog}. */
@@ -39,7 +39,7 @@ export class LogFile {
     return this.#file.path;
   }
 
-  /** Its length, including the zeros after the last entry. */
+  /** Length of the file, including the zeros after the last entry. */
   get fileBytes(): number {
     return this.#fileBytes;
   }
@@ -56,7 +56,7 @@ export class LogFile {
    */
   *appending({ chunks, bytes, firstZxid }: LogBatch, zxidBefore: Zxid, forceSync: boolean): DiskWork {
     const file = this.#file;
-    // Counter 0 marks the beginning of an epoch, and is no txn.
+    // Counter 0 marks the beginning of an epoch, and is not a txn.
     if (this.isEmpty && counterOf(firstZxid) === 1 && zxidBefore > 0 && counterOf(zxidBefore) > 0) {
       const field = new JuteWriter(8);
       field.longNumber(zxidBefore);

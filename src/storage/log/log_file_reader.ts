@@ -139,7 +139,7 @@ export class LogFileReader {
   #wrongMagic(): CorruptLogError | null {
     const magic = this.#window.view.getInt32(0);
     if (magic === logMagic) return null;
-    // Where an archive tells what it is.
+    // An archive identifies its format within the first 512 bytes.
     this.#window.has(512);
     const { bytes, at, available } = this.#window;
     const other = otherFormat(bytes, at, at + available);
@@ -197,7 +197,7 @@ export class LogFileReader {
     this.close();
   }
 
-  /** @throws {CorruptLogError} Unless {@link LogFileReaderOptions.onDamage} takes it. */
+  /** @throws {CorruptLogError} Unless {@link LogFileReaderOptions.onDamage} is set. */
   protected report(damage: CorruptLogError): void {
     if (this.#options.onDamage !== undefined) return this.#options.onDamage(damage);
     this.close();

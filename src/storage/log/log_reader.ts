@@ -12,7 +12,7 @@ export interface LogReaderOptions extends LogFileReaderOptions {
   readonly fromZxid: Zxid;
   /** The first txn must have `fromZxid`, or begin a new epoch. Otherwise txns are missing. Default: false. */
   readonly gapless?: boolean;
-  /** Is read after the logs of the directory: see pending_log.ts. */
+  /** A log that is read after the logs of the directory: see pending_log.ts. */
   readonly pendingLog?: DatedFile;
 }
 
@@ -124,7 +124,7 @@ export function logsFrom(disk: DiskReader, directory: string, zxid: Zxid): Dated
  * @throws {DiskError}
  */
 export function logBytesFrom(disk: DiskReader, directory: string, zxid: Zxid): number {
-  // One may be purged meanwhile.
+  // A log may be purged meanwhile.
   const sizeOf = ({ path }: DatedFile) => unlessDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;
   return logsFrom(disk, directory, zxid).reduce((bytes, log) => bytes + sizeOf(log), 0);
 }

@@ -9,14 +9,14 @@ import { logEntryContentOffset, logEntryEnd, logEntryOverhead, writeStartOf } fr
 /** The search ends after this number of zeros in a row: a log is up to 64 MiB longer than its txns. */
 const zerosMax = 512 * 1024;
 
-/** The whole entries behind a place in a log where there is none. */
+/** The whole entries that follow a bad entry in a log. */
 export interface EntriesBehind {
   readonly count: number;
-  /** Where the first one begins in the file; the end of the search if there is none. */
+  /** File offset of the first whole entry; the end of the search if there is none. */
   readonly offset: number;
-  /** -1 if there is none. */
+  /** Zxid of the last whole entry; -1 if there is none. */
   readonly lastZxid: Zxid;
-  /** One of them is of a write that began behind the bad entry: see txn_log_format.ts. */
+  /** True if an entry belongs to a write that began after the bad entry: see txn_log_format.ts. */
   readonly isLaterWrite: boolean;
 }
 
@@ -72,7 +72,7 @@ function toEntry(window: FileWindow, entryBytesMax: number): boolean {
   return false;
 }
 
-/** @returns The first place from `at` on with another byte than 0; at most `end`. */
+/** @returns The offset of the first non-zero byte from `at` on; at most `end`. */
 function endOfZeros(bytes: Uint8Array, at: number, end: number): number {
   const words = new Int32Array(bytes.buffer, 0, bytes.length >> 2);
   let word = (at + 3) >> 2;
@@ -82,7 +82,7 @@ function endOfZeros(bytes: Uint8Array, at: number, end: number): number {
   return Math.min(next, end);
 }
 
-/** True if a whole entry begins at the window's place. */
+/** True if a whole entry begins at the window's position. */
 function isEntry(window: FileWindow, entryBytesMax: number): boolean {
   if (int32At(window.bytes, window.at) !== 0) return false;
   const length = int32At(window.bytes, window.at + 8);

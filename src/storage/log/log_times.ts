@@ -7,7 +7,7 @@ import { readNow, type ReadWork } from "../disk_work.ts";
 import { readingBytes } from "../small_files.ts";
 import { logEntryContentOffset, logHeaderBytes } from "./txn_log_format.ts";
 
-/** A greater length is taken for damage. */
+/** A first txn that is longer than this counts as damage. */
 const firstTxnBytesMax = 64 * 1024 * 1024;
 
 /**

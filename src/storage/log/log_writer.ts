@@ -190,7 +190,7 @@ export class LogWriter {
     return error;
   }
 
-  /** @throws {DiskError} At most a log without txns remains. */
+  /** @throws {DiskError} The failure leaves at most a log without txns. */
   *#beginningFile(firstZxid: Zxid): DiskWork {
     const { directory, preallocBytes, logger } = this.#options;
     const path = joinPath(directory, logName(firstZxid));

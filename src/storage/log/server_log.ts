@@ -16,7 +16,7 @@ import { type LogEffects, LogWriter } from "./log_writer.ts";
 import { RecentFsyncs } from "./recent_fsyncs.ts";
 import { RollPolicy } from "./roll_policy.ts";
 
-/** Is told what becomes of the txns in a {@link ServerLog}. */
+/** The listener that is told what happens to the txns in a {@link ServerLog}. */
 export interface ServerLogUser extends Pick<LogEffects, "onDurable" | "onRefused" | "onFatal"> {
   /**
    * The first txn of an epoch is appended, after {@link ServerLog.lastZxid}. Its entry begins at
@@ -68,7 +68,7 @@ export class ServerLog implements LogEffects {
   #queuedBytes = 0;
   #isStepRunning = false;
   #failure: DiskError | null = null;
-  /** For the work after a fatal error. */
+  /** Queue for the clean-up after a fatal error. */
   readonly #cleanUp: DiskQueue;
   /** Why the log refused the latest txns; null if it took them. */
   #refusedBy: DiskError | null = null;

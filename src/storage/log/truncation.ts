@@ -62,7 +62,7 @@ export function* truncatingLogs(files: DataFiles, afterZxid: Zxid, options: Trun
 interface TruncationPoint {
   readonly path: string;
   readonly bytes: number;
-  /** The log has the last txn that stays. */
+  /** True if the log contains the last txn to keep. */
   readonly isAfterTxn: boolean;
 }
 

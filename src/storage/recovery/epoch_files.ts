@@ -34,12 +34,12 @@ export interface Epochs {
 }
 
 export interface EpochFile {
-  /** Null if the file is missing or damaged. */
+  /** The epoch; null if the file is missing or damaged. */
   readonly epoch: number | null;
-  /** 0 if the file names no txn. */
+  /** The txn that the file names; 0 if it names none. */
   readonly loggedZxid: Zxid;
   readonly isDamaged: boolean;
-  /** It has no checksum: Apache or an early release of Zoon wrote it, or it was cut short. */
+  /** True if the file has no checksum: Apache or an early release of Zoon wrote it, or it was cut short. */
   readonly isPlain?: true;
 }
 
@@ -47,7 +47,7 @@ export interface EpochFile {
 const shape = /^((\d{1,10})(?:\n([0-9a-f]{1,14}))?)(?:\nsum=(\w+))?$/;
 const damaged: EpochFile = { epoch: null, loggedZxid: 0, isDamaged: true };
 
-/** @throws {DiskError} Unless it shows damage. */
+/** @throws {DiskError} Unless the error indicates a damaged file. */
 export function readEpoch(disk: DiskReader, directory: string, name: EpochName): EpochFile {
   return readNow(disk, readingEpoch(directory, name));
 }

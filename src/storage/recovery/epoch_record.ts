@@ -29,11 +29,11 @@ import type { DataVerdict } from "./verdict.ts";
 
 /** What a server knows of its accepted epoch. A write of at least `epoch` leads to "saved". */
 type Accepted =
-  /** The file has it. */
+  /** The file has the accepted epoch. */
   | { readonly name: "saved" }
-  /** The file has an older one. The server may have accepted this one before it lost its files. */
+  /** The file has an older epoch. The server may have accepted `epoch` before it lost its files. */
   | { readonly name: "recalled"; readonly epoch: number }
-  /** The file is missing or damaged, so this is a guess. */
+  /** The file is missing or damaged, so `epoch` is a guess. */
   | { readonly name: "lost"; readonly epoch: number };
 
 /** Whether a start or stop may note the end of the log in `currentEpoch`. */

@@ -43,7 +43,7 @@ import { overwriting, readText, writingWhole } from "../small_files.ts";
 
 export interface StoredHistory {
   readonly history: History;
-  /** 0 if none is known. */
+  /** The newest txn that is known to be committed; 0 if none is known. */
   readonly committed: Zxid;
   /** The server had stopped, and `currentEpoch` named that txn, too. */
   readonly isStopped: boolean;

@@ -38,25 +38,25 @@ const writeEveryMs = 50;
 
 /** The state of the two files. A background write begins only in "ready" and "failed". */
 type Files =
-  /** They are of data that an operator has removed. {@link HistoryRecord.repair} removes them, too. */
+  /** The files belong to data that an operator has removed. {@link HistoryRecord.repair} removes them. */
   | "left over"
-  /** One is missing, damaged or too old. {@link HistoryRecord.repair} writes both. */
+  /** A file is missing, damaged or too old. {@link HistoryRecord.repair} writes both. */
   | "outdated"
   | "ready"
   /** The last background write failed. The next txn tries again, and the timer does not. */
   | "failed"
-  /** They are being replaced or removed. */
+  /** The files are being replaced or removed. */
   | "rewriting";
 
 /** When the next background write may begin. */
 type Pace =
-  /** At the next fsync of the log. */
+  /** A write may begin at the next fsync of the log. */
   | { readonly name: "idle" }
-  /** The same, or at the timer: the commit of the last txn may come after its fsync. */
+  /** A write may begin at the next fsync or at the timer: the last txn may commit after its fsync. */
   | { readonly name: "watching"; readonly timer: Timer }
-  /** Only at the timer. */
+  /** A write may begin only at the timer. */
   | { readonly name: "paused"; readonly timer: Timer }
-  /** Never. */
+  /** No write may begin. */
   | { readonly name: "closed" };
 
 export type HistoryRecordParts = Pick<ServerLogParts, "disk" | "dirs" | "logger" | "clock" | "config">;
@@ -72,7 +72,7 @@ export interface HistorySource {
 export class HistoryRecord {
   readonly #parts: HistoryRecordParts;
   readonly #source: HistorySource;
-  /** For the files of the history, and `.zoon.heard`. */
+  /** Queue for writes of the history files and `.zoon.heard`. */
   readonly #queue: DiskQueue;
   #files: Files = "ready";
   #pace: Pace = { name: "idle" };
@@ -193,12 +193,12 @@ export class HistoryRecord {
     const committed = this.#source.findCommitted();
     if (committed <= this.#stored.committed) return;
     const { history, zxid } = upTo(this.#stored.history, committed);
-    // The beginning of an epoch is no txn, and other servers do not count it.
+    // The beginning of an epoch is not a txn, and other servers do not count it.
     if (counterOf(zxid) === 0 && history.at(-1)?.decision?.begins !== zxid) return;
     if (zxid > this.#stored.committed) this.#stored = { ...this.#stored, committed: zxid };
   }
 
-  // Writes in the background.
+  // Background writes.
 
   /** Clients are served from now on. The first of them does not wait for the file. */
   onServing(): void {

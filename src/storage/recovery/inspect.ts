@@ -30,7 +30,7 @@ import {
 export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZxid"> {
   /** A member of an ensemble needs its epoch files, too. */
   readonly isMember: boolean;
-  /** Loads what lies behind damage, too. Default: the tree ends at the first damage. */
+  /** Also loads the txns that follow damage. Default: the tree ends at the first damage. */
   readonly readsBehindDamage?: boolean;
 }
 
@@ -70,7 +70,7 @@ export function evidenceOf(small: SmallFiles, dirs: DataDirs): Evidence[] {
   return [current, ...historyEvidence(small)];
 }
 
-/** Loads the data into `options.tree`, and judges it. @throws {DiskError} Unless it shows damage. */
+/** Loads the data into `options.tree`, and judges it. @throws {DiskError} Unless it indicates damage. */
 export function inspect(
   options: InspectOptions,
   small = readSmallFiles(options.disk, options.dirs),
@@ -143,10 +143,10 @@ export function summaryOf(
   };
 }
 
-/** @throws {DiskError} Unless it shows damage. */
+/** @throws {DiskError} Unless the error indicates a damaged file. */
 export function readLogEnd(disk: DiskReader, dirs: DataDirs, entryBytesMax?: number, hadZxid?: Zxid): LogEnd {
   const logs = listDated(disk, dirs.logs, "log");
-  // A log is named for its first txn. Counter 0 marks the beginning of an epoch, and is no txn.
+  // A log is named for its first txn. Counter 0 marks the beginning of an epoch, and is not a txn.
   const names = [(logs.at(-1)?.zxid ?? 0) - 1, listDated(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0];
   const namedZxid = Math.max(0, ...names.filter((zxid) => counterOf(zxid) > 0));
   let zxid: Zxid = 0;

@@ -22,7 +22,7 @@ export type MoveReason = "before" | "replaced" | "kept";
 const replaced = /^version-2\.replaced-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/;
 /** How long replaced files stay, in ms: a week. */
 const replacedKeptMs = 7 * 24 * 3600 * 1000;
-/** Ends the name of a directory of replaced files if the leader had all of their txns. */
+/** Suffix for a directory of replaced files if the leader had all of their txns. */
 export const redundantEnding = "-redundant";
 /**
  * Those are removed early if newer directories have this number of snapshots. Otherwise a member that often

@@ -15,7 +15,7 @@ import { findingPendingLog } from "./pending_log.ts";
 
 /** What {@link recover} needs. */
 export interface RecoveryOptions extends DataFiles {
-  /** Is emptied and filled. */
+  /** The tree to load into. It is emptied first. */
   readonly tree: DataTree;
   /** Replay logs into an empty tree if there is no snapshot (`snapshot.trust.empty`). */
   readonly trustEmptySnapshot: boolean;
@@ -25,7 +25,7 @@ export interface RecoveryOptions extends DataFiles {
   readonly hadZxid?: Zxid;
   /** Leaves out znodes of the snapshot, which no txn may change. Default: all are loaded. */
   readonly choice?: ZnodeChoice;
-  /** Replay only the txns up to this one. Default: all. */
+  /** Replays only the txns up to this one. Default: all. */
   readonly untilZxid?: Zxid;
   /**
    * Called for all damage. Recovery then goes on without what is damaged or missing. Without it, the first
@@ -34,18 +34,18 @@ export interface RecoveryOptions extends DataFiles {
   onDamage?(damage: RecoveryError | CorruptLogError): void;
   /** Called before replay begins, with the snapshot that was loaded; null if there is none. */
   onSnapshot?(snapshot: LoadedSnapshot | null): void;
-  /** Called after each replayed txn, which is `bytes[start, end)` until the next one. */
+  /** Called after each replayed txn. `bytes[start, end)` is valid until the next call. */
   onTxn?(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void;
 }
 
 export interface LoadedSnapshot {
   readonly path: string;
   readonly zxid: Zxid;
-  /** It has parts of txns up to this one. */
+  /** The snapshot may contain parts of txns up to this one. */
   readonly endZxid: Zxid;
 }
 
-/** Largest number of snapshots that are tried, as in Apache. */
+/** Maximum number of snapshots to try, as in Apache. */
 const snapshotsTriedMax = 100;
 
 /**
@@ -98,7 +98,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
       if (!hasEnd) throw new BadSnapshotError("it lacks its end", true);
       if (tried++ === snapshotsTriedMax) break;
       const { digest, lastZxid } = loadSnapshot(disk, snapshot, tree, fieldBytesMax, options.choice);
-      // Counter 0 marks the beginning of an epoch, and is no txn.
+      // Counter 0 marks the beginning of an epoch, and is not a txn.
       const ends = [digest?.zxid ?? 0, lastZxid ?? 0].filter((zxid) => counterOf(zxid) > 0);
       return { path: snapshot.path, zxid: snapshot.zxid, endZxid: Math.max(0, ...ends) };
     } catch (error) {

@@ -40,9 +40,9 @@ import { historyOf, newestNamed } from "./verdict.ts";
 export interface OldData {
   /** Paths of its epoch files, logs and snapshots. */
   readonly files: readonly string[];
-  /** The newest epoch that its files name. */
+  /** The newest epoch that the files name. */
   readonly epoch: number;
-  /** The newest txn that they name. */
+  /** The newest txn that the files name. */
   readonly zxid: Zxid;
   readonly history: History;
 }
@@ -103,9 +103,9 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
     throw new RecoveryError(`the epoch of this data is too high: ${epoch} of ${epochMax}`);
   }
   const newest = seen.reduce((one, other) => other.zxid > one.zxid ? other : one);
-  // A backup tells no history, so it covers nothing: another ensemble may have used its zxids for other txns.
+  // A backup has no history, so it covers nothing: another ensemble may have used its zxids for other txns.
   const before = upTo(newest.history, newest.zxid);
-  // The same on every machine, so that servers recognize the same backup.
+  // The fingerprint is the same on every machine, so that servers recognize the same backup.
   const fingerprint = fingerprintOf(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
   bootstrapFrom(tree, epoch, wallMs, keepsSessions);
   const decision = { kind, from: upTo(newest.history, from).zxid, begins: tree.lastProcessedZxid };
@@ -117,7 +117,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
 /** What {@link replacingData} writes. */
 export interface NewData {
   readonly dirs: DataDirs;
-  /** After {@link decide}. */
+  /** The tree as {@link decide} left it. */
   readonly tree: DataTree;
   readonly history: History;
   readonly old: OldData;

@@ -9,7 +9,7 @@ import { findOldData, type OldData } from "./restore.ts";
 
 /** What can still be read from the files of a stopped server, whether they are damaged or not. */
 export interface Survivor {
-  /** All that can be read. */
+  /** The tree with all data that can be read. */
   readonly tree: DataTree;
   readonly old: OldData;
   readonly data: DataSummary;

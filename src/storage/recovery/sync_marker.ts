@@ -18,7 +18,7 @@ import { joinPath, syncMarkerName } from "../file_names.ts";
 import { readText, removingIfThere, writingWhole } from "../small_files.ts";
 
 export interface SyncMarker {
-  /** Null if unknown. */
+  /** The newest txn that this server can have acknowledged; null if unknown. */
   readonly acknowledgedMax: Zxid | null;
   readonly isAcceptedKnown: boolean;
 }

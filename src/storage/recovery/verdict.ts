@@ -55,7 +55,7 @@ export interface Findings {
   readonly damages: readonly string[];
   /** The newest txn that was loaded. */
   readonly loadedZxid: Zxid;
-  /** The small files. */
+  /** The small files that name a txn which the server had. */
   readonly evidence: readonly Evidence[];
   /** The end of the loaded snapshot. The log has each txn before the snapshot does. */
   readonly snapshotEnd?: Evidence;
@@ -69,7 +69,7 @@ export interface Findings {
 export interface LogEnd {
   /** The newest whole txn in the logs; 0 if there is none. */
   readonly zxid: Zxid;
-  /** No damage follows it. */
+  /** True if no damage follows that txn. */
   readonly isReadable: boolean;
   /** The newest txn that the name of a log or snapshot shows. */
   readonly namedZxid: Zxid;
@@ -132,7 +132,7 @@ export interface HistoryFindings {
 
 export interface HistoryVerdict {
   readonly stored: StoredHistory;
-  /** What is wrong with its files, in a sentence; null for nothing. */
+  /** What is wrong with the history files, in a sentence; null if nothing is. */
   readonly problem: string | null;
   readonly isLost: boolean;
   /** The copy has all entries of {@link stored}. */
@@ -154,7 +154,7 @@ export function historyEvidence(findings: HistoryFindings): Evidence[] {
   });
 }
 
-/** True if Apache wrote the epoch files. It takes both: a file that is cut short has no checksum either. */
+/** True if Apache wrote the epoch files. Both are checked, as a truncated file has no checksum either. */
 function isFromApache({ current, accepted }: HistoryFindings): boolean {
   return current.isPlain === true && !hasChecksum(accepted);
 }
@@ -167,7 +167,7 @@ function hasChecksum({ epoch, isPlain }: EpochFile): boolean {
 export function historyOf(findings: HistoryFindings, had: Zxid): HistoryVerdict {
   const { histories, snapshotEpoch } = findings;
   const lastEpochOf = ({ history }: StoredHistory) => history.at(-1)?.epoch ?? 0;
-  // A file that knows of more txns is of other data. One that ends a decision too early was set back.
+  // A file that knows of more txns belongs to other data. One that ends a decision too early was set back.
   const [hidden, copy] = histories.map(({ content }) =>
     typeof content === "string" || content.committed > had ||
       (content.history.length > 0 && snapshotEpoch >= lastEpochOf(content) + epochsAhead)
@@ -197,7 +197,7 @@ export function historyOf(findings: HistoryFindings, had: Zxid): HistoryVerdict 
     return { stored: noHistory, problem: isDamaged ? problem : null, isLost: false, isCopied: false };
   }
   const history = [{ epoch: snapshotEpoch, fingerprint: null, follows: 0, isGap: true } as const];
-  // It cannot tell which txns were committed. But a history without its last epoch must not replace them.
+  // The committed txns are unknown here. But a history that lacks the last epoch must not replace them.
   const committed = makeZxid(epochOf(had), 0);
   return { stored: { ...noHistory, history, committed }, problem, isLost: true, isCopied: false };
 }
@@ -278,7 +278,7 @@ function epochsOf({ dirs, epochFiles, marker }: Findings, zxid: Zxid) {
   const acceptedEpoch = Math.max(accepted ?? 0, oldest);
   const isCurrentKnown = hasNoFiles || current !== null || oldest === accepted;
   return {
-    // With too late an epoch a server only waits for more voters.
+    // An epoch that is too high is safe: the server only waits for more voters.
     currentEpoch: isCurrentKnown ? oldest : acceptedEpoch,
     acceptedEpoch,
     isCurrentKnown,

@@ -14,7 +14,7 @@ import { overwriting, readingText } from "../small_files.ts";
 import { findingPurgeable, type PurgeRules } from "./purge.ts";
 import type { DiskWork } from "../disk_work.ts";
 
-/** The start itself comes first. */
+/** A short delay, so that the server finishes starting first. */
 const soonMs = 2_000;
 const graceMs = 3_600_000;
 
@@ -47,7 +47,7 @@ export function* planningFirstPurge(
 /** @returns The time in the file, in ms since 1970. If it has none, one is written. */
 function* findingEndOfGrace(dirs: DataDirs, nowMs: number): DiskWork<number> {
   const path = joinPath(parentOf(dirs.snapshots), ".zoon.purge");
-  // The format's version, and the time.
+  // The file holds the version of its format, and the time.
   const [, stored] = /^1 (\d+)\n/.exec((yield* readingText(path)) ?? "") ?? [];
   if (stored !== undefined) return Number(stored);
   const endMs = Math.round(nowMs + graceMs);

@@ -15,7 +15,7 @@ const fsyncEveryBytes = 16 * 1024 * 1024;
 export interface ReceivedSnapshotOptions extends SnapshotSource, SnapshotTarget {
   readonly disk: AsyncDisk;
   readonly queue: DiskQueue;
-  /** If more bytes wait for the disk, the file is given up: see {@link ReceivedSnapshot.isDiscarded}. */
+  /** The file is discarded if more bytes wait for the disk: see {@link ReceivedSnapshot.isDiscarded}. */
   readonly budget: Pick<MemoryBudget, "logQueueBytesMax">;
 }
 

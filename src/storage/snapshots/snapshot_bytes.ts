@@ -11,7 +11,7 @@ import { digestPartBytes, lastZxidPartBytes, snapshotHeader } from "./snapshot_f
  */
 const chunkBytes = 64 * 1024;
 
-/** What the bytes of a snapshot are made of. */
+/** The tree and the settings from which a snapshot is made. */
 export interface SnapshotSource {
   readonly tree: DataTree;
   /** Write the part `last zxid`, which exists since 3.9 (`serializeLastProcessedZxid.enabled`). */

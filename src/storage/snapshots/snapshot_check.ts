@@ -27,7 +27,7 @@ export interface SnapshotSummary {
   readonly newestChangeMs: number;
 }
 
-/** A longer path, ACL or data, in bytes, is taken for damage. */
+/** A path, ACL or data that is longer than this, in bytes, counts as damage. */
 const fieldBytesMax = 256 * 1024 * 1024;
 const ownerRules = { extendedTypes: true, emulate353Ttl: false };
 
@@ -96,7 +96,7 @@ export class SnapshotCheck {
     this.#input.use(5);
     const end = this.#input.readEnd();
     const digest = end.digest?.version === digestVersion ? end.digest : null;
-    // Zxid 0: there was no txn since the server's start. Then there is no digest, but the snapshot is exact.
+    // Zxid 0 means no txn since the server's start. Then there is no digest, but the snapshot is exact.
     const agrees = digest === null ? null : digest.zxid === 0 || digest.digest === this.#digest.value;
     const zxid = Math.max(end.lastZxid ?? digest?.zxid ?? 0, this.#found.zxid);
     return { ...this.#found, zxid, isExact: this.#lacksAcl ? false : agrees };

@@ -37,7 +37,7 @@ const others: readonly (readonly [at: number, bytes: string, what: string])[] = 
   [0, "ZKSN", "it is a snapshot"],
 ];
 
-/** @returns What `bytes[start, end)` begins, if it is a known file of another kind. */
+/** @returns The format of the file that begins with `bytes[start, end)`, if it is another known one. */
 export function otherFormat(bytes: Uint8Array, start: number, end: number): string | undefined {
   return others.find(([at, text]) => has(bytes.subarray(start, end), at, text))?.[2];
 }

@@ -4,7 +4,7 @@ import { FileWindow } from "../file_window.ts";
 
 /** `82 SNAPPY 00`, version and compatible version: xerial's stream around snappy blocks. */
 const headerBytes = 16;
-/** A larger block, before or after decompression, is taken for damage. Java writes blocks of 32 KiB. */
+/** A block that is larger, packed or unpacked, counts as damage. Java writes blocks of 32 KiB. */
 const blockBytesMax = 64 * 1024 * 1024;
 
 /** Decompresses a snappy stream: a header, then blocks of `int length + raw snappy`. */

@@ -5,7 +5,7 @@ import type { DatedFile } from "../file_names.ts";
 interface UnusableSnapshot {
   readonly file: DatedFile;
   readonly reason: string;
-  /** It lacks its end, like a file that was still being written. */
+  /** True if the snapshot lacks its end, like a file that was still being written. */
   readonly isCut: boolean;
   /** The newest replayed txn that is older than the snapshot; -1 for none. */
   before: Zxid;
@@ -24,7 +24,7 @@ interface UnusableSnapshot {
  * class checks that replay reached each unusable snapshot.
  */
 export class UnusableSnapshots {
-  /** Newest first. */
+  /** The unusable snapshots, newest first. */
   readonly #snapshots: UnusableSnapshot[] = [];
 
   /** Adds a snapshot. Call it for the newest first. */
