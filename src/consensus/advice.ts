@@ -23,7 +23,7 @@ export interface Step {
     | "recover quorum"
     /** Add it to the list of members. */
     | "add"
-    /** Nothing: the servers go on by themselves. */
+    /** No action is needed: the servers recover by themselves. */
     | "wait";
   readonly servers: readonly ServerId[];
 }
@@ -31,20 +31,20 @@ export interface Step {
 export interface Advice {
   readonly cause:
     | "missing servers"
-    /** A majority of the voters is empty, and begins soon. */
+    /** A majority of the voters is empty, and will soon start a new ensemble. */
     | "new ensemble"
-    /** All voters are there, and none has all that was committed. */
+    /** All voters are connected, and none has every committed txn. */
     | "lost data"
     | "other history"
     /** A leader does not list this server. */
     | "not a member"
-    /** An operator has let others go on without this server. */
+    /** An operator has let the other servers continue without this server. */
     | "left behind"
     | "election";
   /** The voters that are missing, or the servers with another history or list. */
   readonly about: readonly ServerId[];
   readonly next: Step;
-  /** Instead of {@link next}, if the missing servers are lost for good. */
+  /** The step that replaces {@link next} if the missing servers are lost for good. */
   readonly ifLost?: Step;
 }
 
@@ -53,7 +53,7 @@ const wait: Step = { action: "wait", servers: [] };
 /** The rules of `eligibility.ts` that the advice depends on. */
 export interface Rules {
   refuses(vote: Notification): boolean;
-  /** True if this server is a candidate in a new ensemble, and nobody has told of earlier data. */
+  /** True if this server is a candidate in a new ensemble, and no server has reported earlier data. */
   readonly isBootstrapping: boolean;
   /** True if this server would begin a new ensemble with the senders of these votes. */
   areAllNew(votes: ReadonlyMap<ServerId, Notification>): boolean;
@@ -126,7 +126,7 @@ function adviseBeside(
   isUnlisted: boolean,
 ): Advice {
   const takes = (own: DataSummary) => other === undefined ? isUnlisted : !lacksCommitted(other, own);
-  // What cannot be read may be given up by `initialize`.
+  // With `initialize`, an operator may give up the txns that cannot be read.
   const readable = { ...data, committed: Math.min(data.committed, data.zxid) };
   const action = takes(data) && isUnlisted
     ? "add"
@@ -140,7 +140,7 @@ function adviseBeside(
 
 type Voter = DataSummary & { readonly id: ServerId; readonly mayLead: boolean };
 
-/** @returns How these voters go on with the most data that they have. */
+/** @returns The step by which these voters continue with as much data as possible. */
 function decide(voters: readonly Voter[], isQuorum: boolean): Step {
   const on = (action: Step["action"], some: readonly Voter[]) =>
     some.length === 0 ? wait : { action, servers: some.map(({ id }) => id) };
@@ -150,7 +150,7 @@ function decide(voters: readonly Voter[], isQuorum: boolean): Step {
   if (!isQuorum) return best.zxid > 0 ? on("recover quorum", [best]) : wait;
   const whole = candidates.filter(({ state }) => state === "whole");
   const rivalsOf = (one: Voter) => whole.filter((other) => !hasAllTxns(one, other));
-  // Of two histories, that one counts which more servers can take.
+  // Of two histories, prefer the one that more servers can accept.
   const fewest = Math.min(...whole.map((one) => rivalsOf(one).length));
   const chosen = bestOf(whole.filter((one) => rivalsOf(one).length === fewest));
   const rivals = chosen === undefined

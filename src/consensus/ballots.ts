@@ -16,11 +16,11 @@ export type Votes = ReadonlyMap<ServerId, Notification>;
 export interface Ballots {
   /** The votes of the voters without a leader. A new server has none until its leader is established. */
   readonly cast: Votes;
-  /** The voters that have not told what data there is. */
+  /** The voters whose votes have not shown what data exists. */
   readonly absent: readonly ServerId[];
-  /** One of them has weight. The others elect nobody, so nobody waits for them. */
+  /** True if an absent voter has weight. Voters without weight elect nobody, so nobody waits for them. */
   readonly isAnyAbsent: boolean;
-  /** The first vote of the latest round in the order of data. */
+  /** The vote with the best data in the latest round. */
   readonly best: Vote | null;
   /**
    * From then on the votes are certain, monotonic ms. Apache's servers repeat an old vote over a new
@@ -66,14 +66,14 @@ export function ballotsOf({ membership, heard }: ElectionInput, votes: Votes): B
 
 /** The newest txn that an abstaining server had. */
 export interface Had extends Rank {
-  /** It has acknowledged no later one. */
+  /** True if the server has acknowledged no later txn. */
   readonly isExact: boolean;
 }
 
 export function hadOf({ peerEpoch, sender, data }: Pick<Notification, "peerEpoch" | "sender" | "data">): Had {
   const lost = data?.state === "whole" ? undefined : data;
   const max = lost?.isDeclaredNew ? lost.zxid : sender?.acknowledgedMax ?? null;
-  // A new server has only heard of its `hadAtLeast`.
+  // A new server never had the txn `hadAtLeast`: it has only heard of it.
   return { peerEpoch, zxid: sender?.isNew ? 0 : max ?? lost?.hadAtLeast ?? 0, isExact: max !== null };
 }
 

@@ -148,7 +148,7 @@ class Tally {
   /** The newest zxid each voter has acked, in the order of the quorum's voters. */
   readonly #acked: Zxid[];
 
-  /** @param known Has earlier acks of the same voters. */
+  /** @param known A tally with earlier acks of the same voters. */
   constructor(quorum: Quorum, start: Zxid, known?: Tally) {
     this.#quorum = quorum;
     this.#acked = quorum.voters.map((voter) => known?.ackedBy(voter) ?? start);
@@ -163,7 +163,7 @@ class Tally {
     return at < 0 ? undefined : this.#acked[at];
   }
 
-  /** @returns True if it is news. */
+  /** @returns True if the ack is from a voter, and newer than its last one. */
   onAck(from: ServerId, zxid: Zxid): boolean {
     const voter = this.#quorum.voters.indexOf(from);
     if (voter === -1 || zxid <= this.#acked[voter]) return false;

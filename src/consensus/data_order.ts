@@ -11,7 +11,7 @@ import type { DataSummary } from "../protocol/data_summary.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";
 import { hasAllTxns, lacksCommitted, newestTxnOf } from "./history.ts";
 
-/** The place of some data in the order. A vote is one. */
+/** The rank of a server's data in the election order. Every vote is a rank, too. */
 export interface Rank {
   readonly peerEpoch: number;
   readonly zxid: Zxid;

@@ -60,9 +60,9 @@ export class ElectedLeader {
     }
     const voters = new Set(quorums.flatMap((quorum) => quorum.voters));
     if (state === "LOOKING" && isSameRound) {
-      // A worse vote is from before it heard of this server.
+      // A worse vote was cast before its sender heard of this server.
       if (!beats(notification, this.#vote, (sid) => membership.weightOf(sid))) return false;
-      // The server that it names votes for itself, or for a better one still.
+      // The server named in the vote votes for itself, or for an even better server.
       if (voters.has(leader)) this.#lostVoters.add(leader);
     }
     this.#lostVoters.add(from);

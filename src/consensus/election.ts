@@ -64,7 +64,7 @@ export class Election {
   /** This server is not a candidate and votes for nobody yet, so its vote does not count. */
   #abstains = false;
   #hasVouched = true;
-  /** Its own data at the last result. */
+  /** This server's own data when the last election was decided. */
   #decidedWith: InitialVote | undefined;
   /** Set if the leader moved on within the round that elected it: {@link look} then continues that round. */
   #unfinishedWith: InitialVote | undefined;
@@ -110,7 +110,7 @@ export class Election {
     return this.#round;
   }
 
-  /** The last result; undefined before the first. */
+  /** The result of the last election; undefined before the first. */
   get currentVote(): Vote | undefined {
     return this.#elected?.vote;
   }
@@ -204,7 +204,7 @@ export class Election {
       this.#state !== "LOOKING" && this.#elected !== undefined,
       "an epoch is established under a leader",
     );
-    // It has this leader's data now, so it speaks for itself if that leader names a successor.
+    // This server now has the leader's data, so it can vouch for itself if the leader names a successor.
     this.#hasVouched = true;
     if (!this.#elected.establish(peerEpoch)) return;
     for (const sid of this.#looking.waiting) this.#sendResult(sid);
@@ -216,7 +216,7 @@ export class Election {
     if (this.#initial !== undefined) this.#sendToAll(nowMs);
   }
 
-  /** Tells a voter that this server leads. One that has gone on with another list of members answers. */
+  /** Tells a voter that this server leads. The voter answers if it has moved on to another member list. */
   announce(to: ServerId): void {
     if (this.#state === "LEADING") this.#sendResult(to);
   }
@@ -353,7 +353,7 @@ export class Election {
       this.#propose(vote, nowMs);
     }
     this.#received.set(from, vote);
-    // While it had a leader it ignored this server's vote, so it gets it again.
+    // The sender ignored this server's vote while it had a leader, so send the vote again.
     if (hadLeader && !isLater && !isBetter && !sameVote(vote, this.#heardProposal())) {
       this.#sendProposal(from);
     }
@@ -367,7 +367,7 @@ export class Election {
     if (!this.#initial!.isCandidate) return this.#evaluate(nowMs);
     if (this.#proposal.leader === from) {
       if (leader !== from) {
-        // The candidate votes for a server that this one refuses. One of Apache's does so in each round.
+        // The candidate votes for a server that this one refuses. An Apache server does so in every round.
         if (nowMs < this.#withdrewAtMs + this.#times.notificationMsMin) return this.#evaluate(nowMs);
         this.#withdrewAtMs = nowMs;
       }
@@ -492,7 +492,7 @@ export class Election {
     this.#startVoting(this.#ownVote(), nowMs);
   }
 
-  /** Takes part in the current round, with this vote first. */
+  /** Joins the current round, starting with this vote. */
   #startVoting(vote: Vote, nowMs: number): void {
     this.#abstains = !this.#initial!.isCandidate;
     if (this.#abstains) this.#received.delete(this.#membership.self);
@@ -593,7 +593,7 @@ export class Election {
   }
 }
 
-/** @returns The vote as one of a server that looks in the same round. */
+/** @returns The vote as if it came from a LOOKING server in the same round. */
 function asLooking(vote: Vote): HeardVote {
   return { ...vote, state: "LOOKING", version: 0 };
 }

@@ -13,20 +13,20 @@ import { abstains } from "./vote.ts";
 
 /** Why a server cannot lead now. */
 export type IneligibleReason =
-  /** Its disk is slow, or its process was paused a moment ago. */
+  /** The server's disk is slow, or its process was paused a moment ago. */
   | "sick"
-  /** Its disk has not finished its work, so it has nothing to vote with. */
+  /** The server's disk has not finished its work, so the server has no data to vote with. */
   | "disk busy"
-  /** No quorum could reach it when it last led. */
+  /** No quorum could reach the server when it last led. */
   | "unreachable"
-  /** Its tree differs from that of its last leader, whose snapshot has not arrived yet. */
+  /** The server's tree differs from its last leader's, and that leader's snapshot has not arrived yet. */
   | "wrong tree";
 
 /** What a server knows of itself. */
 export interface Self {
-  /** `hadAtLeast` of an empty server is a txn that it has heard of. */
+  /** For an empty server, `hadAtLeast` is a txn that the server has only heard of. */
   readonly data: DataSummary;
-  /** The zxid of its tree; -1 if its data is damaged, or is missing where `db.autocreate=false`. */
+  /** Zxid of the server's tree; -1 if its data is damaged, or is missing with `db.autocreate=false`. */
   readonly zxid: Zxid;
   /** For damaged data: the newest txn that it can have acknowledged; null if that is unknown. */
   readonly acknowledgedMax: Zxid | null;
@@ -42,27 +42,27 @@ export interface ElectionInput extends Self {
   /** The last leader, if it has fallen silent. Nobody waits for its vote. */
   readonly silentLeader?: ServerId;
   readonly nowMs: number;
-  /** Until then the other voters may be starting together with this one. */
+  /** Until this time the other voters may still be starting together with this server. */
   readonly startEndsMs: number;
-  /** When it stopped serving, or started. */
+  /** When this server started, or stopped serving. */
   readonly idleSinceMs: number;
 }
 
-/** What a member said last. */
+/** The latest vote of a member, and when it arrived. */
 export interface Heard {
   readonly vote: Notification;
-  /** Its last vote for itself in this election. Only that shows the data of an Apache server. */
+  /** The member's last vote for itself in this election. Only this vote shows an Apache server's data. */
   readonly ownVote?: Notification;
   readonly isLinked: boolean;
-  /** It came over the present connection, and since this server has no leader. */
+  /** True if the vote came over the present connection, and after this server last had a leader. */
   readonly isCurrent: boolean;
-  /** When it came. */
+  /** When the vote arrived. */
   readonly atMs: number;
-  /** Since when it is current, with this round and epoch. */
+  /** When the vote became current with this round and epoch. */
   readonly castMs: number;
-  /** Since when the member is in this state and votes for this data, in any round. */
+  /** When the member entered this state and began to vote for this data, in any round. */
   readonly changedMs: number;
-  /** It has been a leader, and has had another history than this server ever since. */
+  /** True if the member has been a leader, and its history has differed from this server's ever since. */
   readonly hasLedOtherHistory: boolean;
 }
 
@@ -143,7 +143,7 @@ export function hasQuorum({ quorums }: ElectionMembership, servers: readonly Ser
   return quorums.every((quorum) => quorum.contains(new Set(servers)));
 }
 
-/** @returns The connected voters that have weight, and whole or damaged data that they tell of. */
+/** @returns The connected voters that have weight and report whole or damaged data. */
 export function dataOfVoters(
   { heard, membership }: ElectionInput,
 ): { vote: Notification; data: DataSummary }[] {

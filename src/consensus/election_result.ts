@@ -7,9 +7,9 @@ import { type ElectionInput, type Heard, otherVoters } from "./election_input.ts
 
 export interface ElectionResult {
   readonly winner: ServerId;
-  /** Those that had voted for it when it won, itself included. */
+  /** The voters that had voted for the winner when it won, including the winner. */
   readonly voters: readonly ServerId[];
-  /** What put it ahead of the next best candidate; "default" if there was none. */
+  /** What put the winner ahead of the next best candidate; "default" if there was no other. */
   readonly decidedBy: "epoch" | "zxid" | "id" | "default";
 }
 

@@ -46,18 +46,18 @@ export type Candidacy =
   | "lacks data"
   /** Rule 4: a candidate with an empty disk. */
   | "bootstraps"
-  /** Rule 5: it takes a snapshot of the next leader. A leader steps down for that. */
+  /** Rule 5: the server takes a snapshot from the next leader. A leader steps down to do so. */
   | "forfeits"
-  /** Rule 6: it keeps its files. */
+  /** Rule 6: the server keeps its files. */
   | "diverged"
-  /** Rule 7: it votes as its data allows, and cannot win. A leader steps down. */
+  /** Rule 7: the server votes as its data allows, and cannot win. A leader steps down. */
   | "left behind"
   /** Rule 8. */
   | "ineligible"
   /** Rule 8: a candidate although it cannot lead well. */
   | "last resort";
 
-/** The part of an answer that the next one in the same search for a leader builds on. */
+/** The state that one eligibility decision passes to the next, within one search for a leader. */
 export interface Progress {
   readonly candidacy: Candidacy;
   /** When the wait of rule 4 or 8 began; Infinity before. Connections that come and go do not change it. */
@@ -71,21 +71,21 @@ export interface Eligibility extends Progress {
   readonly own: OwnVote;
   /** The current votes of the others, as the election may count them. A candidate may adopt each of them. */
   readonly votes: Votes;
-  /** If it is not a candidate: the one vote that it may cast now, or null. */
+  /** If this server is not a candidate: the one vote that it may cast now, or null. */
   readonly votesFor: Vote | null;
-  /** When a wait ends, so that the answer changes without news; Infinity for never. */
+  /** When the next wait ends, which changes the result without new input; Infinity for never. */
   readonly dueMs: number;
   advice(): Advice;
-  /** If it is empty: the highest zxid of any other server, which it must remember and tell others. Else 0. */
+  /** The highest zxid of any other server, which an empty server must store and report. 0 if not empty. */
   readonly highestZxidSeen: Zxid;
 }
 
 export interface OwnVote extends InitialVote {
-  /** What it tells of its data instead of a zxid. */
+  /** What this server reports about its data instead of a zxid. */
   readonly sender?: SenderData;
 }
 
-/** The one function. It changes nothing, and reads no clock. */
+/** Applies all the rules. This function changes nothing, and reads no clock. */
 export function eligibilityOf(input: ElectionInput, last: Progress): Eligibility {
   const first = candidacyOf(input);
   const accepted = acceptedVotes(input, first);
@@ -154,7 +154,7 @@ function assertInvariants(
   assert(dueMs > nowMs, "a wait ends in the future");
 }
 
-// Is it a candidate?
+// Is this server a candidate?
 
 function candidacyOf(input: ElectionInput): Candidacy {
   const { data, state } = input;
@@ -202,7 +202,7 @@ function isDiverged({ data, heard, nowMs }: ElectionInput): boolean {
   );
 }
 
-/** Rules 4 and 8: it becomes a candidate after a wait, and stays one until the search ends. */
+/** Rules 4 and 8: this server becomes a candidate after a wait, and stays one until the search ends. */
 function afterWaiting(
   input: ElectionInput,
   candidacy: Candidacy,
@@ -234,7 +234,7 @@ function afterWaiting(
     : { ...unchanged, candidacy: next, waitsSinceMs };
 }
 
-/** Rule 4: this server and the voters that are there are empty, and a quorum. */
+/** Rule 4: true if this server and the voters that are present are all empty, and form a quorum. */
 function areAllNew(input: ElectionInput, ballots: Ballots): boolean {
   const { data, zxid, membership } = input;
   const others = [...ballots.cast].filter(([voter]) => membership.weightOf(voter) > 0).map(([, vote]) =>
@@ -326,9 +326,9 @@ export function demandOf(data: DataSummary, candidacy: Candidacy): DataSummary {
   return withholdsData(candidacy) ? allCommitted(data) : data;
 }
 
-// Whom may it vote for?
+// Which server may this server vote for?
 
-/** A refused vote for a candidate becomes an abstention. One for a leader is left out. */
+/** A refused vote for a candidate becomes an abstention. A refused vote for a leader is left out. */
 function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
   const votes = new Map<ServerId, Notification>();
   for (const [server, { vote, isCurrent }] of input.heard) {
@@ -342,7 +342,7 @@ function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
   return votes;
 }
 
-/** Rule 2: while it waits, it counts no vote for a server that it has not heard itself. */
+/** Rule 2: while this server waits, it counts no vote for a server that it has not heard from itself. */
 function isSecondHand(
   { membership, heard, nowMs, startEndsMs }: ElectionInput,
   { state, leader }: Notification,

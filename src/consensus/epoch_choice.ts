@@ -43,7 +43,7 @@ export class EpochChoice {
     return this.#newestAhead;
   }
 
-  /** A voter told the epoch that it has accepted. @returns False if this leadership cannot go beyond it. */
+  /** A voter reported its accepted epoch. @returns False if this leadership cannot go beyond that epoch. */
   onVoter(voter: ServerId, acceptedEpoch: number): boolean {
     if (acceptedEpoch < this.#max) {
       this.#epoch = Math.max(this.#epoch, acceptedEpoch + 1);

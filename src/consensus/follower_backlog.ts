@@ -34,7 +34,7 @@ export class FollowerBacklog {
   /** Bytes proposed since the connection began. */
   #sent = 0;
   #newest: Zxid = 0;
-  /** Values of {@link #newest} and {@link #sent}, oldest first. */
+  /** Samples of {@link #newest} and {@link #sent}, oldest first. */
   readonly #samples = new Deque<{ readonly zxid: Zxid; readonly sent: number }>();
   #sampled = 0;
   /** `excused <= window.inFlight`. */
@@ -54,7 +54,7 @@ export class FollowerBacklog {
     this.#samples.push({ zxid, sent: this.#sent });
   }
 
-  /** It acked everything up to `zxid`. */
+  /** The follower acked everything up to `zxid`. */
   onAck(zxid: Zxid, nowMs: number): void {
     const window = this.#window;
     const before = this.#sent - window.inFlight;
@@ -67,12 +67,12 @@ export class FollowerBacklog {
     this.#excused = Math.min(Math.max(0, this.#excused - (acked - before) / 2), window.inFlight);
   }
 
-  /** Nobody waits for what it lacks now. */
+  /** From now on, no write waits for the proposals that the follower lacks at present. */
   excuseAll(): void {
     this.#excused = this.#window.inFlight;
   }
 
-  /** @param silentMs For how long it has made no progress. */
+  /** @param silentMs How long the follower has made no progress. */
   isFull(nowMs: number, silentMs: number): boolean {
     const { inFlight, limit } = this.#window;
     if (inFlight - this.#excused < limit) return false;

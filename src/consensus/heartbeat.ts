@@ -17,12 +17,12 @@
 import { timeouts } from "../base/timeouts.ts";
 
 const heartbeatsPerTimeout = 5;
-/** What each of these costs on a busy machine, ms. */
+/** Time to handle one ephemeral or one watch event on a busy machine, ms. */
 export const workMsOf = { ephemeral: 0.04, watchEvent: 0.002 } as const;
 /** The timeout is at least this multiple of the longest recent work. */
 const workFactor = 3;
 
-/** In a heartbeat: only `syncLimit` holds. */
+/** The timeout in a heartbeat that sets no limit: only `syncLimit` applies. */
 export const noTimeout = 0;
 
 export class Heartbeat {

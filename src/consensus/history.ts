@@ -37,7 +37,7 @@ import { counterOf, epochOf, type Zxid } from "../protocol/zxid.ts";
  */
 export const epochsAhead = 1000;
 
-/** A history and its newest txn: all that the question needs of the other server. */
+/** A history and its newest txn: all that a comparison needs to know about the other server. */
 export type HistoryUpTo = Pick<DataSummary, "history" | "zxid">;
 
 export type Answer =
@@ -55,7 +55,7 @@ export function answerOf(own: DataSummary, other: HistoryUpTo): Answer {
   const replacesIf = (isSo: boolean) => isSo ? "replaces" : "lacks";
   const unused = unusedDecision({ history: own.history, zxid: own.hadAtLeast });
   if (unused !== undefined && !has(other.history, unused)) {
-    // One backup gives each server another epoch, if their old files differ.
+    // The same backup gives servers different epochs if their old files differ.
     const isTwin = (entry: HistoryEntry) =>
       entry.fingerprint === unused.fingerprint && !has(own.history, entry);
     if (other.history.some(isTwin)) return "replaces";
@@ -119,7 +119,7 @@ export function lacksDecision(history: History, other: History): boolean {
   );
 }
 
-/** @param history Says which txn `zxid` is, as another history may use the same epochs. */
+/** @param history Identifies the txn that `zxid` means, as another history may use the same epochs. */
 function contains(other: HistoryUpTo, history: History, zxid: Zxid): boolean {
   for (const { epoch, fingerprint } of history.toReversed()) {
     const otherFingerprint = other.history.find((entry) => entry.epoch === epoch)?.fingerprint ?? null;

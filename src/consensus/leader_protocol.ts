@@ -39,9 +39,9 @@ export class LeaderProtocol {
   readonly #options: LeaderProtocolOptions;
   readonly #effects: LeaderProtocolEffects;
   readonly #learners: LearnerConnections;
-  /** W1. */
+  /** Chooses the new epoch during W1. */
   readonly #choice: EpochChoice;
-  /** Voters of W2 and W3. */
+  /** The voters that have acked in W2 and in W3. */
   readonly #accepted = new Set<ServerId>();
   readonly #synced = new Set<ServerId>();
   #quorums: readonly Quorum[];
@@ -49,7 +49,7 @@ export class LeaderProtocol {
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
   /** The leader counts in W2 and W3 only when its epoch file is written. */
   #isWriting = false;
-  /** Learners hear of the epoch only then. Otherwise a winner with a full disk would use it up. */
+  /** Learners hear of the epoch only once it is staged, or a winner with a full disk would use it up. */
   #isEpochStaged = false;
   /** When the current step has to be done; in broadcast: when the quorum is checked next. */
   #dueMs: number;
@@ -57,7 +57,7 @@ export class LeaderProtocol {
   /** The newest zxid on this server's own disk at the last PING, and when it was first seen there. */
   #ownZxid: Zxid = -1;
   #ownZxidMs = 0;
-  /** When each follower was last heard that has left since. Bound: the voters. */
+  /** When each follower that has since left was last heard. Bound: the number of voters. */
   readonly #leftMs = new Map<ServerId, number>();
   #isOver = false;
 
@@ -119,7 +119,7 @@ export class LeaderProtocol {
       .sort(([, one], [, other]) => other - one);
     const heard = new Set([this.#options.self]);
     let sinceMs = nowMs;
-    // All together may be no quorum, if a membership was proposed whose voters have not come yet.
+    // Even all of them may not be a quorum, if the voters of a proposed membership have not connected yet.
     for (const [server, heardMs] of newestFirst) {
       if (this.#isQuorum(heard)) break;
       heard.add(server);
@@ -128,7 +128,7 @@ export class LeaderProtocol {
     return sinceMs;
   }
 
-  /** Begins. An ensemble of one member is its own quorum. */
+  /** Starts the leadership. An ensemble of one member is its own quorum. */
   start(nowMs: number): void {
     this.#maybeChooseEpoch(nowMs);
   }
@@ -240,7 +240,7 @@ export class LeaderProtocol {
     this.#maybeBeginEpoch(nowMs);
   }
 
-  /** Counter 0 is no txn: it marks that an epoch started. */
+  /** A zxid with counter 0 is not a txn: it marks the start of an epoch. */
   #isAhead(zxid: Zxid, currentEpoch: number): boolean {
     const { currentEpoch: own, lastZxid } = this.#options;
     return currentEpoch > own || (currentEpoch === own && zxid > lastZxid && counterOf(zxid) !== 0);
@@ -328,7 +328,7 @@ export class LeaderProtocol {
 
   #checkSilence(learner: LearnerProgress, nowMs: number): void {
     if (learner.phase === "queued") {
-      // It gets nothing, so it has nothing to answer.
+      // A queued learner is sent nothing, so it has nothing to answer.
       learner.heardMs = nowMs;
       this.#maybeSynchronize(learner, nowMs);
     }
@@ -484,7 +484,7 @@ export class LeaderProtocol {
 
   #sendUpToDate(learner: LearnerProgress, nowMs: number): void {
     assert(this.#phase === "broadcast", "a learner serves only under a leader that serves");
-    // It had nothing to answer while it waited for the others.
+    // The learner had nothing to answer while it waited for the others.
     this.onHeard(learner, nowMs);
     learner.phase = "broadcast";
     this.#effects.sendUpToDate(learner);
@@ -548,7 +548,7 @@ export class LeaderProtocol {
     }
   }
 
-  /** The next leadership of this server is to begin above `epoch`. */
+  /** Makes the next leadership of this server begin above `epoch`. */
   #acceptUpTo(epoch: number): void {
     const next = this.#choice.toAcceptFor(epoch);
     if (next !== undefined) this.#effects.skipToEpoch(next);
@@ -560,7 +560,7 @@ export class LeaderProtocol {
     this.#onTurnFree(learner);
   }
 
-  /** @returns False if it was removed before. */
+  /** @returns False if the learner was already removed. */
   #remove(learner: LearnerProgress): boolean {
     if (learner.phase === "broadcast" && this.#votes(learner)) {
       this.#leftMs.set(learner.serverId, learner.heardMs);

@@ -8,12 +8,12 @@ import type { LearnerProgress } from "./learner_progress.ts";
 
 export interface LeaderProtocolOptions {
   readonly self: ServerId;
-  /** From the two epoch files. */
+  /** The epochs in the two epoch files. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** Newest zxid in the log. All txns up to it are durable and applied. */
   readonly lastZxid: Zxid;
-  /** Of the committed configuration first, then of the last seen one if that is newer. */
+  /** The quorum of the committed configuration, then that of the last seen one if it is newer. */
   readonly quorums: readonly Quorum[];
   readonly tickMs: number;
   readonly initLimitTicks: number;
@@ -36,14 +36,14 @@ export interface LeaderProtocolOptions {
   isUnapplied(zxid: Zxid): boolean;
 }
 
-/** What a learner's first packet says, and what its leader knows besides. */
+/** The content of a learner's first packet, and what the leader knows about that learner. */
 export interface LearnerIntroduction {
   readonly serverId: ServerId;
   readonly isObserver: boolean;
   readonly isApache: boolean;
   readonly acceptedEpoch: number;
   readonly configVersion: Zxid;
-  /** True if it would lose an election against this leader. */
+  /** True if the learner would lose an election against this leader. */
   readonly isBehind: boolean;
 }
 

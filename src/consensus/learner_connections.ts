@@ -24,7 +24,7 @@ export class LearnerConnections {
     this.#votes = votes;
   }
 
-  /** A copy: learners may be removed meanwhile. */
+  /** @returns A copy of the list, since learners may be removed while the caller iterates. */
   all(): LearnerProgress[] {
     return [...this.#learners.values()];
   }
@@ -33,7 +33,7 @@ export class LearnerConnections {
     this.#learners.set(learner.link, learner);
   }
 
-  /** @returns False if it was removed before. */
+  /** @returns False if the learner was already removed. */
   remove(learner: LearnerProgress): boolean {
     return this.#learners.delete(learner.link);
   }
@@ -80,7 +80,7 @@ export class LearnerConnections {
     if (this.#votes(learner)) return true;
     const others = this.all().filter((one) => one.phase === "syncing" && !this.#votes(one));
     const snapshots = others.filter((one) => one.isSentSnapshot).length;
-    // Whether this one needs a snapshot shows only when its zxid is looked up in the log.
+    // Whether this learner needs a snapshot is known only once its zxid is looked up in the log.
     if (snapshots >= this.#options.concurrentSnapshotSyncsMax) return false;
     if (others.length - snapshots >= this.#options.concurrentDiffSyncsMax) return false;
     if (learner.isMember) return true;

@@ -14,51 +14,51 @@ const stoppedInSyncMs = 2000;
  */
 export class LearnerProgress {
   readonly link: LinkId;
-  /** Known from its first packet on. */
+  /** The learner's server id, known from its first packet on. */
   serverId: ServerId = -1;
-  /** It sent OBSERVERINFO: it gets committed txns and never acks them. */
+  /** True if the learner sent OBSERVERINFO: it gets committed txns and never acks them. */
   isObserver = false;
-  /** Its first packet lacks Zoon's fields. docs/internals/wire.md says how such a learner is treated. */
+  /** True if the first packet lacks Zoon's fields. docs/internals/wire.md covers such learners. */
   isApache = false;
-  /** It has sent SICK. Such a follower bounds its own queue, and applies txns without its disk. */
+  /** True if the follower has sent SICK. It then bounds its own queue, and applies txns without its disk. */
   isSick = false;
   phase:
-    /** The leader waits for its first packet. */
+    /** The leader waits for the learner's first packet. */
     | "hello"
-    /** It waits for LEADERINFO: there is no epoch yet. */
+    /** The learner waits for LEADERINFO: there is no epoch yet. */
     | "waitEpoch"
-    /** The leader waits for its ACKEPOCH. */
+    /** The leader waits for the learner's ACKEPOCH. */
     | "ackEpoch"
-    /** It accepted the epoch, and waits because an older connection of the same server is still alive. */
+    /** The learner accepted the epoch, and waits because its older connection is still alive. */
     | "waitReplace"
-    /** It waits until a quorum has accepted the epoch. */
+    /** The learner waits until a quorum has accepted the epoch. */
     | "waitSync"
-    /** It waits for other learners to be synchronized, or for its own txns to be applied by the leader. */
+    /** The learner waits for others to be synchronized, or for the leader to apply the learner's txns. */
     | "queued"
-    /** It is sent what it lacks. The leader waits for its ack of NEWLEADER. */
+    /** The learner is being sent what it lacks. The leader waits for its ack of NEWLEADER. */
     | "syncing"
-    /** It acked NEWLEADER, and waits until a quorum has done so. */
+    /** The learner acked NEWLEADER, and waits until a quorum has done so. */
     | "synced"
-    /** It is up to date and gets every proposal. */
+    /** The learner is up to date and gets every proposal. */
     | "broadcast" = "hello";
-  /** It is sent a snapshot, not just the txns that it lacks. */
+  /** True if the learner is sent a snapshot, not just the txns that it lacks. */
   isSentSnapshot = false;
-  /** About how much of its snapshot has been sent; 1 without one. */
+  /** Approximate fraction of the snapshot that has been sent; 1 without a snapshot. */
   snapshotFraction = 1;
   /** True for a member, by the committed or the last seen configuration. */
   isMember = false;
-  /** Newest zxid in its log when it connected. */
+  /** Newest zxid in the learner's log when it connected. */
   zxid: Zxid = 0;
-  /** When its last packet arrived, monotonic ms. */
+  /** When the learner's last packet arrived, monotonic ms. */
   heardMs: number;
-  /** From its last heartbeat; Infinity for none. */
+  /** The timeout in the learner's last heartbeat; Infinity if there is none. */
   heartbeatTimeoutMs = Infinity;
-  /** Until when it counts for the leader's quorum, monotonic ms (Leader.lead, tickOfNextAckDeadline). */
+  /** The learner counts for the quorum until this time, monotonic ms (Leader.lead, tickOfNextAckDeadline). */
   deadlineMs: number;
-  /** PINGs since it is up to date. It answers each one, in order. */
+  /** PINGs sent since the learner became up to date. It answers each one, in order. */
   #pingsSent = 0;
   #pingsAnswered = 0;
-  /** The answer to this PING, or a later one, proves that it still follows. */
+  /** The answer to this PING, or a later one, proves that the learner still follows. */
   #decisivePing = 1;
   /**
    * It owes acks for the proposals from `#awaited` to `#newest` (SyncLimitCheck); for none if `#awaited`
@@ -66,11 +66,11 @@ export class LearnerProgress {
    */
   #awaited: Zxid = 0;
   #newest: Zxid = 0;
-  /** When it last made progress, or began to owe an ack. */
+  /** When the learner last made progress, or began to owe an ack. */
   #progressMs = 0;
-  /** The same, without any time that it is excused. */
+  /** Like `#progressMs`, but not moved forward for time in which the learner is excused. */
   #activeMs = -Infinity;
-  /** One proposal at a time is timed until its ack; 0 for none. */
+  /** The one proposal that is being timed until its ack; 0 if there is none. */
   #timed: Zxid = 0;
   #timedSinceMs = 0;
   #lastAckMs = 0;
@@ -82,12 +82,12 @@ export class LearnerProgress {
     this.deadlineMs = deadlineMs;
   }
 
-  /** It has not accepted the epoch yet, so it does not replace an older connection of the same server. */
+  /** True until the learner accepts the epoch. Until then it does not replace its older connection. */
   get isIntroducing(): boolean {
     return this.phase === "hello" || this.phase === "waitEpoch" || this.phase === "ackEpoch";
   }
 
-  /** It was sent a proposal. Those from before it was up to date may be covered by its ack of NEWLEADER. */
+  /** A proposal was sent. The ack of NEWLEADER may cover those sent before the learner was up to date. */
   onProposal(zxid: Zxid, bytes: number, nowMs: number): void {
     this.#backlog.onProposal(zxid, bytes, nowMs);
     if (this.phase !== "broadcast") return this.#backlog.excuseAll();
@@ -98,7 +98,7 @@ export class LearnerProgress {
     this.#progressMs = this.#activeMs = nowMs;
   }
 
-  /** It acked everything up to `zxid`. */
+  /** The learner acked everything up to `zxid`. */
   onAck(zxid: Zxid, nowMs: number): void {
     this.#backlog.onAck(zxid, nowMs);
     this.onProgress(nowMs);
@@ -108,14 +108,14 @@ export class LearnerProgress {
     this.#lastAckMs = nowMs - this.#timedSinceMs;
   }
 
-  /** @returns How long its acks take at present, ms; 0 if no recent proposal shows that. */
+  /** @returns How long the learner's acks take at present, ms; 0 if no recent proposal shows that. */
   ackMs(nowMs: number): number {
     const sinceMs = nowMs - this.#timedSinceMs;
     if (this.#timed !== 0) return Math.max(this.#lastAckMs, sinceMs);
     return sinceMs < this.#lastAckMs + timeouts.handOver.lagRememberedMs ? this.#lastAckMs : 0;
   }
 
-  /** A part of a large packet has arrived, here or there: the next ack is late because the link is slow. */
+  /** Part of a large packet has arrived, at either end: the next ack is late because the link is slow. */
   onProgress(nowMs: number): void {
     this.#progressMs = this.#activeMs = nowMs;
   }
@@ -143,12 +143,12 @@ export class LearnerProgress {
     this.#pingsAnswered = Math.min(this.#pingsAnswered + 1, this.#pingsSent);
   }
 
-  /** Only an answer to a PING sent from now on proves that it still follows. */
+  /** Only an answer to a PING sent from now on proves that the learner still follows. */
   beginCheck(): void {
     this.#decisivePing = this.#pingsSent + 1;
   }
 
-  /** True once it has answered a PING that was sent after {@link beginCheck}. */
+  /** True once the learner has answered a PING that was sent after {@link beginCheck}. */
   get isConfirmed(): boolean {
     return this.#pingsAnswered >= this.#decisivePing;
   }
@@ -174,7 +174,7 @@ export class LearnerProgress {
     this.#progressMs += ms;
   }
 
-  /** @returns For how long it has owed an ack without any progress, in ms. */
+  /** @returns How long the learner has owed an ack without any progress, in ms. */
   ackLagMs(nowMs: number): number {
     return this.#awaited === 0 ? 0 : nowMs - this.#progressMs;
   }

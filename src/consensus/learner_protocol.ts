@@ -10,7 +10,7 @@ import { answerOf } from "./history.ts";
 
 export interface LearnerProtocolOptions {
   readonly isObserver: boolean;
-  /** From the two epoch files. */
+  /** The epochs in the two epoch files. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** Newest zxid in the log. All txns up to it are applied. */
@@ -54,7 +54,7 @@ export type LeaveCause =
 /** With this JVM flag an Apache leader sends a snapshot, and never its txn log, which may have a gap. */
 export const snapshotOnlyFlag = "-Dzookeeper.snapshotSizeFactor=-1";
 
-/** What a leader has told of its data, and whether that replaces all data here by a decision. */
+/** What a leader has reported about its data, and whether a decision lets it replace all data here. */
 export interface ToldData {
   readonly data: DataSummary | undefined;
   readonly replaces: boolean;
@@ -99,7 +99,7 @@ export interface LearnerSyncEffects {
   sendAck(zxid: Zxid): void;
 }
 
-/** All else that a learner asks of its host. Calls never call the protocol back. */
+/** Everything else that a learner asks of its host. Calls never call the protocol back. */
 export interface LearnerProtocolEffects {
   /** Sends FOLLOWERINFO or OBSERVERINFO. */
   sendInfo(acceptedEpoch: number): void;
@@ -195,7 +195,7 @@ export class LearnerProtocol {
     return this.#phase === "broadcast";
   }
 
-  /** NEWLEADER is acked. From now on the leader may be silent for syncLimit, before for initLimit. */
+  /** True once NEWLEADER is acked. The leader may then be silent for syncLimit instead of initLimit. */
   get isSynced(): boolean {
     return this.#phase === "upToDate" || this.#phase === "broadcast";
   }
@@ -272,7 +272,7 @@ export class LearnerProtocol {
     this.#phase = "sync";
     // Apache's leader does not count an ack with zxid -1.
     const noZxid = hasVouched ? 0 : -1;
-    // Its own epoch is that of the data that it lacks, and may be later than the leader's.
+    // This server's epoch belongs to the data that it lacks, and may be later than the leader's.
     const dataEpoch = wantsSnapshot ? 0 : currentEpoch;
     this.#sync.sendAckEpoch(wantsSnapshot ? noZxid : lastZxid, isAck ? dataEpoch : -1);
   }
@@ -293,7 +293,7 @@ export class LearnerProtocol {
   }
 
   #onSyncKind(packet: QuorumPacket): void {
-    // All three kinds name a txn of the leader. That is all that is known of one that tells no history.
+    // DIFF, TRUNC and SNAP each name a txn of the leader. Without its history, nothing else is known.
     const isKind = packet.type === PacketType.diff || packet.type === PacketType.trunc ||
       packet.type === PacketType.snap;
     const committed = this.#options.data?.committed ?? -Infinity;
@@ -531,7 +531,7 @@ export class LearnerProtocol {
       return false;
     }
     if (!this.#mayFollow(zxid)) {
-      // During synchronization it would send the same again. A snapshot has no holes.
+      // During synchronization the leader would send the same txns again. A snapshot has no holes.
       const cause = this.#phase === "broadcast" ? "violation" : "needs snapshot";
       this.#leave(`it proposed 0x${zxidToHex(zxid)} after 0x${zxidToHex(this.#lastProposed)}`, cause);
       return false;

@@ -2,7 +2,7 @@ import { timeouts } from "../base/timeouts.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { Vote } from "./vote.ts";
 
-/** Bound of each list. Servers that are not on it ask again by themselves. */
+/** Maximum length of each list. Servers that are not on a list ask again by themselves. */
 const countMax = 256;
 
 /**
@@ -23,7 +23,7 @@ export class LookingServers {
     if (this.#waiting.size < countMax) this.#waiting.add(server);
   }
 
-  /** Nobody waits any more. */
+  /** Forgets all waiting servers. */
   clear(): void {
     this.#waiting.clear();
   }

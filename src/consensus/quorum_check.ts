@@ -25,7 +25,7 @@ export class QuorumCheck {
   #round = 0;
   #isRunning = false;
   #isNextWanted = false;
-  /** What waits for the round that is running, and for the next one. Dropped when the leader steps down. */
+  /** Callbacks that wait for the running round, and for the next. Dropped when the leader steps down. */
   #answers: (() => void)[] = [];
   readonly #nextAnswers: (() => void)[] = [];
 

@@ -14,7 +14,7 @@ import type { CommittedLog, LoggedEntry } from "./committed_log.ts";
 
 /** How a learner is synchronized. */
 export interface SyncPlan {
-  /** It gets the txns that it lacks; it truncates its log first; or it gets the whole tree. */
+  /** DIFF sends the missing txns, TRUNC truncates the learner's log first, SNAP sends the whole tree. */
   readonly how: "DIFF" | "TRUNC" | "SNAP";
   /** Zxid of the packet. TRUNC truncates the log to it. */
   readonly zxid: Zxid;

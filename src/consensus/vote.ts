@@ -20,7 +20,7 @@ export interface Vote {
 export interface HeardVote extends Vote {
   /** State of the sender. */
   readonly state: PeerState;
-  /** Version of the notification; 0 for votes of the own round, where it does not matter. */
+  /** Version of the notification; 0 for votes of this server's round, where it does not matter. */
   readonly version: number;
 }
 
@@ -37,7 +37,7 @@ export function isLaterRound(round: number, than: number): boolean {
   return ahead > 0 ? ahead <= roundLimit / 2 : ahead < -roundLimit / 2;
 }
 
-/** In votes: no leader, and no zxid and epoch, as observers send them. */
+/** Stands for "no leader" in a vote. Observers also send it in place of zxid and epoch. */
 export const nobody: ServerId = longMin;
 
 /**

@@ -37,7 +37,7 @@ export interface VoterTimes extends ElectionTimes {
  * on to the election.
  */
 export class Voter {
-  /** Set from an election that this server wins until the end of that leadership. */
+  /** Why this server won its election. Set until that leadership ends. */
   victory: ElectionResult | undefined;
   readonly #host: VoterHost;
   readonly #election: Election;
@@ -190,7 +190,7 @@ export class Voter {
     if (this.#noteZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.review(nowMs);
   }
 
-  /** Acts on the eligibility. Call it if {@link VoterHost.self} has changed. @param from Has just voted. */
+  /** Acts on the eligibility. Call it if {@link VoterHost.self} changed. @param from Who just voted. */
   review(nowMs: number, from?: ServerId): void {
     const eligibility = this.eligibility(nowMs);
     const { candidacy, votes, votesFor, highestZxidSeen } = eligibility;

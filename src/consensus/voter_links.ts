@@ -25,7 +25,7 @@ export class VoterLinks {
     else this.#links.delete(server);
   }
 
-  /** There are other voters now. */
+  /** Called when the set of voters changes. */
   setVoters(voters: ReadonlySet<ServerId>): void {
     for (const [server, link] of this.#links) {
       if (link === "down" && !voters.has(server)) this.#links.delete(server);
