@@ -12,7 +12,7 @@ const txnWork = 256;
  * would keep everybody's reads waiting until all their ephemerals are deleted.
  */
 export class ApplySlices {
-  /** The other txns are applied from {@link resume} on. */
+  /** True if the remaining txns wait for {@link resume}. */
   isPaused = false;
   readonly #host: ClientHub;
   /** When the slice of this event-loop turn began; null before its first txn. */

@@ -20,9 +20,9 @@ const earlyBytesMax = 2 * limits.electionMessageBytesMax;
 
 /** How a login ended. One of these is called, once. */
 export interface LoginEnd {
-  /** @returns Who owns the connection from now on. */
+  /** @returns The owner of the connection from now on. */
   done(): SocketEvents;
-  /** @param reason Follows the other side's name. */
+  /** @param reason Text that follows the other side's name in a message. */
   failed(reason: string): void;
 }
 
@@ -53,7 +53,7 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
     }
   }
 
-  /** Goes on with what `work` returns, at once if that is no promise. If it throws, the login ends. */
+  /** Continues with the result of `work`, at once unless it is a promise. If it throws, the login ends. */
   protected goOn<T extends object>(work: () => T | Promise<T>, next: (value: T) => void): void {
     const fail = (error: unknown) => this.fail(error instanceof Error ? error.message : String(error));
     let value: T | Promise<T>;
@@ -85,7 +85,7 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
   }
 
   protected abstract onPacket(packet: Packet): void;
-  /** Something else than a packet of a login arrived. */
+  /** Called when something other than a login packet arrives. */
   protected abstract onOther(): void;
 }
 
@@ -134,15 +134,15 @@ const remedy = "which needs quorum.auth.enableSasl=true there";
 
 export interface IncomingLoginRules {
   readonly clock: Clock;
-  /** Without it, a server that fails to log in, or does not try, may go on. */
+  /** If false, a server that fails to log in, or does not try, may continue. */
   readonly isRequired: boolean;
   readonly limitMs: number;
 }
 
-/** Also hears of a login that failed without consequences; {@link LoginEnd.done} follows. */
+/** A {@link LoginEnd} that also hears of a tolerated login failure; {@link LoginEnd.done} follows. */
 export interface IncomingLoginEnd extends LoginEnd {
   tolerated(reason: string): void;
-  /** Instead of an end: the other side has closed without a word, as after a probe of the port. */
+  /** Called instead of an end if the other side closed without sending anything, as a port probe does. */
   left(): void;
 }
 

@@ -46,7 +46,7 @@ export interface MembershipKeeperParts {
  */
 export class MembershipKeeper {
   readonly isChangeable: boolean;
-  /** This server's own line says `0.0.0.0` or the like. It goes on to listen so once it knows its address. */
+  /** True if this server's line has a wildcard host. It stays true once the server learns its address. */
   readonly listensOnAllAddresses: boolean;
   readonly #parts: MembershipKeeperParts;
   readonly #self: ServerId;

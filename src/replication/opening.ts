@@ -29,7 +29,7 @@ export abstract class Opening implements SocketEvents {
   }
 
   onClose(error: Error | null): void {
-    // This may still hand the connection over, if it can do without a login.
+    // onEnd() may still hand the connection over, if no login is needed.
     if (!this.isOver) this.onEnd();
     this.#owner?.onClose(error);
   }

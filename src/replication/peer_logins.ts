@@ -43,7 +43,7 @@ export interface PeerLoginOptions {
   readonly sasl: QuorumSaslConfig;
   /** Limit for a login of another server, ms. */
   readonly limitMs: number;
-  /** @returns The hosts of all members. Who logs in by Kerberos has one of them in its principal. */
+  /** @returns The hosts of all members. The principal of a Kerberos login has one of them. */
   memberHosts(): readonly string[];
 }
 
@@ -61,9 +61,9 @@ export class PeerLogins implements Network {
   readonly #log: LimitedLog;
   readonly #beginContext: (() => GssContext) | undefined;
   readonly #pending = new Set<IncomingLogin>();
-  /** Connections that ended since no login succeeded. */
+  /** Number of connections that ended because no login succeeded. */
   refusedCount = 0;
-  /** Addresses of servers that failed to log in and may go on: each is logged once. */
+  /** Addresses of servers that failed to log in and may continue. Each is logged once. */
   readonly #tolerated = new Set<string>();
 
   /** @throws {GssError} If there is no key for logins by Kerberos. */
@@ -147,7 +147,7 @@ export class PeerLogins implements Network {
     const { logsIn } = this.#options.sasl;
     const endMs = clock.monotonicMs() + timeoutMs;
     const login = Promise.withResolvers<void>();
-    // It may fail before somebody waits for it.
+    // The login may fail before anybody awaits it.
     login.promise.catch(() => {});
     const socket = await network.dial(host, port, timeoutMs, (socket) => {
       if (!greet(socket)) {

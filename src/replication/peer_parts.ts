@@ -21,7 +21,7 @@ export interface PeerParts extends RoleParts {
   readonly self: ServerId;
   readonly database: Database;
   readonly clock: Clock;
-  /** Of the committed membership. */
+  /** Version of the committed membership. */
   readonly configVersion: Zxid;
   readonly tickMs: number;
   readonly initLimitTicks: number;

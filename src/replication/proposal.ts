@@ -15,7 +15,7 @@ export class Proposal implements LoggedEntry {
   readonly bytes: Uint8Array;
   readonly start: number;
   readonly end: number;
-  /** Who waits for it in this process. */
+  /** The client in this process that waits for the txn. */
   readonly client: SessionClaimant | null;
   /** The client's request; null for a connect request. */
   readonly request: ClientRequest | null;

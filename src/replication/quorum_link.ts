@@ -28,9 +28,9 @@ import type { EventLoopTurn } from "../serving/event_loop_turn.ts";
 import type { TreeSnapshotCursor } from "../tree/tree_snapshot.ts";
 
 export interface QuorumLinkHost {
-  /** Bytes of one packet's data (`jute.maxbuffer`, `jute.maxbuffer.extrasize`). */
+  /** Maximum bytes of one packet's data (`jute.maxbuffer`, `jute.maxbuffer.extrasize`). */
   readonly fieldBytesMax: number;
-  /** The same for servers that do not tell theirs, as Apache's. */
+  /** The limit assumed for servers that do not report theirs, such as Apache's. */
   readonly apacheFieldBytesMax: number;
   readonly budget: MemoryBudget;
   readonly turn: Pick<EventLoopTurn, "begin" | "onLinkOutput">;
@@ -83,10 +83,10 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   readonly socket: Socket;
   /** Id of the other server; -1 while unknown. */
   peer = -1;
-  /** Bytes of the largest data that this server reads, and the other one. */
+  /** Maximum bytes of data that this server reads, and that the other server reads. */
   readonly fieldBytesMax: number;
   peerFieldBytesMax: number;
-  /** What the other side told in LEADERINFO. Null unless it is one of Zoon's leaders. */
+  /** What the other side sent in LEADERINFO. Null unless it is a Zoon leader. */
   leaderInfo: LeaderInfo | null = null;
   readonly #host: QuorumLinkHost;
   readonly #trace: Trace | undefined;
@@ -147,7 +147,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     return `${this.socket.remoteAddress}:${this.socket.remotePort}`;
   }
 
-  /** Sets who handles packets. Those that arrived before are handled at once. */
+  /** Sets the handler of packets. Packets that arrived earlier are handled at once. */
   setOwner(owner: QuorumLinkOwner): void {
     this.#owner = owner;
     for (const bytes of this.#early.splice(0)) {

@@ -18,7 +18,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
   #isClosed = false;
   /** The network has not taken all of the last message. */
   #isStalled = false;
-  /** The newest message since then. Older ones are obsolete. */
+  /** The newest message that waits for the network. Older ones are obsolete. */
   #next: Uint8Array | null = null;
 
   /** @param bytesMax Limit of an incoming message. */
@@ -74,7 +74,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
 export interface IncomingOwner {
   /** The handshake arrived, or never will. */
   done(): void;
-  /** @returns Who owns the connection from now on. */
+  /** @returns The owner of the connection from now on. */
   introduced(handshake: Handshake): SocketEvents;
   refused(reason: string): void;
 }

@@ -18,7 +18,7 @@ export interface ElectionListenersParts {
   readonly log: Logger;
   /** Attempts to open the port, one a second; 0 means no limit (`electionPortBindRetry`). */
   readonly bindAttempts: number;
-  /** Called for each connection. @returns Who handles its events. */
+  /** Called for each connection. @returns The handler of its events. */
   accept(socket: Socket): SocketEvents;
 }
 
@@ -28,7 +28,7 @@ export interface ElectionListenersParts {
  */
 export class ElectionListeners {
   readonly #parts: ElectionListenersParts;
-  /** By host and port, as they were asked for. */
+  /** The listeners, by the host and port that were requested. */
   readonly #listeners = new Map<string, Listener>();
   /** Number of {@link listen} calls: a later one ends the attempts of an earlier one. */
   #calls = 0;

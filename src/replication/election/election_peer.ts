@@ -9,24 +9,24 @@ export class ElectionPeer {
   readonly sid: ServerId;
   link: ElectionLink | null = null;
   linkedAtMs = 0;
-  /** What the election was last told of it. */
+  /** The link state that was last reported to the election. */
   state: "unknown" | "up" | "down" = "unknown";
-  /** The newest message to it, with its length in front. */
+  /** The newest message to this peer, with its length in front. */
   lastMessage: Uint8Array | null = null;
   isConnecting = false;
-  /** This server hung up so that the other one connects. */
+  /** True if this server hung up so that the peer connects instead. */
   awaitsConnection = false;
   /** Attempts to connect since the last good connection. */
   redials = 0;
-  /** The log says that it cannot be reached. */
+  /** True once the log has said that the peer cannot be reached. */
   isReported = false;
   /** A connection over which nothing arrived for too long. */
   silentLink: ElectionLink | null = null;
-  /** Connections in a row that ended soon, and before a message arrived. */
+  /** Number of consecutive connections that closed early, before any message arrived. */
   earlyCloses = 0;
-  /** The last attempt to connect was made because it was silent, not because it closed the connection. */
+  /** True if the last attempt to connect was made because the peer was silent, not because it hung up. */
   wasSilent = false;
-  /** Times in a row that it did not answer. */
+  /** Number of consecutive times that the peer did not answer. */
   #silences = 0;
   #timer: Timer | null = null;
   #silenceTimer: Timer | null = null;
@@ -35,14 +35,14 @@ export class ElectionPeer {
     this.sid = sid;
   }
 
-  /** Replaces the timer of the next attempt to connect, or of the other server's. */
+  /** Replaces the timer for the next attempt to connect, whether by this server or by the peer. */
   setTimer(timer: Timer | null): void {
     this.#timer?.cancel();
     this.#timer = timer;
     this.awaitsConnection = false;
   }
 
-  /** How long it may be silent now. It may have nothing to say, so the time grows. */
+  /** How long the peer may be silent now. It may have nothing to say, so the time grows. */
   get silenceMs(): number {
     return backoffMs(timeouts.electionPort.silence, this.#silences);
   }
@@ -56,20 +56,20 @@ export class ElectionPeer {
     this.#silenceTimer = timer;
   }
 
-  /** It did not answer in time. */
+  /** The peer did not answer in time. */
   onSilent(): void {
     this.#silences++;
     this.silentLink = this.link;
     this.wasSilent = true;
   }
 
-  /** The connection serves: another one may be made at once if it breaks. */
+  /** The connection works, so a new one may be made at once if it breaks. */
   onGoodLink(): void {
     this.redials = 0;
     this.earlyCloses = 0;
   }
 
-  /** It answered, or does not have to. */
+  /** The peer answered, or does not have to. */
   onHeard(): void {
     this.setSilenceTimer(null);
     this.silentLink = null;

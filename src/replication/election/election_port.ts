@@ -192,7 +192,7 @@ export class ElectionPort {
       socket.destroy();
       return null;
     }
-    // It may have restarted with a new address, which this server must know before DNS fails.
+    // The peer may have restarted with a new address, which this server must know before DNS fails.
     for (const { host } of this.#options.addressesOf(sid)) void this.#world.network.resolve?.(host);
     if (sid > this.#options.self) return this.#establish(peer, socket);
     socket.end();
@@ -242,7 +242,7 @@ export class ElectionPort {
   /** Sends the handshake. @returns False if the connection is not needed any more. */
   #sendHandshake(peer: ElectionPeer, socket: Socket): boolean {
     const { self } = this.#options;
-    // If it has connected meanwhile, this connection is superfluous, and a handshake would cut the other one.
+    // If the peer has connected meanwhile, this connection is superfluous: a handshake would cut the other.
     if (this.#closed || (peer.sid > self && peer.link !== null && peer.link !== peer.silentLink)) {
       // Not destroy(): with TLS, the other side would take the reset for a failed handshake.
       socket.end();
@@ -338,7 +338,7 @@ export class ElectionPort {
 
   /** An attempt to connect failed. */
   #onUnreachable(peer: ElectionPeer, reason: string): void {
-    // It connected meanwhile, or was only slow to answer.
+    // The peer connected meanwhile, or was only slow to answer.
     const isGood = peer.link !== null && peer.link !== peer.silentLink;
     if (isGood && (peer.wasSilent || peer.sid > this.#options.self)) return;
     this.#world.log[peer.isReported ? "debug" : "warn"]("Cannot connect to a server for elections", {

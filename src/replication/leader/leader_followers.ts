@@ -11,15 +11,15 @@ import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 /** A voter that is up to date. */
 export interface Follower {
   readonly id: ServerId;
-  /** It keeps up, and enough servers understand a hand-over. */
+  /** True if the follower keeps up, and enough servers understand a hand-over. */
   readonly canTakeOver: boolean;
   readonly ackedZxid: Zxid;
-  /** Its `preferredLeaders` names itself. */
+  /** True if the follower is in its own `preferredLeaders`. */
   readonly isPreferred: boolean;
   readonly isSick: boolean;
-  /** Since when it is up to date, monotonic ms. */
+  /** When the follower became up to date, monotonic ms. */
   readonly sinceMs: number;
-  /** When it was last heard, monotonic ms. */
+  /** When the follower was last heard, monotonic ms. */
   readonly heardMs: number;
 }
 
@@ -38,9 +38,9 @@ export class LeaderFollowers {
     this.#parts = parts;
   }
 
-  /** Sends a heartbeat at once. @returns True if it has a timeout. */
+  /** Sends a heartbeat at once. @returns True if the heartbeat carries a timeout. */
   sendHeartbeat(heartbeatTimeoutMs: number): boolean {
-    // To give this leader up early is of no use if those who would do so must wait for another follower.
+    // Leaving this leader early is useless if the followers that leave must then wait for another follower.
     const quick = this.#voters(LearnerFeature.heartbeats);
     const hasTimeout = this.#isQuorum(quick) || this.#voters(null).length === quick.length;
     for (const learner of this.#parts.learners()) {
@@ -73,7 +73,7 @@ export class LeaderFollowers {
     });
   }
 
-  /** For how long followers have owed an ack, in ms, if that is long and they do not say why themselves. */
+  /** How long each late follower has owed an ack, in ms. Followers that report being sick are left out. */
   lateAcks(nowMs: number): Map<ServerId, number> {
     const lags = this.#voters(null).filter(({ progress }) => !progress.isSick)
       .map(({ progress }) => [progress.serverId, progress.ackLagMs(nowMs)] as const);

@@ -26,7 +26,7 @@ import { sendMissingHistory } from "./learner_sync.ts";
 import { dropSlowNonMembers } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 
-/** Bound of the servers that are remembered because they could not join. */
+/** Maximum number of servers that are remembered because they could not join. */
 const refusedMax = 64;
 
 /**
@@ -58,7 +58,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
    * later ones are not logged.
    */
   readonly #refused = new Set<ServerId>();
-  /** Without another heartbeat, followers may leave from then on, monotonic ms. */
+  /** When followers may leave unless they get another heartbeat, monotonic ms. */
   #heartbeatExpiresMs = Infinity;
   #nextLink = 1;
   #quorums: readonly Quorum[];
@@ -339,7 +339,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       serverId: self,
       tree: database.tree,
       preparation,
-      // The newest membership: a quorum of it has synchronized, too.
+      // Use the newest membership: a quorum of it has synchronized, too.
       commits: new CommitTracker(this.#quorums[this.#quorums.length - 1], start),
       log: database.log,
       learners: this,

@@ -13,9 +13,9 @@ export interface LeaderPeerHost {
   onLeadershipEnded(reason: string): void;
   /** The disk did not take an epoch or a txn. */
   onDiskFailed(): void;
-  /** What this server's heartbeats carry. */
+  /** The timeout that this server's heartbeats carry. */
   readonly heartbeatTimeoutMs?: number;
-  /** Work of about this time, ms, follows in this event-loop turn. */
+  /** Announces work of about this duration, in ms, later in this event-loop turn. */
   announceWork?(ms: number): void;
   /** A follower asks for the leadership. */
   onLeadershipAsked?(follower: ServerId): void;
@@ -35,7 +35,7 @@ type Settings =
   & Omit<LeaderProtocolOptions, "acceptedEpoch" | "currentEpoch" | "lastZxid" | "isUnapplied" | "nowMs">
   & Pick<LeaderRoleParts, "zxidCounterMax" | "localSessions">;
 
-/** What a `LeaderPeer` and its helpers are made of. */
+/** The dependencies of a `LeaderPeer` and its helpers. */
 export interface LeaderPeerParts extends PeerParts, Settings {
   /** After this time without followers the leader steps down if a voter looks for a leader, ms. */
   readonly epochWaitMs: number;

@@ -51,7 +51,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly takesKeeperWrites = true;
   readonly #parts: LeaderRoleParts;
   readonly #reply: WriteReplyBuilder;
-  /** Proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
+  /** Txns proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
   readonly #proposals = new Deque<Proposal>(1024);
   #committedCount = 0;
   /** Number of proposals, the newest ones, that neither the log nor the followers have yet. */
@@ -529,7 +529,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     preparation.entry.onApplied(zxid, learners?.committedLog);
   }
 
-  /** The tree takes a txn, and its client is answered. */
+  /** Applies a txn to the tree, and answers its client. */
   #deliver(proposal: Proposal): void {
     const { tree, preparation, host } = this.#parts;
     const { zxid, bytes, start, end, request, op, session } = proposal;
@@ -556,7 +556,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#answerReconnects(Infinity);
   }
 
-  /** Those that have to wait again go to the end of the queue. */
+  /** Clients that have to wait again go to the end of the queue. */
   #answerReconnects(upTo: Zxid): void {
     for (let left = this.#reconnects.length; left > 0 && this.#reconnects.peek()!.zxid <= upTo; left--) {
       this.#reconnects.shift()!.answer();

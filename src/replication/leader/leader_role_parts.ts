@@ -29,7 +29,7 @@ export interface Broadcast {
 /** The learners of a leader. Calls only queue work. */
 export interface Learners {
   readonly broadcast: Broadcast;
-  /** Has each txn from its commit on, for some time. */
+  /** Keeps each txn for some time after its commit. */
   readonly committedLog: CommittedLog;
   /**
    * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was
@@ -58,7 +58,7 @@ export interface LeaderRoleParts extends RoleParts {
   readonly log: ProposalLog;
   /** Null when standalone. */
   readonly learners: Learners | null;
-  /** The last counter of an epoch's zxids. There the leader of an ensemble steps down. */
+  /** The highest zxid counter of an epoch. The leader of an ensemble steps down when it reaches this. */
   readonly zxidCounterMax: number;
   /** Learners may have local sessions (`localSessionsEnabled`). */
   readonly localSessions: boolean;

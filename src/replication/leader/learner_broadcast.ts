@@ -31,7 +31,7 @@ export class LearnerBroadcast implements Broadcast {
   #isBacklogFull = false;
   /** Runs while the backlog is full, as a follower that has stopped causes no event. */
   #timer: Timer | null = null;
-  /** The newest txn on the own disk, and when that disk last made progress or had a short queue. */
+  /** The newest txn on the leader's disk, and when that disk last made progress or had a short queue. */
   #durableZxid = -1;
   #diskActiveMs = 0;
 

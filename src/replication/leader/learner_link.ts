@@ -22,13 +22,13 @@ import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 export class LearnerLink implements QuorumLinkOwner {
   readonly link: QuorumLink;
   readonly progress: LearnerProgress;
-  /** Its REVALIDATE packets that have no answer yet, oldest first. Only for Apache's learners. */
+  /** The learner's unanswered REVALIDATE packets, oldest first. Used only for Apache's learners. */
   readonly revalidations = new Deque<{ readonly id: SessionId; isValid: boolean | null }>();
   /** Bits of `LearnerFeature`. */
   features = 0;
-  /** What was committed when it was synchronized. Its ack of NEWLEADER stands for all of that. */
+  /** The newest committed txn when the learner was synchronized. Its ack of NEWLEADER covers all up to it. */
   syncedUpTo: Zxid = -1;
-  /** When it was sent UPTODATE, monotonic ms. */
+  /** When the learner was sent UPTODATE, monotonic ms. */
   upToDateMs = Infinity;
   /**
    * The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one
@@ -61,7 +61,7 @@ export class LearnerLink implements QuorumLinkOwner {
     return this.progress.serverId >= 0 ? this.progress.serverId : this;
   }
 
-  /** True if it is up to date and has this bit of `LearnerFeature`. */
+  /** True if the learner is up to date and has this bit of `LearnerFeature`. */
   has(feature: number): boolean {
     return this.progress.phase === "broadcast" && (this.features & feature) !== 0;
   }

@@ -4,7 +4,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 
-/** Memory that a request takes besides its own bytes, about. */
+/** Approximate memory that a request takes besides its own bytes. */
 const overheadBytes = 512;
 
 /**
@@ -38,7 +38,7 @@ export class NonMemberLimits {
     }
   }
 
-  /** A non-member sent a request that is no write and is answered later; {@link onAnswered} follows. */
+  /** A non-member sent a request that is not a write and is answered later; {@link onAnswered} follows. */
   onAsked(link: QuorumLink): void {
     this.#add(link, overheadBytes);
   }
@@ -47,7 +47,7 @@ export class NonMemberLimits {
     this.#subtract(overheadBytes);
   }
 
-  /** Reads from all learners again, for the membership has changed. */
+  /** Resumes reading from all learners, because the membership has changed. */
   resumeAll(): void {
     for (const link of this.#paused) link.resume();
     this.#paused.clear();

@@ -33,9 +33,9 @@ const latePoints = 3;
 const promptMsMax = 2;
 /** A disk is fast if its fsyncs take less than this, ms. The time includes the wait for the event loop. */
 const fastDiskMs = 1.9;
-/** There a batch waits for most of the concurrent writes, if they are at least this many. */
+/** On a fast disk, a batch waits for most of the concurrent writes if there are at least this many. */
 const concurrentMin = 8;
-/** Longest wait for them, ms, unless the batch before has shown that they come. */
+/** Longest wait for concurrent writes, ms, unless the previous batch has shown that they come. */
 const briefMs = 0.8;
 /** Longer fsyncs are a fault of the disk, and cause no longer waits, ms. */
 const fsyncMsMax = 50;
@@ -43,14 +43,14 @@ const fsyncMsMax = 50;
 class Batch {
   writes = 0;
   bytes = 0;
-  /** Its closed-loop sessions that have not written again. */
+  /** Number of closed-loop sessions of this batch that have not written again. */
   awaited = 0;
   lastZxid: Zxid = -1;
   firstWriteMs = 0;
   sentMs = 0;
-  /** Set by the commit. A session that writes again before then is prompt. */
+  /** A session that writes again before this time is prompt. Set when the batch commits. */
   promptUntilMs = 0;
-  /** The next batch waits until then at most. */
+  /** The next batch waits until this time at most. */
   deadlineMs = 0;
 }
 
@@ -60,9 +60,9 @@ export class ProposalBatching {
   readonly #uncommitted = new Deque<Batch>();
   /** By session: the batch of its last write, and its score. */
   readonly #writers = new WeakMap<object, { batch: Batch; score: number }>();
-  /** Moving average. */
+  /** Moving average of the fsync duration, ms. */
   #fsyncMs = 0;
-  /** Most writes in flight, lately. */
+  /** The recent peak number of writes in flight. */
   #concurrent = 0;
 
   /** A write joins the open batch. @param session Null if no known session waits for it. */
@@ -107,7 +107,7 @@ export class ProposalBatching {
     this.#concurrent = Math.max(0.97 * this.#concurrent, Math.min(inFlight, writesMax));
     batch.lastZxid = lastZxid;
     batch.sentMs = nowMs;
-    // It may have to wait for an fsync in flight. If it takes still longer, the disks are not the limit.
+    // The batch may wait for an fsync in flight. If it takes even longer, the disks are not the limit.
     batch.deadlineMs = nowMs + 2 * this.#fsyncMs + this.#promptMs;
   }
 
@@ -120,7 +120,7 @@ export class ProposalBatching {
       const sampleMs = Math.min(ownFsyncMs, nowMs - batch.sentMs, 2 * this.#fsyncMs + 1, fsyncMsMax);
       this.#fsyncMs += (sampleMs - this.#fsyncMs) / 8;
       batch.promptUntilMs = nowMs + this.#promptMs;
-      // Where commits are quick, it is better to have one run while the other clients write.
+      // If commits are quick, it is better to let one run while the other clients write.
       batch.deadlineMs = Math.min(batch.promptUntilMs, nowMs + 2 * (nowMs - batch.sentMs));
     }
   }

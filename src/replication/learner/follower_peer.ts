@@ -29,13 +29,13 @@ import { LearnerRole } from "./learner_role.ts";
 
 /** What a {@link FollowerPeer} asks of the server around it. */
 export interface FollowerPeerHost {
-  /** The other server answered as a leader. Its data follow. */
+  /** The other server answered as a leader. Its data follows. */
   onLeaderInfo?(): void;
   /** This server is up to date: clients are served from now on. */
   onUpToDate(role: LearnerRole, epoch: number): void;
   /** This server has left its leader. It cleans up at the end of the event-loop turn. */
   onFollowingEnded(reason: string, cause?: LeaveCause): void;
-  /** What this server's heartbeats carry. */
+  /** The timeout that this server's heartbeats carry. */
   readonly heartbeatTimeoutMs?: number;
   /** The leader has been silent for too long. {@link onFollowingEnded} follows. */
   onLeaderSilent?(leader: ServerId): void;
@@ -66,7 +66,7 @@ export interface FollowerPeerParts extends LeaderConnectorParts, FollowerSyncPar
    * used.
    */
   readonly wantsSnapshot: boolean;
-  /** Further bits of `LearnerFeature`. */
+  /** Additional bits of `LearnerFeature`. */
   readonly features?: number;
   /** See LearnerProtocolOptions. */
   readonly hasVouched?: boolean;
@@ -86,9 +86,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
   readonly #sync: FollowerSync;
-  /** "needs disk": it has ended because of a TRUNC or SNAP, as the disk was busy. */
+  /** "needs disk" means that a TRUNC or SNAP ended the role, because the disk was busy. */
   #status: "running" | "ended" | "needs disk" = "running";
-  /** It does not change after LEADERINFO. */
+  /** The connection to the leader. It does not change after LEADERINFO. */
   #link: QuorumLink | null = null;
   /** Set once, at UPTODATE. */
   #role: LearnerRole | null = null;
@@ -144,7 +144,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     return this.#link;
   }
 
-  /** For how long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  /** How long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
   get ackWaitMs(): number {
     return this.#sync.ackWaitMs;
   }
@@ -192,7 +192,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     if (!this.#protocol.wantsSnapshot) this.#sync.stopWaitingForDisk();
   }
 
-  /** Leaves a leader that has been silent for too long. */
+  /** Leaves the leader if it has been silent for too long. */
   onTimer(nowMs: number): void {
     if (this.#parts.database.isChanging) this.#heardMs = nowMs;
     if (this.#hasEnded || nowMs < this.deadlineMs) return;
@@ -212,7 +212,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#link!.sendNow(PacketType.heartbeat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
   }
 
-  /** Tells the leader if that is news to it, and if it would understand. */
+  /** Tells the leader when this server's sickness changes, if the leader understands SICK. */
   tellSickness(isSick: boolean): void {
     if (isSick === this.#isToldSick || !this.isUpToDate || !leaderHas(this.#link!.leaderInfo, "leases")) {
       return;
@@ -221,7 +221,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#link!.send(PacketType.sick, Number(isSick), null);
   }
 
-  /** Asks the leader for its leadership. @returns False if it would not understand. */
+  /** Asks the leader to hand over. @returns False if the leader does not understand HANDOVER. */
   askForLeadership(): boolean {
     if (!leaderHas(this.#link?.leaderInfo, "handOver")) return false;
     this.#link!.send(PacketType.handOver, this.#parts.self, null);

@@ -107,7 +107,7 @@ export class FollowerSync implements LearnerSyncEffects {
     return this.#state.name === "receiving" || this.#state.name === "replacing";
   }
 
-  /** For how long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  /** How long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
   get ackWaitMs(): number {
     if (this.#waiting === "without disk") return 0;
     const [oldest] = this.#waiting;
@@ -303,7 +303,7 @@ export class FollowerSync implements LearnerSyncEffects {
     );
   }
 
-  /** @param zxid Of the leader's tree; null if it sends none. @returns The file for that tree. */
+  /** @param zxid Zxid of the leader's tree; null if it sends none. @returns The file for that tree. */
   #beginReceiving(zxid: Zxid | null): ReceivedSnapshot | null {
     const { host, database } = this.#parts;
     host.held.closeAll("this server takes all data from the leader");

@@ -22,7 +22,7 @@ export interface LeaderConnectorParts extends PeerParts {
 export interface LeaderConnectorOwner {
   /** @returns True if the leader is connected on the election port, so that it runs. */
   isLeaderRunning(): boolean;
-  /** There is a connection. @returns Who handles its events. */
+  /** Called when there is a connection. @returns The handler of its events. */
   onConnected(socket: Socket): SocketEvents;
   /** No attempt succeeded. */
   onFailed(reason: string): void;
@@ -30,7 +30,7 @@ export interface LeaderConnectorOwner {
 
 /** The first attempts follow each other after 10, 20, 30 and 40 ms. */
 const quickAttempts = 4;
-/** Attempts in all, unless the leader is running. */
+/** Maximum number of attempts, unless the leader is running. */
 const attemptsMax = quickAttempts + 5;
 
 /**
@@ -42,7 +42,7 @@ const attemptsMax = quickAttempts + 5;
 export class LeaderConnector {
   readonly #parts: LeaderConnectorParts;
   readonly #owner: LeaderConnectorOwner;
-  /** Monotonic ms of the election. */
+  /** When the election ended, monotonic ms. */
   readonly #beganMs: number;
   #attempts = 0;
   #timer: Timer | null = null;
@@ -73,7 +73,7 @@ export class LeaderConnector {
     return true;
   }
 
-  /** Gives up. Nothing follows. */
+  /** Stops connecting. No event follows. */
   close(): void {
     this.#isDone = true;
     this.#timer?.cancel();

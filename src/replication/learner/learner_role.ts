@@ -72,9 +72,9 @@ export class LearnerRole implements Role {
   readonly #delivery: TxnDelivery;
   readonly #copies = new TxnCopies();
   readonly #received = new LastView();
-  /** Proposed and not applied. */
+  /** Txns that are proposed and not applied. */
   readonly #entries = new Deque<LoggedEntry>(1024);
-  /** Proposed and not acked. */
+  /** Txns that are proposed and not acked. */
   readonly #unacked = new Deque<Zxid>(1024);
   #partAckedMs = -Infinity;
   #committed: Zxid;

@@ -122,7 +122,7 @@ export function onActiveSessions(packet: QuorumPacket, { clients, turn }: Client
   if (packet.dataLength < 0) reader.skip(1);
   while (reader.remaining > 0) {
     const session = clients.recall(reader.long());
-    // The timeout, which the leader knows.
+    // Skip the timeout, which the leader knows.
     reader.skip(4);
     if (session === undefined) continue;
     session.heardMs = turn.nowMs;

@@ -13,7 +13,7 @@ import type { EventLoopTurn } from "../../serving/event_loop_turn.ts";
 import type { SyncClaimant } from "../../serving/session_claimant.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 
-/** How often a write is translated because other clients have changed its znodes meanwhile. */
+/** Maximum number of times that a write is translated while other clients keep changing its znodes. */
 const roundsMax = 5;
 
 /** What {@link TranslatedWrites} ask of the learner's role. */
@@ -33,7 +33,7 @@ interface Waiting {
   readonly body: Uint8Array;
   readonly isTranslated: boolean;
   rounds: number;
-  /** What the leader was sent. */
+  /** The plain multi that was sent to the leader. */
   plain: PlainMulti | null;
 }
 
@@ -52,7 +52,7 @@ interface Waiting {
  */
 export class TranslatedWrites {
   readonly #host: TranslatedWritesHost;
-  /** For each client with such a write: that one and all writes after it, oldest first. */
+  /** For each client with a translated write: that write and all later ones, oldest first. */
   readonly #lines = new WeakMap<Connection, Waiting[]>();
   #isUsed = false;
   readonly #reply = new JuteWriter(256);
