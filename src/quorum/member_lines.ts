@@ -9,7 +9,7 @@ export interface MemberLine {
 
 export interface MemberLineProblem<Line extends MemberLine> {
   readonly line: Line;
-  /** What is wrong, such as "must be …". In a message, key and value come before it. */
+  /** What is wrong, such as "must be …". A message puts the key and the value before this text. */
   readonly rule: string;
 }
 
@@ -185,7 +185,7 @@ function splitAddress(text: string): string[] | undefined {
 
 const hostRule = "must have hosts without blanks, commas, brackets and backslashes";
 
-/** Other characters would not survive the texts in which servers send each other the membership. */
+/** Rejects characters that would not survive in the membership text that servers send each other. */
 function isHost(host: string): boolean {
   // deno-lint-ignore no-control-regex -- control characters are what it is about
   return /^[^\s,;|=\\[\]\u0000-\u001f\u007f]*$/.test(host) && host.isWellFormed();

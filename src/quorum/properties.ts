@@ -3,7 +3,7 @@ import { LineError } from "../base/text.ts";
 /** One key of a properties file. */
 export interface Property {
   readonly value: string;
-  /** The value before escapes were replaced; absent if it has none. */
+  /** The value before escapes were replaced; absent if the value has no escapes. */
   readonly raw?: string;
   /** Line on which the key begins, from 1. */
   readonly line: number;

@@ -116,7 +116,7 @@ function changedMembership(
   for (const text of items(joining, ",")) {
     const server = parseJoining(text, multiAddress);
     if (typeof server === "string") return `"${text}" ${server}`;
-    // Where all lines have a port for clients, one without is a mistake. Apache always refuses it.
+    // If all other lines have a client port, a line without one is a mistake. Apache always refuses it.
     if (!hasClientPort(server) && lastSeen.servers.every(({ client }) => client !== undefined)) {
       return `"${text}" must have a client port`;
     }
