@@ -33,7 +33,7 @@ const sharedCellMax = 64 * 1024;
 const exactSizeMax = 256;
 const stepsPerDoubling = 32;
 
-/** Is told when a record moves. */
+/** The listener that is told when a record moves. */
 export interface CellMover {
   /** The record at `from` was copied to `to`. The old cell is freed after this call. */
   onMoved(from: CellAddress, to: CellAddress): void;
@@ -49,7 +49,7 @@ interface SizeClass {
 }
 
 export class CellPages {
-  /** By page. A page that was freed has an empty buffer. */
+  /** The buffer of each page. A page that was freed has an empty buffer. */
   readonly #bytes: Uint8Array[] = [];
   /** DataViews of the same buffers. */
   readonly #views: DataView[] = [];
@@ -62,7 +62,7 @@ export class CellPages {
   #pageClass = new Int32Array(64);
   #pageCells = new Int32Array(64);
   #pageUsed = new Int32Array(64);
-  /** Cells from here on were never used. */
+  /** For each page: the first cell that was never used. */
   #pageFresh = new Int32Array(64);
   /** First free cell plus one. Each free cell has the next one in the same form. */
   #pageFree = new Int32Array(64);

@@ -11,7 +11,7 @@ export interface ZxidDigest {
   readonly zxid: Zxid;
   /** Version of the algorithm. Only digests of {@link digestVersion} can be compared. */
   readonly version: number;
-  /** Signed 64 bits. */
+  /** The digest as a signed 64-bit value. */
   readonly digest: bigint;
 }
 

@@ -32,7 +32,7 @@ export class EphemeralIndex {
     return this.#bySession.get(session) ?? none;
   }
 
-  /** @returns Their paths. */
+  /** @returns The paths of a session's ephemeral znodes. */
   *of(session: SessionId): IterableIterator<string> {
     for (const ref of this.refsOf(session)) yield this.#store.pathOf(ref);
   }
@@ -75,11 +75,11 @@ export class EphemeralIndex {
     this.#bySession.delete(session);
     let bytes = 0;
     for (const ref of refs) bytes += ephemeralBytes(this.#store.pathLengthOf(ref));
-    // In a replay, one may have been deleted with its parent.
+    // In a replay, an ephemeral may have been deleted with its parent.
     for (const ref of refs) if (this.#store.has(ref)) deleteZnode(ref);
     this.#count -= refs.size;
     this.#bytes -= bytes;
-    // A `dump` may still be reading it.
+    // A `dump` may still be reading the set.
     refs.clear();
   }
 

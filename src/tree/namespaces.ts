@@ -43,7 +43,7 @@ export class Namespaces {
     const [, name] = this.#store.pathOf(ref).split("/", 2);
     const number = this.#traffic.numberOf(name);
     this.#numbers.set(ref, number);
-    // `forget` goes by the number of the top-level znode.
+    // `forget` looks up the namespace by the number of the top-level znode.
     if (number > ignoredNumber) this.#numbers.set(this.#store.findPath(`/${name}`), number);
     return number;
   }

@@ -155,7 +155,7 @@ export class PathTable {
       const entry = table[at];
       if (entry === 0) break;
       const home = ((this.#hashes.of(entry >>> tagBits) >>> 0) * this.#scale) | 0;
-      // It stays if its first place is after the gap. The table is a ring.
+      // An entry stays if its home position is after the gap. The table is a ring.
       const isAfterGap = gap <= at ? home > gap && home <= at : home > gap || home <= at;
       if (isAfterGap) continue;
       table[gap] = entry;

@@ -5,7 +5,7 @@ import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 /** A container or TTL znode that was due when it was found. */
 export interface ReapCandidate {
   readonly path: string;
-  /** Tells it from a later znode with the same path. */
+  /** Distinguishes the znode from a later one with the same path. */
   readonly czxid: Zxid;
 }
 
@@ -74,7 +74,7 @@ export class ReapableIndex {
     this.#ttls.clear();
   }
 
-  /** @returns Up to `countMax` that are due. For the other parameters see {@link isDue}. */
+  /** @returns Up to `countMax` znodes that are due. For the other parameters see {@link isDue}. */
   candidates(nowMs: number, neverUsedMs: number, countMax: number): ReapCandidate[] {
     const store = this.#store;
     const due: ReapCandidate[] = [];

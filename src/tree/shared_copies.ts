@@ -18,7 +18,7 @@ const marginBytes = 512;
 
 /** The copies of one part of the znodes: their data, or the names of their children. */
 export class SharedCopies {
-  /** Memory of all copies, also of those whose znode has changed. */
+  /** Bytes of all copies, including those whose znode has changed. */
   bytes = 0;
   /** The copy of each znode's present version. */
   readonly #current = new Map<ZnodeRef, Copy>();

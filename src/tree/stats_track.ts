@@ -6,11 +6,11 @@
  * An absent, empty or unreadable value counts as -1, no limit: earlier servers let clients write any text.
  */
 export class StatsTrack {
-  /** Znodes: used, or the soft limit. */
+  /** Number of znodes: the usage, or the soft limit. */
   count: bigint;
-  /** Bytes of data: used, or the soft limit. */
+  /** Bytes of data: the usage, or the soft limit. */
   bytes: bigint;
-  /** By key, as they were read. The text has hard limits and unknown keys only if they are here. */
+  /** The values by key, as read. Hard limits and unknown keys are written out only if they are here. */
   readonly #values = new Map<string, bigint>();
 
   constructor(text = "") {

@@ -3,7 +3,7 @@ import { grown } from "./grown.ts";
 import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
-/** Most znodes that wait to be hashed. To hash them all takes less than a millisecond. */
+/** Maximum number of znodes that wait to be hashed. Hashing them all takes less than a millisecond. */
 const staleMax = 2048;
 const initialWords = 8;
 
@@ -27,19 +27,19 @@ export class TreeDigest {
     this.#store = store;
   }
 
-  /** High half, int32. */
+  /** High half of the digest, as an int32. */
   get high(): number {
     this.#update();
     return this.#sum.high;
   }
 
-  /** Low half, int32. */
+  /** Low half of the digest, as an int32. */
   get low(): number {
     this.#update();
     return this.#sum.low;
   }
 
-  /** As a signed 64-bit value. */
+  /** The digest as a signed 64-bit value. */
   get value(): bigint {
     this.#update();
     return this.#sum.value;
@@ -62,13 +62,13 @@ export class TreeDigest {
     this.#stale[this.#staleCount++] = ref;
   }
 
-  /** A znode of a snapshot is new. @param crc What it adds. */
+  /** Adds a znode from a snapshot. @param crc The znode's contribution to the digest. */
   onLoaded(ref: ZnodeRef, crc: number): void {
     this.#crcs.set(ref, crc);
     this.#sum.add(crc);
   }
 
-  /** A znode that the store does not have counts in the digest, too. @param crc What it adds. */
+  /** Adds a znode that the store omits, as it still counts. @param crc Its contribution to the digest. */
   addOmitted(crc: number): void {
     this.#sum.add(crc);
   }

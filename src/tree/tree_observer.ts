@@ -10,7 +10,7 @@ export interface TreeEvents {
   readonly idle: boolean;
   /** False if nobody needs {@link onDataChanged} for the path `bytes[start, start + length)`. */
   mayWatchData(bytes: Uint8Array, start: number, length: number): boolean;
-  /** The same for {@link onCreated} and {@link onDeleted}. */
+  /** False if nobody needs {@link onCreated} or {@link onDeleted} for the path. */
   mayWatchExistence(bytes: Uint8Array, start: number, length: number): boolean;
   onCreated(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void;
   /** `path` was deleted; `aclKey` is the one it had. */

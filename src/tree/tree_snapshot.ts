@@ -91,7 +91,7 @@ export class TreeSnapshotCursor implements TreeWalker {
       if (writer.length + skippedBytes >= enough) return false;
       const ref = this.#next;
       if (this.isNew(ref)) {
-        // All znodes below it are newer still.
+        // All descendants of a new znode are even newer.
         this.#next = this.#afterSubtree(ref);
         skippedBytes += skipCostBytes;
       } else {
@@ -168,7 +168,7 @@ export interface ZnodeChoice {
    *   znodes above that.
    */
   has(bytes: Uint8Array, start: number, length: number): boolean;
-  /** An ACL of the file has this key in the tree. */
+  /** Reports the key that an ACL of the file has in the tree. */
   onAcl(keyInFile: number, key: number): void;
 }
 

@@ -216,7 +216,7 @@ export class TxnApplier {
       this.#derived.beforeChange(present);
       this.#acls.release(store.aclKeyOf(present));
       store.setAclKey(present, aclKey);
-      // Apache raises it for type 1 only, although other creates change the parent, too.
+      // Apache raises the cversion for type 1 only, although other creates change the parent, too.
       this.#raiseCversion(parent, parentCversion);
       this.#resultRef = present;
       return ErrorCode.nodeExists;
@@ -274,7 +274,7 @@ export class TxnApplier {
     if (events !== null) {
       events.onDeleted(text, aclKey, store.pathOf(parent), store.aclKeyOf(parent), this.#zxid);
     }
-    // Only now, since the watch events needed the ACL.
+    // Release the ACL only now, since the watch events needed it.
     this.#acls.release(aclKey);
     return ErrorCode.ok;
   }
@@ -391,7 +391,7 @@ export class TxnApplier {
     stat.setBigInt64(statAt.owner, owner);
   }
 
-  /** Removes all znodes below one. */
+  /** Removes all descendants of a znode. */
   #removeBelow(ref: ZnodeRef): void {
     let child = this.#store.firstChildOf(ref);
     while (child !== noZnode) {

@@ -57,9 +57,9 @@ const openAclKey = -1;
 const groupBytes = { children: 8, modified: 20, lineage: 12, guarded: 8, owned: 8 } as const;
 const bytesInOrder = Object.values(groupBytes);
 const setsOfGroups = 1 << bytesInOrder.length;
-/** By set of groups: the bytes of all. */
+/** Total bytes of the groups, for each set of groups. */
 const bytesOfSet = new Uint8Array(setsOfGroups);
-/** By set of groups and group: where the group begins. */
+/** Offset of a group, for each set of groups and each group. */
 const startInSet = new Uint8Array(setsOfGroups * setsOfGroups);
 for (let set = 0; set < setsOfGroups; set++) {
   for (let index = 0; index < bytesInOrder.length; index++) {

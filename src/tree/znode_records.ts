@@ -156,7 +156,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     this.#pages.free(address);
   }
 
-  /** Replaces the data; a length of -1 is null. The record, and others, may move. */
+  /** Replaces the data; a length of -1 means null. The record, and others, may move. */
   setData(ref: ZnodeRef, data: Uint8Array, start: number, length: number): void {
     const address = this.#slots[ref];
     let view = this.viewOf(ref);

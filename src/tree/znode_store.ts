@@ -249,7 +249,7 @@ export class ZnodeStore {
     this.#records.remove(ref);
   }
 
-  /** Replaces the data; a length of -1 is null. The stat stays as it is. */
+  /** Replaces the data; a length of -1 means null. The stat stays as it is. */
   setData(ref: ZnodeRef, data: Uint8Array, start: number, length: number): void {
     this.#approximateBytes += Math.max(length, 0) - Math.max(this.dataLengthOf(ref), 0);
     this.sharedData.onChange(ref);
@@ -271,12 +271,12 @@ export class ZnodeStore {
     return numChildrenIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
-  /** @returns Length in bytes; the root's path has one. */
+  /** @returns Length of the path in bytes; 1 for the root. */
   pathLengthOf(ref: ZnodeRef): number {
     return pathLengthIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
-  /** @returns Length in bytes, -1 for null data. */
+  /** @returns Length of the data in bytes; -1 for null data. */
   dataLengthOf(ref: ZnodeRef): number {
     return this.#records.viewOf(ref).getInt32(this.#records.atOf(ref) + dataLengthAt, true);
   }
