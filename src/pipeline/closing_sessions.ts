@@ -16,9 +16,9 @@ interface LostChildren {
  */
 export class ClosingSessions {
   readonly #sessions = new Set<SessionId>();
-  /** Oldest first. A parent is listed once for each child that it loses. */
+  /** The pending txns, oldest first. A parent is listed once for each child that it loses. */
   readonly #txns = new Deque<{ zxid: Zxid; session: SessionId; parents: readonly ZnodeRef[] }>();
-  /** The children that each parent loses, and their sum. */
+  /** The number of children that each parent loses, and the total. */
   readonly #counts = new ZnodeNumbers();
   #total = 0;
   /**
@@ -49,7 +49,7 @@ export class ClosingSessions {
     this.#newestZxid = zxid;
   }
 
-  /** Txn `zxid` closes the session. @param parents Those of its calls of {@link loseChild}. */
+  /** Txn `zxid` closes the session. @param parents The parents that were passed to {@link loseChild}. */
   add(session: SessionId, zxid: Zxid, parents: readonly ZnodeRef[]): void {
     this.#sessions.add(session);
     this.#txns.push({ zxid, session, parents });

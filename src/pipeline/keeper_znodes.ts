@@ -17,7 +17,7 @@ export interface KeeperZnodesParts {
   abilities(): KeeperAbilities;
   /** Largest write from a client, in bytes. */
   readonly requestBytesMax: number;
-  /** Undefined if it is not configured. */
+  /** The server's availability zone; undefined if none is configured. */
   readonly availabilityZone: string | undefined;
   /** @returns The data of /zookeeper/config. */
   membership(): string;
@@ -88,7 +88,7 @@ export function missing(path: PathBytes): ErrorCode {
   return isReserved(path) ? ErrorCode.badArguments : ErrorCode.noNode;
 }
 
-/** @returns Null for other paths. Most are ruled out by their first bytes. */
+/** @returns The path if it is below /keeper, else null. The first bytes rule out most paths. */
 function pathBelowKeeper(bytes: Uint8Array, start: number, length: number): string | null {
   return hasPrefix(bytes, start, length, folder) ? decodeText(bytes, start, length) : null;
 }

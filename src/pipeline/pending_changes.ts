@@ -323,7 +323,7 @@ export class PendingChanges {
     return znode;
   }
 
-  /** @returns What pending txns make of a znode in the tree; null if they have no object for it. */
+  /** @returns The pending state of a znode in the tree; null if no pending object exists for it. */
   #pendingAt(ref: ZnodeRef): PendingZnode | null {
     const { store } = this.#tree;
     const path = this.#refPath;

@@ -23,7 +23,7 @@ const pathRoomBytes = 100;
 export class PendingZnode {
   exists = true;
   acl: readonly Acl[] = openAcl;
-  /** -1 for null data. */
+  /** Length of the data in bytes; -1 for null data. */
   dataLength = 0;
   numChildren = 0;
   /** CRC32 of path and data; null if not computed yet. */
@@ -43,10 +43,10 @@ export class PendingZnode {
   hasPendingOwner = false;
   /** The znode in the tree from which this one was read. Valid while the present txn is prepared. */
   ref: ZnodeRef = noZnode;
-  /** The newest txn that changes it. */
+  /** The newest txn that changes this znode. */
   zxid: Zxid = 0;
   pathLength = 0;
-  /** StatPersisted as in snapshots, then the path. */
+  /** Holds a StatPersisted, as in snapshots, and then the path. */
   #bytes = new Uint8Array(statPersistedBytes + pathRoomBytes);
   #view = new DataView(this.#bytes.buffer);
 
@@ -136,7 +136,7 @@ export class PendingZnode {
     this.exists = true;
   }
 
-  /** Txn `zxid` creates it. */
+  /** Sets the stat of a znode that txn `zxid` creates. */
   beNew(zxid: Zxid, timeMs: number, owner: SessionId): void {
     const view = this.#view;
     setLongNumber(view, statAt.czxid, zxid);
@@ -150,7 +150,7 @@ export class PendingZnode {
     this.digest = 0;
   }
 
-  /** Txn `zxid` sets its data. */
+  /** Updates the stat when txn `zxid` sets the data. */
   setModified(zxid: Zxid, timeMs: number): void {
     setLongNumber(this.#view, statAt.mzxid, zxid);
     setLongNumber(this.#view, statAt.mtime, timeMs);
@@ -160,7 +160,7 @@ export class PendingZnode {
     return length === this.pathLength && isSameRun(this.#view, statPersistedBytes, view, start, length);
   }
 
-  /** @returns True if it is a descendant of `top`. */
+  /** @returns True if this znode is a descendant of `top`. */
   isBelow(top: PendingZnode): boolean {
     const length = top.pathLength;
     if (length === 1) return this.pathLength > 1;
@@ -178,7 +178,7 @@ export class PendingZnode {
     writer.rawRun(this.#bytes, this.#view, statPersistedBytes, this.pathLength);
   }
 
-  /** Copies the fields of another one with the same path. */
+  /** Copies the fields of another pending znode with the same path. */
   takeOver(other: PendingZnode): void {
     this.exists = other.exists;
     this.acl = other.acl;

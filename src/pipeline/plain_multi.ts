@@ -66,7 +66,7 @@ export class PlainMulti {
     writeMultiEnd(this.body);
   }
 
-  /** The request fails in the tree of this server. */
+  /** How the request fails on this server's tree; null if it does not fail. */
   get failure(): Failure | null {
     return this.#failure;
   }
@@ -202,7 +202,7 @@ export class PlainMulti {
   }
 }
 
-/** What a request becomes if it has something to do. A removeRecursive becomes any number of deletes. */
+/** The plain type of a request that changes something. A removeRecursive becomes any number of deletes. */
 const plainTypes: ReadonlyMap<number, number> = new Map([
   [OpCode.createIfNotExists, OpCode.create],
   [OpCode.tryRemove, OpCode.delete],

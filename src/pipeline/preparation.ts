@@ -115,9 +115,9 @@ export class Preparation {
   readonly settings: PreparationSettings;
   readonly pending: PendingChanges;
   readonly treeLimit: TreeLimit;
-  /** For the present op: the path in its request. */
+  /** The path in the request of the present op. */
   readonly path: RequestPath = new RequestPath();
-  /** For the present op: it writes the txn's body here. */
+  /** The present op writes the txn's body here. */
   readonly txn: JuteWriter = new JuteWriter(1024, chunks);
   /** For a multi txn: the parts of {@link txn}. */
   readonly parts: TxnParts = new TxnParts(this.txn);
@@ -131,9 +131,9 @@ export class Preparation {
   reconfigRefusal: number = ErrorCode.reconfigDisabled;
   /** The new membership, if the last txn is a reconfiguration; else null. */
   newMembership: Membership | null = null;
-  /** For the present op: it is a part of a multi. */
+  /** True if the present op is part of a multi. */
   inMulti = false;
-  /** For the present op: the request's origin, its zxid and its time in ms. */
+  /** The origin of the present request, its zxid, and its time in ms. */
   sessionId: SessionId = 0n;
   authIds: readonly AuthId[] = [];
   zxid: Zxid;

@@ -5,7 +5,7 @@ import type { RequestPath } from "./request_path.ts";
 const slash = 0x2f;
 
 interface Removed {
-  /** The path of the top. */
+  /** Path of the subtree's root. */
   readonly path: DataView;
   readonly zxid: Zxid;
 }
@@ -15,7 +15,7 @@ interface Removed {
  * of them, as a removal may have thousands.
  */
 export class RemovedSubtrees {
-  /** In the order of their txns. */
+  /** The removed subtrees, in the order of their txns. */
   readonly #removed: Removed[] = [];
 
   get count(): number {

@@ -6,7 +6,7 @@ import { OpCode } from "../protocol/op_code.ts";
 import { statBytes } from "../protocol/stat.ts";
 import { noZnode, type ZnodeRef, type ZnodeStore } from "../tree/znode_store.ts";
 
-/** Of a typical path in a reply. */
+/** Typical length of a path in a reply, in bytes. */
 const pathBytes = 100;
 
 // Sizes of fields on the wire.
@@ -56,7 +56,7 @@ function estimateRead(store: ZnodeStore, code: number, body: JuteReader, skipsSh
     case OpCode.filteredList:
       return estimateList(store, findZnode(store, body, flagBytes + childKindBytes), false);
     case OpCode.getChildrenRecursive:
-      // The size of a subtree is not known, so this takes the most that the request allows.
+      // The size of a subtree is unknown, so assume the most that the request allows.
       return findZnode(store, body, 0) === noZnode ? 0 : Math.min(decodeLimit(body), store.size) * pathBytes;
     case OpCode.listWithStatAndData:
       return estimateList(store, findZnode(store, body, childKindBytes + 3 * flagBytes), true);
@@ -68,7 +68,7 @@ function estimateRead(store: ZnodeStore, code: number, body: JuteReader, skipsSh
   }
 }
 
-/** @param restBytes Of the request, after its path. */
+/** @param restBytes Bytes of the request after its path. */
 function findZnode(store: ZnodeStore, body: JuteReader, restBytes: number): ZnodeRef {
   const length = Math.max(body.fieldLength(), 0);
   const ref = store.find(body.bytes, body.position, length);
@@ -76,7 +76,7 @@ function findZnode(store: ZnodeStore, body: JuteReader, restBytes: number): Znod
   return ref;
 }
 
-/** Takes the first child for a typical one. @param hasDetails The reply has more than names. */
+/** Assumes that the first child is typical. @param hasDetails True if the reply has more than names. */
 function estimateList(store: ZnodeStore, parent: ZnodeRef, hasDetails: boolean): number {
   const child = parent === noZnode ? noZnode : store.firstChildOf(parent);
   if (child === noZnode) return 0;

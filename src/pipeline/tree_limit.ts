@@ -18,7 +18,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 
 const shareFraction = 1 / 32;
 const shareBytesMax = 64 * 1024;
-/** Bounds the memory for sessions that have ended. With more, all sessions get a new share. */
+/** Bounds the memory for sessions that have ended. Above this count, all sessions get a new share. */
 const sessionsMax = 20_000;
 
 interface CountedTree {

@@ -14,7 +14,7 @@ const chunkBytes = 128 * 1024;
 export class TxnCopies {
   #chunk = newChunk(0);
   #lastZxid: Zxid = -1;
-  /** Oldest first. */
+  /** The full chunks, oldest first. */
   readonly #full = new Deque<{ readonly chunk: Chunk; readonly lastZxid: Zxid }>();
   /** The last copy is `bytes[start, end)`. */
   bytes: Uint8Array = this.#chunk.bytes;

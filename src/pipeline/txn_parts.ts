@@ -17,7 +17,7 @@ export class TxnParts {
    */
   #firstAt = 0;
   #countBefore = 0;
-  /** The same two values for the marked part. */
+  /** The values of `#firstAt` and `#countBefore` for the marked part. */
   #markedAt = 0;
   #markedCount = 0;
 

@@ -17,7 +17,7 @@ export const filteredList: ReadOp = {
   execute: (context, body, reply) => list(context, body, reply, false),
 };
 
-/** listWithStatAndData: the same, with Stat and data of each child if the request asks for them. */
+/** listWithStatAndData: a filteredList that can also return the Stat and data of each child. */
 export const listWithStatAndData: ReadOp = {
   kind: "read",
   code: OpCode.listWithStatAndData,

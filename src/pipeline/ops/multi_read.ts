@@ -60,7 +60,7 @@ export class MultiReadParts {
   /** The limit that the request exceeds. It then fails as a whole, with BADARGUMENTS. */
   problem: string | null = null;
   #count = 0;
-  /** Of data, and of names with their lengths (FinalRequestProcessor). */
+  /** Bytes of data, and of names with their lengths, in the reply so far (FinalRequestProcessor). */
   #responseBytes = 0;
 
   /**

@@ -25,7 +25,7 @@ export const removeRecursive: WriteOp = {
   prepare(preparation, body) {
     const { path, pending, access, authIds, tree: { store }, txn, parts } = preparation;
     const isNamed = path.read(body);
-    // Unsigned. Even a limit of 0 allows deleting the znode itself.
+    // The limit is unsigned. Even a limit of 0 allows deleting the znode itself.
     const countMax = Math.min(
       Math.max(body.int() >>> 0, 1),
       limits.removedZnodesMax - (preparation.inMulti ? parts.count : 0),
@@ -89,7 +89,7 @@ function subtreeOf(
     });
   }
   if (error !== ErrorCode.ok) return error;
-  // Pending txns may create others. A parent's path is shorter than its children's.
+  // Pending txns may create more descendants. A parent's path is shorter than its children's.
   const changed = [...pending.changed()].filter((znode) => znode.isBelow(top));
   if (changed.length === 0) return znodes;
   const known = new Set(znodes);
