@@ -9,7 +9,7 @@ export interface ConnectRequest {
   /** Newest zxid that the client has seen. */
   readonly lastZxidSeen: Zxid;
   readonly timeoutMs: number;
-  /** 0n asks for a new session. */
+  /** The session to continue; 0n asks for a new session. */
   readonly sessionId: SessionId;
   readonly password: Uint8Array;
   /** The client accepts a read-only server. Null if the field is absent (old clients, go-zk). */
@@ -41,7 +41,7 @@ export interface ConnectResponse {
   /** Granted timeout. 0 means that the session has expired. */
   readonly timeoutMs: number;
   readonly sessionId: SessionId;
-  /** 16 bytes. */
+  /** The session's password, 16 bytes. */
   readonly password: Uint8Array;
   /** Null leaves the field out, for a client that sent none. */
   readonly readOnly: boolean | null;

@@ -100,10 +100,10 @@ export function writeDataSummary(out: JuteWriter, data: DataSummary): void {
   out.int(data.acceptedEpoch);
 }
 
-/** More entries than any server sends. */
+/** Maximum number of history entries to read. No server sends that many. */
 const entriesMax = 256;
 
-/** @returns Undefined if none follows, or it is cut short or of another version. */
+/** @returns Undefined if no summary follows, or if it is cut short or has another version. */
 export function readDataSummary(reader: JuteReader): DataSummary | undefined {
   if (reader.remaining < 4 || reader.int() !== version) return undefined;
   try {

@@ -1,6 +1,6 @@
 import { type KeeperFeature, keeperFeatureNames } from "../base/keeper_feature_names.ts";
 
-/** What features depend on. */
+/** The properties of a server that decide which Keeper features it has. */
 export interface KeeperAbilities {
   /** Clients may create TTL znodes. */
   readonly createsTtl: boolean;
@@ -29,7 +29,7 @@ function has(server: KeeperAbilities, name: KeeperFeature): boolean {
   return (conditions[name]?.(server) ?? true) && server.disabled?.includes(name) !== true;
 }
 
-/** @returns Each feature's name, and if such a server has it. */
+/** @returns Each feature's name, and whether this server has the feature. */
 export function keeperFeatures(server: KeeperAbilities): [name: string, isOn: boolean][] {
   return keeperFeatureNames.map((name) => [name, has(server, name)]);
 }

@@ -13,7 +13,7 @@ export function readMultiHeader(reader: JuteReader): number | null {
   return done ? null : type;
 }
 
-/** @param error Requests have -1. */
+/** @param error The error code; -1 in requests. */
 export function writeMultiHeader(writer: JuteWriter, type: number, error = -1): void {
   writer.int(type);
   writer.bool(false);

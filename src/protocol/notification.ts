@@ -63,9 +63,9 @@ export const roundLimit = 2 ** 52;
  * if that is unknown, or -2 for a server that may be new.
  */
 export interface SenderData {
-  /** The newest zxid that it can have acknowledged; null if that is unknown. */
+  /** The newest zxid that the sender can have acknowledged; null if that is unknown. */
   readonly acknowledgedMax: Zxid | null;
-  /** Its disk is empty, so it may belong to a new ensemble. */
+  /** True if the sender's disk is empty, so it may belong to a new ensemble. */
   readonly isNew: boolean;
 }
 
@@ -76,7 +76,7 @@ const usableData = -3;
 /** A checksum of the first txn of an epoch. It differs in the data of another ensemble. */
 export interface EpochFingerprint {
   readonly epoch: number;
-  /** Unsigned, 32 bits. */
+  /** The checksum, as an unsigned 32-bit number. */
   readonly fingerprint: number;
 }
 
@@ -85,19 +85,19 @@ export interface Notification {
   readonly state: PeerState;
   /** The server that the sender votes for, or follows. */
   readonly leader: number;
-  /** Newest zxid of that server. -1 if its database cannot be trusted. */
+  /** Newest zxid of the server voted for; -1 if its database cannot be trusted. */
   readonly zxid: number;
   /** The round of the vote (logicalclock). */
   readonly electionEpoch: number;
-  /** Epoch of that server. If it is the elected leader, the epoch that it leads. */
+  /** Epoch of the server voted for. For an elected leader, the epoch that it leads. */
   readonly peerEpoch: number;
-  /** 0 from servers before 3.4.6. From 2 on, a configuration follows. */
+  /** Version of the notification: 0 from servers before 3.4.6. From 2 on, a configuration follows. */
   readonly version: number;
   /** The sender's committed configuration as text, unchecked; null if it sent none. */
   readonly configText: string | null;
-  /** Only from a server without usable data. */
+  /** Sent only by a server without usable data. */
   readonly sender?: SenderData;
-  /** Of epochs in the sender's data, if it sends no data summary. */
+  /** Fingerprints of the epochs in the sender's data, if it sends no data summary. */
   readonly fingerprints?: readonly EpochFingerprint[];
   readonly data?: DataSummary;
 }
@@ -210,16 +210,16 @@ export interface ElectionAddress {
 
 /** How the dialling side introduces itself. */
 export interface Handshake {
-  /** Its server id. Undefined for an observer without one. */
+  /** The sender's server id. Undefined for an observer without one. */
   readonly sid: number | undefined;
-  /** Where it can be dialled. May be empty, since wildcard addresses are left out. */
+  /** The sender's election addresses. May be empty, since wildcard addresses are left out. */
   readonly addresses: readonly ElectionAddress[];
 }
 
 /** What the bytes received so far contain. */
 export type HandshakeResult =
   | { readonly kind: "more" }
-  /** It is not a valid handshake: the connection cannot be used. */
+  /** The bytes are not a valid handshake: the connection cannot be used. */
   | { readonly kind: "bad"; readonly reason: string }
   /** The handshake took the first `size` bytes. */
   | { readonly kind: "done"; readonly handshake: Handshake; readonly size: number };

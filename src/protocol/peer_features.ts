@@ -3,31 +3,31 @@
  * release. Apache's servers send none. docs/internals/wire.md says what happens without each.
  */
 
-/** In FOLLOWERINFO and OBSERVERINFO. */
+/** Feature bits that a learner sends in FOLLOWERINFO and OBSERVERINFO. */
 export const LearnerFeature = {
-  /** 0.2: it knows BACKLOG. */
+  /** Since 0.2: the learner understands BACKLOG. */
   backlog: 1,
-  /** 0.2: it holds clients now, and a snapshot would disconnect them. */
+  /** Since 0.2: the learner is holding clients, and a snapshot would disconnect them. */
   holdsClients: 2,
-  /** 0.2: it knows HEARTBEAT, and leaves a leader after that leader's heartbeat timeout. */
+  /** Since 0.2: the learner understands HEARTBEAT, and leaves a leader after its heartbeat timeout. */
   heartbeats: 4,
-  /** 0.2: it knows HANDOVER. */
+  /** Since 0.2: the learner understands HANDOVER. */
   handOver: 8,
-  /** 0.2: its `preferredLeaders` names itself. */
+  /** Since 0.2: the learner is in its own `preferredLeaders`. */
   isPreferred: 16,
-  /** 0.3: it accepts HEARTBEAT before UPTODATE. */
+  /** Since 0.3: the learner accepts HEARTBEAT before UPTODATE. */
   earlyHeartbeats: 32,
-  /** 0.4: it accepts the answer to REVALIDATE before the mark of that move is committed. */
+  /** Since 0.4: the learner accepts the answer to REVALIDATE before the move mark is committed. */
   earlyMoves: 64,
 } as const;
 
-/** In LEADERINFO. */
+/** Feature bits that a leader sends in LEADERINFO. */
 export const LeaderFeature = {
-  /** 0.1: it accepts ClickHouse Keeper's writes (keeper_requests.ts) from its learners. */
+  /** Since 0.1: the leader accepts ClickHouse Keeper's writes (keeper_requests.ts) from its learners. */
   keeperWrites: 1,
-  /** 0.2: it knows HANDOVER, and marks each move of a session (session_move.ts), so clients can be held. */
+  /** Since 0.2: the leader knows HANDOVER and marks moves (session_move.ts), so clients can be held. */
   handOver: 2,
-  /** 0.3: it knows RENEW and SICK. */
+  /** Since 0.3: the leader understands RENEW and SICK. */
   leases: 4,
 } as const;
 

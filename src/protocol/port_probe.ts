@@ -19,7 +19,7 @@ const probeId = 2 ** 52;
 
 export interface PortProbe {
   request(): Uint8Array;
-  /** True if the bytes received so far are the answer to somebody who is let in. */
+  /** True if the bytes received so far are the answer that an admitted peer gets. */
   isAnswer(bytes: Uint8Array): boolean;
 }
 

@@ -45,7 +45,7 @@ export const PacketType = {
   informAndActivate: 19,
   // Only Zoon has the following, and sends them only to a server that knows them. They have a number in place
   // of the zxid.
-  /** 1: a follower lacks too much, so bulk writes wait. 0: they go on. */
+  /** With 1, a follower is too far behind, so bulk writes wait. With 0, they resume. */
   backlog: 900,
   /** The sender's heartbeat timeout, ms: see consensus/heartbeat.ts. */
   heartbeat: 901,
@@ -58,7 +58,7 @@ export const PacketType = {
    * leader: the ids of those that it is ending.
    */
   renew: 903,
-  /** From a learner. 1: it is sick, so it should not lead. 0: it is healthy again. */
+  /** Sent by a learner: 1 means that it is sick and should not lead, 0 that it is healthy again. */
   sick: 904,
 } as const;
 
@@ -90,7 +90,7 @@ export class QuorumPacket {
   zxid: Zxid = 0;
   bytes: Uint8Array = new Uint8Array(0);
   dataStart = 0;
-  /** -1 for null. */
+  /** Length of the data in bytes; -1 for null. */
   dataLength = -1;
   #authStart = 0;
   #end = 0;
@@ -328,13 +328,13 @@ export function writeEntryPacket(
 
 /** How a learner introduces itself (LearnerInfo). */
 export interface LearnerInfo {
-  /** -1 if it sent none. */
+  /** The learner's server id; -1 if it sent none. */
   readonly serverId: number;
   readonly protocolVersion: number;
   readonly configVersion: Zxid;
-  /** Largest txn or request that it reads, in bytes. Only Zoon sends this field, and Apache ignores it. */
+  /** Largest txn or request that the learner reads, in bytes. Only Zoon sends this, and Apache ignores it. */
   readonly fieldBytesMax?: number;
-  /** Bits of `LearnerFeature`. Only after `fieldBytesMax`. */
+  /** Bits of `LearnerFeature`. Sent only after `fieldBytesMax`. */
   readonly features?: number;
 }
 
@@ -365,11 +365,11 @@ export const ofGlobalSession: Zxid = 0;
 
 /** What Zoon's leaders add to LEADERINFO, after the protocol version. */
 export interface LeaderInfo {
-  /** Largest txn or request that it reads, in bytes. */
+  /** Largest txn or request that the leader reads, in bytes. */
   readonly fieldBytesMax: number;
   /** Bits of `LeaderFeature`. */
   readonly features: number;
-  /** Absent before release 0.2. */
+  /** Leaders before release 0.2 do not send this field. */
   readonly data?: DataSummary;
 }
 

@@ -9,13 +9,13 @@ export interface FieldValues {
   readonly int: number;
   readonly long: number;
   readonly bool: boolean;
-  /** Path of a znode. An impossible one makes the txn malformed. */
+  /** Path of a znode. An invalid path makes the txn malformed. */
   readonly path: string;
-  /** Path of a znode that must exist, so that an impossible one is refused as unknown. */
+  /** Path of a znode that must exist. An invalid path is then refused as an unknown znode. */
   readonly anyPath: string;
   readonly data: Uint8Array | null;
   readonly acl: readonly Acl[];
-  /** The last field, which old versions did not write: -1 then. */
+  /** A last field that old versions did not write; -1 if it is absent. */
   readonly newerInt: number;
   /** Paths of the session's ephemerals; null if the txn has no list. */
   readonly closedPaths: readonly (string | null)[] | null;
@@ -25,9 +25,9 @@ export interface FieldValues {
 export type FieldKind = keyof FieldValues;
 
 export interface TxnType {
-  /** In the order of their bytes. */
+  /** The fields, in the order in which they are encoded. */
   readonly fields: readonly (readonly [name: string, kind: FieldKind])[];
-  /** What it changes of the znode at its field `path`. */
+  /** How the txn changes the znode in its field `path`. */
   readonly change?: "create" | "delete" | "setData" | "setACL";
   /** True if a multi may have such a part. Apache rejects all others, too. */
   readonly isPart?: true;

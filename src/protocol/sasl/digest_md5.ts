@@ -48,7 +48,7 @@ export class DigestServer {
   readonly #nonce: string;
   #tokens = 0;
 
-  /** @param passwords By user. */
+  /** @param passwords The password of each user. */
   constructor(
     hasher: Hasher,
     random: Random,
@@ -131,7 +131,7 @@ export class DigestClient implements LoginExchange {
     return `DIGEST-MD5, user ${JSON.stringify(this.#user)}`;
   }
 
-  /** Empty: the server speaks first. */
+  /** The first token is empty, since the server speaks first. */
   first(): Uint8Array {
     return new Uint8Array(0);
   }

@@ -31,7 +31,7 @@ export interface GssContext {
   step(token: Uint8Array): Uint8Array;
   wrap(message: Uint8Array): Uint8Array;
   unwrap(token: Uint8Array): Uint8Array;
-  /** Frees its memory now. Otherwise the garbage collector does so later. */
+  /** Frees the memory now. Otherwise the garbage collector does so later. */
   close(): void;
 }
 

@@ -18,7 +18,7 @@ export const QuorumAuthStatus = { inProgress: 0, success: 1, error: -1 } as cons
 /** What the bytes received so far contain. */
 export type QuorumAuthResult =
   | { readonly kind: "more" }
-  /** Something else: the other side does not log in. */
+  /** The bytes are not a login packet: the other side does not log in. */
   | { readonly kind: "other" }
   | { readonly kind: "bad"; readonly reason: string }
   /** The packet took the first `size` bytes. */
