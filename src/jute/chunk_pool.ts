@@ -1,4 +1,4 @@
-/** A buffer with its DataView, as a new view takes 0.2 µs. */
+/** A buffer with its DataView. The view is kept, since creating one takes 0.2 µs. */
 export interface Chunk {
   readonly bytes: Uint8Array;
   readonly dataView: DataView;
@@ -18,7 +18,7 @@ export const chunkBytesMin = 1 << smallestLog2;
 export class ChunkPool {
   /** Bytes of the unused chunks that are kept. */
   freeBytesMax: number;
-  /** By the log2 of their size. The last one is used first, as it may still be in the CPU's cache. */
+  /** Free chunks by log2 of their size. The last is used first, as it may still be in the CPU's cache. */
   readonly #free: Chunk[][] = Array.from({ length: largestLog2 + 1 }, () => []);
   #freeBytes = 0;
 
@@ -49,7 +49,7 @@ export class ChunkPool {
     return chunk;
   }
 
-  /** The size that holds the most memory. It makes room, so that the pool follows a change of the load. */
+  /** The size class that holds the most memory. It is shrunk first, so the pool adapts to the load. */
   #fullestLog2(): number {
     const bytes = this.#free.map(({ length }, log2) => length * 2 ** log2);
     return bytes.indexOf(Math.max(...bytes));

@@ -64,7 +64,7 @@ export class ChunkIntake {
 export class FrameSplitter {
   readonly #frameBytesMax: number;
   readonly #held = new HeldBytes();
-  /** Paused by the handler or by {@link stop}. */
+  /** True while paused, by the handler or by {@link stop}. */
   #stopped = false;
   #splitting = false;
   #broken = false;
@@ -87,7 +87,7 @@ export class FrameSplitter {
     return this.#held.length;
   }
 
-  /** Size of the buffer that holds them. */
+  /** Size of the buffer that holds the waiting bytes. */
   get bufferBytes(): number {
     return this.#held.bytes.length;
   }

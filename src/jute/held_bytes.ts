@@ -19,7 +19,7 @@ export class HeldBytes {
 
   add(input: Uint8Array, from: number): void {
     const more = input.length - from;
-    // With room to spare, so that many small inputs do not move the bytes each time.
+    // Leave room to spare, so that many small inputs do not move the bytes each time.
     if (this.end + more > this.bytes.length) {
       this.#move(chunks.take(this.length + Math.max(more, this.length >>> 1)));
     }

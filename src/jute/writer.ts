@@ -8,7 +8,7 @@ const textEncoder = new TextEncoder();
 /** Shared by all writers, so that an idle writer does not keep its last source in memory. */
 const lastSource = new LastView();
 
-/** Shared bytes that belong into a writer's content, before its byte `at`. */
+/** Shared bytes to be inserted into a writer's content, before its byte `at`. */
 export interface Insert {
   readonly at: number;
   readonly bytes: SharedBytes;
