@@ -76,7 +76,7 @@ export function lockDataDir(
   const lock = typeof system === "string" ? undefined : system;
   const text = [holder.identity, place, ...(lock === undefined ? [] : [systemLine])].join("\n");
   try {
-    // The first release wrote no place.
+    // The first release did not write the place line.
     const [identity, heldPlace = place, third] = (readText(disk, path) ?? "").split("\n").map((line) =>
       line.trim()
     );
@@ -100,7 +100,7 @@ export function lockDataDir(
   if (typeof system === "string") logger.warn(missingLockWarning, { path: dataDir, ...missingLocks[system] });
   return {
     release() {
-      // If that fails, the next server finds that the lock's process has ended.
+      // If the removal fails, the next server finds that the lock's process has ended.
       diskErrorOf(() => readText(disk, path) === text && disk.remove(path));
       lock?.release();
     },

@@ -62,7 +62,7 @@ const compressions: Readonly<Record<ServerConfig["storage"]["snapshotCompression
   snappy: "snappy",
 };
 
-/** Who may use the data. */
+/** The state of the data, which decides who may use it. */
 type Use =
   /** The files have not been read yet. */
   | { readonly name: "unread" }
@@ -94,7 +94,7 @@ export class Database {
   readonly #history: HistoryRecord;
   readonly #truncAndSnap: TruncAndSnap;
   #use: Use = { name: "unread" };
-  /** Null while the data is served. */
+  /** The verdict on damaged data. Null while the data is served. */
   #damage: DataVerdict | null = null;
   /** Why an epoch or a leader's data could not be written; null once clients are served. */
   #syncError: DiskError | null = null;
@@ -188,7 +188,7 @@ export class Database {
     );
   }
 
-  /** @returns What this server tells its learners as the leader of an epoch. */
+  /** @returns The data summary that this server sends its learners as the leader of an epoch. */
   summaryIn(epoch: number): DataSummary {
     const history = this.#history.previewEpoch(epoch, this.#lastZxid, null);
     return { ...this.summary, ...upTo(history, Math.max(this.#lastZxid, makeZxid(epoch, 0))) };
@@ -336,7 +336,7 @@ export class Database {
     return { snapshotZxid: snapshot?.zxid ?? null, lastZxid: verdict.zxid, txnsReplayed, ...times };
   }
 
-  /** The newest txn that a power cut cannot take; 0 without fsyncs. */
+  /** The newest txn that survives a power cut; 0 without fsyncs. */
   get #fsyncedZxid(): Zxid {
     return this.#parts.config.storage.forceSync ? Math.max(0, this.log.durableZxid) : 0;
   }
@@ -412,12 +412,12 @@ export class Database {
     if (holdsLog) this.log.add({ run: (end) => this.#otherFiles.add(null, () => end(failure)), onEnd() {} });
   }
 
-  /** The data here is that of a leader. */
+  /** Adopts a leader's history, once this server has that leader's data. */
   adoptHistory({ history }: HistoryUpTo): void {
     this.#history.adopt(history, this.#lastZxid);
   }
 
-  /** The disk did not take an epoch or the data of a leader. */
+  /** Called when an epoch or a leader's data could not be written to disk. */
   onSyncFailed(error: DiskError): void {
     this.#syncError = error;
   }
@@ -467,7 +467,7 @@ export class Database {
     return recovered;
   }
 
-  /** Runs work in its place among the txns and epochs. A disk error before it is its error, too. */
+  /** Runs work in order with the txns and epochs. A disk error in an earlier step fails this work, too. */
   #addStep<Result>(work: DiskWork<Result>, done: WorkDone<Result>): void {
     let outcome: Parameters<WorkDone<Result>> = [null];
     this.log.add({
@@ -534,7 +534,7 @@ export class Database {
     return this.#truncAndSnap.receive(zxid);
   }
 
-  /** Replaces everything on disk by the tree, which came from a leader, durably. See `trunc_and_snap.ts`. */
+  /** Durably replaces everything on disk with the tree that came from a leader. See `trunc_and_snap.ts`. */
   replaceByTree(leader: LeaderData, done: WorkDone): void {
     assert(this.tree.lastProcessedZxid >= 0, "the tree has come from a leader");
     this.#change((old) => this.#truncAndSnap.replace(old, leader), done);

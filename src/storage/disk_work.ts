@@ -69,7 +69,7 @@ export function runLater<Result>(disk: Starter, work: DiskWork<Result>, done: Wo
   let value: unknown;
   let hasAnswer = false;
   let isRunning = false;
-  // A loop, as calls that end at once would overflow the stack.
+  // Loop instead of recursing: calls that end at once would overflow the stack.
   const goOn: WorkDone<unknown> = (error, result) => {
     failure = error;
     value = result;

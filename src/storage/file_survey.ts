@@ -8,7 +8,7 @@ import { DiskError } from "../base/disk.ts";
 /** Pause between two surveys, ms: at least this long, and longer for each file. */
 const pauseMsMin = 1000;
 const pauseMsPerFile = 20;
-/** The pause is this many times as long if no txn was logged meanwhile. */
+/** Factor by which the pause grows if no txn was logged meanwhile. */
 const idleFactor = 10;
 
 /**

@@ -16,11 +16,11 @@ export class FileWindow {
   view: DataView;
   at = 0;
   #filled = 0;
-  /** Where `bytes[0]` is in the file. */
+  /** File offset of `bytes[0]`. */
   #startOffset = 0;
   #source: ByteSource | null;
 
-  /** @param source Without it, {@link open} comes first. */
+  /** @param source If null, {@link open} must be called first. */
   constructor(source: ByteSource | null = null, initialBytes = 4096) {
     this.#source = source;
     this.bytes = new Uint8Array(initialBytes);
@@ -35,7 +35,7 @@ export class FileWindow {
     this.#startOffset = offset;
   }
 
-  /** Where `bytes[at]` is in the file. */
+  /** File offset of `bytes[at]`. */
   get offset(): number {
     return this.#startOffset + this.at;
   }

@@ -60,7 +60,7 @@ export class FsyncTimer {
     return this.#inFlight[0]?.ms >= timeouts.health.stalledDiskMs;
   }
 
-  /** The process has run for `ms`. The time in which it was paused is not the disk's. */
+  /** The process has run for `ms`. Time in which it was paused does not count against the disk. */
   onTime(ms: number): void {
     for (const timed of this.#inFlight) timed.ms += ms;
   }
@@ -78,7 +78,7 @@ export class FsyncTimer {
 
   *#probing(directory: string): DiskWork {
     const path = joinPath(directory, probeName);
-    // The log reports a disk that refuses writes.
+    // A failed write does not count as slow: the txn log reports a disk that refuses writes.
     if ((yield* trying(creating(path, new Uint8Array(1)))) !== null) this.#onRecovered(directory);
     yield* discarding(path);
   }
@@ -91,7 +91,7 @@ export class FsyncTimer {
       this.#slow.set(slow.directory, slow);
       if (isForLog(call)) this.#slowLog = slow;
     } else if (this.#slow.size > 0 && hasFsync(call) && "file" in call) {
-      // Other calls are quick on a slow disk, too. On many file systems even the fsync of a directory is.
+      // Only a file's fsync counts. Other calls, often even a directory's fsync, are quick on a slow disk.
       this.#onRecovered(directoryOf(call));
     }
   }
@@ -113,7 +113,7 @@ function directoryOf(call: FileCall): string {
   return call.op === "fsyncDirectory" || call.op === "list" ? call.path : parentOf(pathOf(call));
 }
 
-/** No write waits for the removal of an old log. */
+/** Removals do not count: no write waits for the removal of an old log. */
 function isForLog(call: FileCall): boolean {
   const name = nameOf(pathOf(call));
   return call.op !== "remove" && (name === nextLogName || zxidOfName(name, "log") !== null);

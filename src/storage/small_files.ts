@@ -3,7 +3,7 @@ import { parentOf } from "./file_names.ts";
 import { DiskError, type DiskReader } from "../base/disk.ts";
 import { calling, type DiskWork, namesIn, readNow, type ReadWork, trying } from "./disk_work.ts";
 
-/** No text file of a data directory is longer, unless it is damaged. */
+/** Maximum length of a text file in a data directory. A longer one is damaged. */
 const textBytesMax = 64 * 1024;
 
 /** @param from Where to begin. A negative number counts from the end. */
@@ -49,7 +49,7 @@ export function* writingWhole(path: string, content: string | Uint8Array): DiskW
   yield* renaming(`${path}.tmp`, path);
 }
 
-/** Creates a file, and makes its content durable, but not its name. */
+/** Creates a file. Its content is then durable, but its name is not. */
 export function* creating(path: string, content: string | Uint8Array): DiskWork {
   using file = yield* calling({ op: "open", path, mode: "create" });
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;

@@ -56,7 +56,7 @@ export class StagedFile<Content> {
 
   *#renaming(to: string, content: Content): DiskWork {
     const path = this.#path;
-    // An operator may have removed it.
+    // An operator may have removed the staged file.
     if (this.#staged !== null && !(yield* calling({ op: "exists", path }))) this.#staged = null;
     yield* this.#staging(content);
     yield { op: "rename", path, to };

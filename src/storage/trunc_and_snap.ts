@@ -113,7 +113,7 @@ export class TruncAndSnap {
       for (;;) {
         const loaded = yield* this.#parts.load();
         if (loaded.lastZxid <= zxid) return true;
-        // Where logs overlap, as after a restored backup, others may have the same txns.
+        // Where logs overlap, as after a restored backup, other logs may have the same txns.
         yield* log.truncating(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
       }
     } catch (error) {

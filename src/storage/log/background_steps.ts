@@ -1,6 +1,6 @@
 import type { Clock } from "../../base/clock.ts";
 
-/** Longest wait for an fsync, ms. A slower one waits for the disk, not for a core. */
+/** Longest wait for an fsync, ms. A slower fsync is waiting for the disk, not for a CPU core. */
 const waitMsMax = 2;
 /** Longest time for which steps do not wait for fsyncs, ms. */
 const burstMsMax = 5;

@@ -204,7 +204,7 @@ export class LogFileReader {
     throw damage;
   }
 
-  /** Reads the entry at the window's place. @returns Null if it is whole. */
+  /** Reads the entry at the window's position. @returns Null if the entry is whole. */
   #readEntry(): Problem | null {
     const window = this.#window;
     if (!window.has(logEntryContentOffset)) return "end";
@@ -257,7 +257,7 @@ export class LogFileReader {
   /** True if the last entry of the file is whole except for its length or its end byte. */
   #isWholeOtherwise(): boolean {
     const window = this.#window;
-    // No more than the file has, or the window would grow for nothing.
+    // Ask for no more than the file has, or the window would grow for nothing.
     window.has(Math.min(this.#entryBytesMax + logEntryOverhead, this.#file!.size() - window.offset));
     const { bytes, view, at, available } = window;
     if (available < logEntryOverhead + txnHeaderBytes) return false;

@@ -15,7 +15,7 @@ export interface HistoryOptions extends DataFiles {
    * never.
    */
   readonly snapshotSizeFactor: number;
-  /** Bytes by which a log file is longer than its txns (`preAllocSize`). They do not count. */
+  /** Bytes of padding after a log file's txns (`preAllocSize`). They do not count. */
   readonly preallocBytes: number;
 }
 

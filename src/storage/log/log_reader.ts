@@ -28,10 +28,10 @@ export class LogReader extends LogFileReader {
   readonly #files: readonly DatedFile[];
   readonly #options: LogReaderOptions;
   #nextFile = 0;
-  /** The next zxid must follow this one. -1: any may come. */
+  /** The next zxid must follow this one; -1 allows any zxid. */
   #follows: Zxid;
   #newest: Zxid = -1;
-  /** The warning about repeated txns was logged for the present file. */
+  /** True once the warning about repeated txns was logged for the present file. */
   #isRepeatLogged = false;
 
   constructor(options: LogReaderOptions) {

@@ -117,7 +117,7 @@ export class LogWriter {
     return this.#buffer.txns > 0 || this.isFsyncInFlight || this.#state === "failed";
   }
 
-  /** True while a batch is being written and fsynced. One of the effects follows. */
+  /** True while a batch is being written and fsynced. A call of {@link LogEffects} follows. */
   get isFsyncInFlight(): boolean {
     return this.#inFlight !== null;
   }
@@ -219,7 +219,7 @@ export class LogWriter {
     this.#options.effects.onDurable(lastZxid);
   }
 
-  /** The txns behind the batch are refused with it. */
+  /** Refuses the batch, and all txns appended after it. */
   #refuse({ firstZxid }: LogBatch, error: DiskError): void {
     this.#buffer.clear();
     this.#lastAppended = -1;

@@ -1,6 +1,6 @@
 const kept = 5;
 const countMin = 3;
-/** Older fsyncs say nothing of the present, ms. */
+/** Maximum age of an fsync that counts, ms. Older ones say nothing about the present. */
 const ageMsMax = 60_000;
 
 /** The last few fsyncs of the txn log. The mean since the start would show a change only after hours. */

@@ -63,7 +63,7 @@ export class ServerLog implements LogEffects {
   readonly #user: ServerLogUser;
   readonly #writer: LogWriter;
   readonly #pacer: FsyncPacer;
-  /** A step that has not ended, and all that waits behind it. */
+  /** A step that has not ended, and everything queued after it. */
   #queue = new Deque<LogStep | LoggedEntry>();
   #queuedBytes = 0;
   #isStepRunning = false;
@@ -136,7 +136,7 @@ export class ServerLog implements LogEffects {
     this.durableZxid = zxid;
   }
 
-  /** Adds a step behind all that was appended. */
+  /** Queues a step after everything that was appended. */
   add(step: LogStep): void {
     this.#queue.push(step);
     this.#parts.clock.endOfTurn(() => this.#advance());

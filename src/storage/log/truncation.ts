@@ -9,9 +9,9 @@ import { logEntryContentOffset, logEntryOverhead, logHeader } from "./txn_log_fo
 
 export interface TruncateOptions {
   readonly entryBytesMax?: number;
-  /** Search for the first txn to remove from this zxid on, for logs that overlap. Default: `afterZxid`. */
+  /** For logs that overlap: the zxid at which the search for txns to remove starts. Default: `afterZxid`. */
   readonly searchFrom?: Zxid;
-  /** Where the removed txns and snapshots go. Without it they are deleted. */
+  /** Receives the removed txns and snapshots. If absent, they are deleted. */
   readonly moved?: MovedFiles;
 }
 

@@ -54,7 +54,7 @@ export const tagBytes = 12;
 const tagHigh = -1;
 const tagLow = 0x5a575254;
 
-/** Writes the tag. No txn ends in its last 8 bytes. @param distance -1 if nothing is fsynced. */
+/** Writes the tag. No txn ends with the tag's last 8 bytes. @param distance -1 if nothing is fsynced. */
 export function writeTag(view: DataView, at: number, distance: number): void {
   view.setInt32(at, distance);
   view.setInt32(at + 4, tagHigh);

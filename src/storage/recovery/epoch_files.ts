@@ -66,7 +66,7 @@ function epochFileOf(name: EpochName, text: string | null): EpochFile {
   if (text === null) return { ...damaged, isDamaged: false };
   const [, lines, epoch, zxid, sum] = shape.exec(text.replaceAll("\r", "").trim()) ?? [];
   if (lines === undefined || (sum !== undefined && sum !== sumOf(lines))) return damaged;
-  // No leader could go beyond such an epoch.
+  // No leader could choose a higher epoch than this one.
   if (name === "acceptedEpoch" && Number(epoch) > epochMax) return damaged;
   const loggedZxid = zxid !== undefined && sum !== undefined ? Number.parseInt(zxid, 16) : 0;
   return { epoch: Number(epoch), loggedZxid, isDamaged: false, ...(sum === undefined && { isPlain: true }) };

@@ -47,7 +47,7 @@ export type EpochRecordParts = Pick<ServerLogParts, "disk" | "dirs" | "logger" |
 export class EpochRecord {
   readonly #parts: EpochRecordParts;
   readonly #files: Record<EpochName, StagedFile<string>>;
-  /** The epochs of the files, or of the verdict if they have none. `currentEpoch <= acceptedEpoch` */
+  /** The epochs from the files, or else from the verdict. `currentEpoch <= acceptedEpoch` */
   #epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
   /** Writes that wait for the disk, oldest first. */
   readonly #plans: Partial<Epochs>[] = [];
@@ -62,7 +62,7 @@ export class EpochRecord {
     this.#files = { acceptedEpoch: stage("acceptedEpoch"), currentEpoch: stage("currentEpoch") };
   }
 
-  /** Begins with what the files have. */
+  /** Initializes the record from the files. */
   open(verdict: Pick<DataVerdict, EpochName | "isAcceptedKnown">, loggedZxid: Zxid): void {
     const { currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
     this.#setEpochs({ currentEpoch, acceptedEpoch });
@@ -98,7 +98,7 @@ export class EpochRecord {
     this.#epochs = epochs;
   }
 
-  /** Another server has accepted this epoch, and this one may have done so before it lost its file. */
+  /** Records an epoch that another server accepted. This server may have too, before it lost its file. */
   recallAccepted(epoch: number): void {
     if (epoch <= Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch)) return;
     this.#accepted = { name: this.#accepted.name === "lost" ? "lost" : "recalled", epoch };

@@ -105,7 +105,7 @@ export class HistoryRecord {
     return { files: this.#files, pace: this.#pace.name };
   }
 
-  /** Begins with what the files have. {@link repair} must follow. */
+  /** Initializes the record from the files. {@link repair} must follow. */
   open(state: DataVerdict["state"], verdict: HistoryVerdict, small: SmallFiles): void {
     const { disk, dirs, logger } = this.#parts;
     const { stored, problem, isLost, isCopied } = verdict;
@@ -182,13 +182,13 @@ export class HistoryRecord {
     return withEntries(history, [{ epoch, fingerprint, follows: Math.min(zxid, makeZxid(epoch, 0)) }]);
   }
 
-  /** The data, which ends at `lastZxid`, is that of a leader with this history. */
+  /** Adopts a leader's history for the data, which is that leader's and ends at `lastZxid`. */
   adopt(history: History, lastZxid: Zxid): void {
     const own = upTo(this.#stored.history, lastZxid).history.filter(({ isGap }) => !isGap);
     this.#stored = { ...this.#stored, history: withEntries(own, history) };
   }
 
-  /** Learns what is committed now. */
+  /** Updates the newest committed txn in memory. */
   noteCommitted(): void {
     const committed = this.#source.findCommitted();
     if (committed <= this.#stored.committed) return;
@@ -219,7 +219,7 @@ export class HistoryRecord {
     return isFree && !this.#queue.isBusy && !this.#source.isEpochPlanned();
   }
 
-  /** A timer that runs is not restarted. */
+  /** A running timer is not restarted. */
   #waitForTimer(name: "watching" | "paused"): void {
     const pace = this.#pace;
     if (pace.name === "closed" || pace.name === name) return;

@@ -36,7 +36,7 @@ export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZ
 
 export interface Inspection {
   readonly verdict: DataVerdict;
-  /** The errors behind {@link DataVerdict.problems}, if snapshots or logs are damaged. */
+  /** The errors that caused {@link DataVerdict.problems}, if snapshots or logs are damaged. */
   readonly damages: readonly Error[];
   /** The snapshot that was loaded; null if there is none. */
   readonly snapshot: LoadedSnapshot | null;

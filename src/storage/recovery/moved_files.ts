@@ -194,7 +194,7 @@ export function* findingReplaced(dirs: DataDirs): ReadWork<string[]> {
 export function* findingOldReplaced(dirs: DataDirs, nowMs: number, sinceMs = Infinity): ReadWork<string[]> {
   const old: string[] = [];
   let snapshots = 0;
-  // With a dataLogDir there are two directories of one name.
+  // With a dataLogDir there are two directories with the same name.
   for (const [name, paths] of Map.groupBy(yield* findingReplaced(dirs), nameOf)) {
     const isOld = timeOf(name) < Math.min(nowMs - replacedKeptMs, sinceMs) ||
       (name.includes(redundantEnding) && snapshots >= replacedSnapshotsMax);

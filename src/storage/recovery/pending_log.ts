@@ -22,7 +22,7 @@ import { discarding, renaming } from "../small_files.ts";
 const pendingName = /^\.log\.([0-9a-f]+)\.after\.([0-9a-f]+)$/;
 const batchBytes = 1024 * 1024;
 
-/** Writes the txns that follow a snapshot, durably. There must be some. @throws {DiskError} */
+/** Durably writes the txns that follow a snapshot. There must be at least one. @throws {DiskError} */
 export function* writingPendingLog(
   dirs: DataDirs,
   snapshotZxid: Zxid,
@@ -58,7 +58,7 @@ export function* findingPendingLog(dirs: DataDirs): ReadWork<DatedFile | undefin
   return (yield* listingPending(dirs)).find(({ counts }) => counts);
 }
 
-/** Gives the pending log that counts its name, and removes all others, durably. @throws {DiskError} */
+/** Durably renames the pending log that counts to a real log, and removes all others. @throws {DiskError} */
 export function* settlingPendingLogs(dirs: DataDirs): DiskWork {
   for (const { path, zxid, counts } of yield* listingPending(dirs)) {
     // The process that renamed the snapshot may have been killed before that was durable.

@@ -51,13 +51,13 @@ export interface Findings {
   /** False if there is neither a usable snapshot nor a log. */
   readonly hasData: boolean;
   readonly hasLogs: boolean;
-  /** What is wrong in snapshots and logs, a sentence each. */
+  /** What is wrong in snapshots and logs, one sentence per problem. */
   readonly damages: readonly string[];
   /** The newest txn that was loaded. */
   readonly loadedZxid: Zxid;
   /** The small files that name a txn which the server had. */
   readonly evidence: readonly Evidence[];
-  /** The end of the loaded snapshot. The log has each txn before the snapshot does. */
+  /** The end of the loaded snapshot. Each txn reaches the log before it reaches a snapshot. */
   readonly snapshotEnd?: Evidence;
   readonly marker: SyncMarker | null;
   /** Null for a standalone server, which needs no epochs. */
@@ -87,7 +87,7 @@ export interface DataVerdict extends Epochs {
   readonly isExact: boolean;
   /** False if the server may have accepted a later epoch than {@link acceptedEpoch}. */
   readonly isAcceptedKnown: boolean;
-  /** What the epoch files have, for messages. */
+  /** A description of the epoch files, for messages. */
   readonly epochsText: string;
 }
 
@@ -110,7 +110,7 @@ export function verdictOf(findings: Findings): DataVerdict {
   const zxid = Math.min(had, Math.max(loadedZxid, end.zxid));
   const { isCurrentKnown: isKnown, ...lastEpochs } = epochsOf(findings, had);
   assert(epochOf(had) <= lastEpochs.currentEpoch, "a server has begun the epoch of each txn that it had");
-  // It may have followed a leader of a later epoch, and lost those txns.
+  // The server may have followed a leader of a later epoch, and lost those txns.
   const isExact = had === ending && isKnown && epochOf(had) === lastEpochs.currentEpoch;
   return { state: "damaged", problems, zxid, had, isExact, ...lastEpochs };
 }
@@ -135,7 +135,7 @@ export interface HistoryVerdict {
   /** What is wrong with the history files, in a sentence; null if nothing is. */
   readonly problem: string | null;
   readonly isLost: boolean;
-  /** The copy has all entries of {@link stored}. */
+  /** True if the copy has all entries of {@link stored}. */
   readonly isCopied: boolean;
 }
 

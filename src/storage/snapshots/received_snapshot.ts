@@ -9,7 +9,7 @@ import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 import { snapshotHeader } from "./snapshot_format.ts";
 import type { MemoryBudget } from "../../base/memory_budget.ts";
 
-/** An fsync begins after this number of bytes, if none runs. So the last one is short. */
+/** An fsync begins after this many bytes, unless one is running. That keeps the final fsync short. */
 const fsyncEveryBytes = 16 * 1024 * 1024;
 
 export interface ReceivedSnapshotOptions extends SnapshotSource, SnapshotTarget {
@@ -86,7 +86,7 @@ export class ReceivedSnapshot {
     if (this.#error !== null) throw this.#error;
   }
 
-  /** Gives the file its name, durably. @throws {DiskError} */
+  /** Gives the file its final name, durably. @throws {DiskError} */
   publishing(): DiskWork {
     return this.#file.publishing();
   }

@@ -57,7 +57,7 @@ export class SnapshotBytes {
     return chunk.view();
   }
 
-  /** Must be called if {@link next} is not called until {@link isDone}. */
+  /** Must be called if the caller stops calling {@link next} before {@link isDone}. */
   close(): void {
     this.#cursor.close();
   }

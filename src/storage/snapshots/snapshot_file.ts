@@ -75,7 +75,7 @@ export class SnapshotFile {
     yield* this.fsyncing();
   }
 
-  /** Gives the file its name, durably. All of it must be durable. */
+  /** Gives the file its final name, durably. Its content must be durable already. */
   *publishing(): DiskWork {
     yield { op: "close", file: this.#file! };
     yield* renaming(this.#partialPath, this.path);
