@@ -15,11 +15,11 @@ export interface Step {
     | "start"
     /** Create a file named `initialize`, and restart. */
     | "initialize"
-    /** Stop all, run `zoon backup repair`, start all. */
+    /** Stop all servers, run `zoon backup repair`, and start all again. */
     | "repair"
-    /** Stop, move `version-2` elsewhere, start. */
+    /** Stop the server, move `version-2` elsewhere, and start it again. */
     | "move away"
-    /** Stop all, run `zoon recover-quorum`, start that server. */
+    /** Stop all servers, run `zoon recover-quorum` on one, and start that one. */
     | "recover quorum"
     /** Add it to the list of members. */
     | "add"

@@ -14,7 +14,7 @@ import { abstains, beats, isLaterRound, type Vote, voteOf } from "./vote.ts";
 export type Votes = ReadonlyMap<ServerId, Notification>;
 
 export interface Ballots {
-  /** The votes of the voters without a leader. A new server has none until its leader is established. */
+  /** The votes of the voters that have no leader. A new server has none until its leader is established. */
   readonly cast: Votes;
   /** The voters whose votes have not shown what data exists. */
   readonly absent: readonly ServerId[];
@@ -46,7 +46,7 @@ export function ballotsOf({ membership, heard }: ElectionInput, votes: Votes): B
   };
   let best: Vote | null = null;
   for (const vote of cast.values()) {
-    // The vote of a server that has a leader may be for one that this server refuses.
+    // A server that has a leader may be voting for a server that this one refuses.
     if (vote.state !== "LOOKING") continue;
     if (abstains(vote) || vote.leader === membership.self || !tellsOfData(vote)) continue;
     const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
@@ -77,7 +77,7 @@ export function hadOf({ peerEpoch, sender, data }: Pick<Notification, "peerEpoch
   return { peerEpoch, zxid: sender?.isNew ? 0 : max ?? lost?.hadAtLeast ?? 0, isExact: max !== null };
 }
 
-/** Apache's servers do not say that they are new. But one with data would not vote for an empty server. */
+/** Apache's servers do not say that they are new. But a server with data would not vote for an empty one. */
 export function isNew(vote: Notification): boolean {
   return vote.sender?.isNew === true || isForEmptyServer(vote);
 }

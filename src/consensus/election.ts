@@ -52,7 +52,7 @@ export class Election {
 
   /** This server's own data while it takes part in a round, else undefined. */
   #initial: InitialVote | undefined;
-  /** This server only waits for the result of the others. */
+  /** True if this server only waits for the others to reach a result. */
   #observes = false;
   /**
    * From then on this server assumes that the others need it:
@@ -211,7 +211,7 @@ export class Election {
     this.#looking.clear();
   }
 
-  /** Sends this server's vote again while it looks: what goes with the vote has changed. */
+  /** Sends this server's vote again while it is LOOKING, because the data sent with the vote has changed. */
   repeat(nowMs: number): void {
     if (this.#initial !== undefined) this.#sendToAll(nowMs);
   }
@@ -401,7 +401,7 @@ export class Election {
       if (nowMs >= this.#awaitsUntilMs && this.#isDecisive(this.#received, vote)) return this.#decide(vote);
     }
     if (vote.state === "LEADING" && this.#settled.get(from)?.peerEpoch !== vote.peerEpoch) {
-      // Its followers may have decided without telling this server. They answer when it repeats its vote.
+      // The leader's followers may have decided silently. They answer when this server repeats its vote.
       this.#notifyAtMs = Math.min(this.#notifyAtMs, nowMs + this.#times.notificationMsMin);
     }
     this.#settled.set(from, vote);
@@ -412,7 +412,7 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
-  /** Only a server that knows all that it has acknowledged may help a leader to a quorum. */
+  /** Only a server that knows every txn it has acknowledged may help a leader reach a quorum. */
   #settledWithOwn(vote: HeardVote, nowMs: number): Votes {
     const { isCandidate, peerEpoch, awaitsAllUntilMs } = this.#initial!;
     const { self } = this.#membership;

@@ -64,6 +64,6 @@ export interface InitialVote {
   /** Newest zxid of its log, committed or not; `untrustedZxid` if others must not elect it. */
   readonly zxid: number;
   readonly peerEpoch: number;
-  /** Until this time its vote decides nothing unless all voters are there, monotonic ms. May be Infinity. */
+  /** Until this time, monotonic ms, the vote decides only if all voters are present. May be Infinity. */
   readonly awaitsAllUntilMs: number;
 }

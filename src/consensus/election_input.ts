@@ -28,7 +28,7 @@ export interface Self {
   readonly data: DataSummary;
   /** Zxid of the server's tree; -1 if its data is damaged, or is missing with `db.autocreate=false`. */
   readonly zxid: Zxid;
-  /** For damaged data: the newest txn that it can have acknowledged; null if that is unknown. */
+  /** With damaged data: the newest txn that the server can have acknowledged; null if that is unknown. */
   readonly acknowledgedMax: Zxid | null;
   readonly ineligibleReason: IneligibleReason | null;
 }

@@ -60,7 +60,7 @@ export type Candidacy =
 /** The state that one eligibility decision passes to the next, within one search for a leader. */
 export interface Progress {
   readonly candidacy: Candidacy;
-  /** When the wait of rule 4 or 8 began; Infinity before. Connections that come and go do not change it. */
+  /** When the wait of rule 4 or 8 began; Infinity until then. Reconnections do not change it. */
   readonly waitsSinceMs: number;
 }
 
@@ -96,7 +96,7 @@ export function eligibilityOf(input: ElectionInput, last: Progress): Eligibility
   const votesFor = choice !== null && input.nowMs >= choice.fromMs ? choice.vote : null;
   const dueMs = Math.min(candidateAtMs, choice === null || votesFor !== null ? Infinity : choice.fromMs);
   const votes = forElection(accepted, own);
-  // Most inputs of an election need no advice.
+  // The advice is computed on demand, since most inputs of an election need none.
   const advice = () =>
     advise(input, {
       refuses: (vote) => refuses(input, candidacy, vote),
@@ -158,7 +158,7 @@ function assertInvariants(
 
 function candidacyOf(input: ElectionInput): Candidacy {
   const { data, state } = input;
-  // Only a decision deposes a leader: its own followers would show it a later epoch.
+  // Only a decision deposes a leader, not a later epoch: its own followers would show it one.
   if (isLeftBehind(input, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "left behind";
   if (data.state !== "whole") return "lacks data";
   if (state !== "LEADING" && isDiverged(input)) return "diverged";
@@ -252,7 +252,7 @@ function waitsForData(input: ElectionInput, ballots: Ballots): boolean {
 function highestZxidSeen({ data, heard }: ElectionInput): Zxid {
   if (data.state !== "empty") return 0;
   const told = heard.values().map(({ vote }) =>
-    // Damaged data may not show which txns it had.
+    // A server with damaged data may not know which txns it had.
     vote.data === undefined
       ? vote.zxid
       : Math.max(vote.data.hadAtLeast, vote.data.state === "damaged" ? 1 : 0)
@@ -292,7 +292,7 @@ function ownVoteOf(
   candidacy: Candidacy,
 ): OwnVote {
   const { state, currentEpoch, isDeclaredNew, isAcceptedKnown } = data;
-  // Rule 2. A leader that it has followed may still be at work, and a second one could get the same epoch.
+  // Rule 2. A leader that this server followed may still be active, and a second could get the same epoch.
   const awaitsAllUntilMs = isAcceptedKnown || isDeclaredNew ? startEndsMs : Infinity;
   if (withholdsData(candidacy)) {
     const sender = { acknowledgedMax: 0, isNew: false };
@@ -307,7 +307,7 @@ function ownVoteOf(
   const mayBeNew = state === "empty" && zxid !== untrustedZxid;
   return {
     isCandidate,
-    // A new server names itself from the start, as Apache's servers could not elect it otherwise.
+    // A new server votes for itself from the start, as Apache's servers could not elect it otherwise.
     zxid: isCandidate || (mayBeNew && ineligibleReason === null) ? 0 : untrustedZxid,
     // With `initialize` only what can be read counts.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
@@ -360,12 +360,12 @@ function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification)
   const told = vote.state === "LEADING" ? vote : heard.get(vote.leader)?.vote;
   const candidate = historyOf(told, isLooking ? vote.zxid : undefined);
   if (isLeftBehind(input, vote.peerEpoch, told && candidate)) return true;
-  // A follower's vote elects nobody without that of its leader.
+  // A follower's vote elects nobody without its leader's vote.
   if (!isLooking) return vote.state === "LEADING" && lacksCommitted(candidate, demandOf(data, candidacy));
   if (data.state === "whole" && !withholdsData(candidacy)) {
     // A candidate behind this server loses anyway.
     if (compare(vote, rankOf(data)) < 0) return false;
-    // If this server has what another voter knows was committed, it must not give that up either.
+    // If this server has txns that another voter knows were committed, it must not give those up either.
     const contained = dataOfVoters(input).map(({ data }) => data).filter((each) =>
       !lacksCommitted(data, each)
     );
@@ -390,7 +390,7 @@ function choiceOf(
   const { data, membership } = input;
   const { best } = ballots;
   if (best === null || input.ineligibleReason === "disk busy" || areAllNew(input, ballots)) return null;
-  // A leader gives up if a follower that has voted for it turns out to have more.
+  // A leader steps down if a follower that voted for it turns out to have more txns.
   if (candidacy === "ineligible") {
     return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
   }

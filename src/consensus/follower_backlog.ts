@@ -4,9 +4,9 @@ import type { Zxid } from "../protocol/zxid.ts";
 
 /** Acks are counted in steps of this many bytes, so that small proposals need no record each. */
 const sampleBytes = 16 * 1024;
-/** The bytes that a silent follower may lack double within this time, ms. */
+/** Interval at which the allowed backlog of a silent follower doubles, ms. */
 const doublingMs = 100;
-/** A server without progress for this time has stopped: writes no longer wait for its queues, ms. */
+/** Time without progress after which a server counts as stopped, ms. Writes then no longer wait for it. */
 export const stoppedMs = 500;
 
 /**

@@ -47,11 +47,11 @@ export class LeaderProtocol {
   #quorums: readonly Quorum[];
   #configVersion: Zxid;
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
-  /** The leader counts in W2 and W3 only when its epoch file is written. */
+  /** The leader counts itself in W2 and W3 only once its epoch file is written. */
   #isWriting = false;
   /** Learners hear of the epoch only once it is staged, or a winner with a full disk would use it up. */
   #isEpochStaged = false;
-  /** When the current step has to be done; in broadcast: when the quorum is checked next. */
+  /** Deadline of the current step. In broadcast: when the quorum is checked next. */
   #dueMs: number;
   #pingMs: number;
   /** The newest zxid on this server's own disk at the last PING, and when it was first seen there. */
@@ -94,7 +94,7 @@ export class LeaderProtocol {
     return Math.min(this.#dueMs, this.#pingMs);
   }
 
-  /** True if it does not serve yet, and the voters that are connected are no quorum. */
+  /** True if the leader does not serve yet, and the connected voters are not a quorum. */
   get isWithoutFollowers(): boolean {
     if (this.#phase === "epoch" || this.#phase === "broadcast") return this.#phase === "epoch";
     return !this.#isQuorum(idsOf(this.#learners.all().filter((learner) => this.#votes(learner))));
@@ -211,7 +211,7 @@ export class LeaderProtocol {
     if (!this.#votes(learner)) return;
     const { voters, votersAhead } = this.#choice;
     if (this.#choice.onVoter(learner.serverId, acceptedEpoch)) return this.#maybeChooseEpoch(nowMs);
-    // Others may still make a quorum without it, but that is not worth the whole initLimit.
+    // Others may still form a quorum without this voter, but that is not worth waiting a whole initLimit.
     if (this.#isQuorum(voters.union(votersAhead))) {
       this.#dueMs = Math.min(this.#dueMs, nowMs + this.#options.tickMs);
     }
@@ -539,7 +539,7 @@ export class LeaderProtocol {
     this.synchronizeQueued();
   }
 
-  /** Replaces the older connection of the same server once that is silent. */
+  /** Replaces the older connection of the same server once that connection is silent. */
   #maybeReplace(learner: LearnerProgress, nowMs: number): void {
     const older = this.#learners.of(learner.serverId).filter((one) => one !== learner && !one.isIntroducing);
     if (older.some((one) => this.#learners.isAlive(one, nowMs))) return;

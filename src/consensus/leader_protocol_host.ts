@@ -64,7 +64,7 @@ export interface LeaderProtocolEffects {
    * {@link LearnerProgress.isSentSnapshot}.
    */
   synchronize(learner: LearnerProgress): void;
-  /** A quorum has the leader's history: it may serve. Called before any {@link sendUpToDate}. */
+  /** A quorum has the leader's history, so the leader may serve. Called before any {@link sendUpToDate}. */
   establish(epoch: number): void;
   sendUpToDate(learner: LearnerProgress): void;
   /**

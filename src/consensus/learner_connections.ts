@@ -42,7 +42,7 @@ export class LearnerConnections {
     return this.#learners.has(learner.link);
   }
 
-  /** Connections that claim this id. Observers without an id have nothing in common. */
+  /** The connections that claim this id. Observers without an id never match each other. */
   of(id: ServerId): LearnerProgress[] {
     return id < 0 ? [] : this.all().filter((learner) => learner.serverId === id);
   }

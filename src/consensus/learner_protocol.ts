@@ -128,7 +128,7 @@ export interface LearnerProtocolEffects {
   onRenewed(ending: ReadonlySet<bigint>): void;
   /** The oldest pending `sync` is done. */
   onSynced(): void;
-  /** Bulk writes have to wait for a slow follower, or may go on. */
+  /** Called when bulk writes have to wait for a slow follower, and when they may resume. */
   onBacklog(isFull: boolean): void;
   /** HEARTBEAT: the leader will not be silent for longer than this. */
   onHeartbeat(heartbeatTimeoutMs: number): void;
@@ -258,7 +258,7 @@ export class LearnerProtocol {
         "later epoch",
       );
     }
-    // An accepted epoch stays on disk for good.
+    // Check the epoch first: once accepted, it stays on disk for good.
     if (epoch > epochMax) return this.#leave(`its epoch ${epoch} is impossible`);
     this.#epoch = epoch;
     let isAck = hasVouched;

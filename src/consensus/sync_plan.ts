@@ -115,7 +115,7 @@ function walkHistory(state: SyncState, walk: Walk, min: Zxid): void {
       // Log files may overlap.
       if (walk.last >= entry.zxid) continue;
       if (walk.last < 0 && entry.zxid > state.learnerZxid) {
-        // The disk starts after the learner's zxid: what lies between is unknown.
+        // The log on disk starts after the learner's zxid, so the txns in between are unknown.
         if (history.before < 0) walk.needsSnapshot = true;
         else if (history.before === state.learnerZxid) walk.onBase(history.before);
         else walk.onOlder(history.before);
@@ -137,7 +137,7 @@ function follows(before: Zxid, zxid: Zxid): boolean {
 /** Walks over entries in order, finds the learner's zxid, and queues the entries after it. */
 class Walk {
   needsSnapshot = false;
-  /** The last entry; -1 before the first. */
+  /** Zxid of the last entry; -1 before the first. */
   last: Zxid = -1;
   readonly #learnerZxid: Zxid;
   readonly #max: Zxid;
@@ -153,7 +153,7 @@ class Walk {
     this.#lengthMax = queue.length + bytesMax;
   }
 
-  /** The learner has exactly what precedes the next entry. */
+  /** The learner has exactly the txns before the next entry. */
   onBase(zxid: Zxid): void {
     this.#begin(zxid, zxid);
     this.last = zxid;
@@ -188,7 +188,7 @@ class Walk {
     return { how: this.#how, zxid: this.#zxid, queuedUpTo: Math.max(this.last, this.#zxid) };
   }
 
-  /** The first entry with the learner's zxid or a higher one. */
+  /** Called for the first entry with the learner's zxid or a higher one. */
   #begin(before: Zxid, zxid: Zxid): void {
     if (zxid === this.#learnerZxid || counterOf(this.#learnerZxid) === 0) {
       this.#how = "DIFF";

@@ -52,7 +52,7 @@ export const untrustedZxid = -1;
  */
 export function abstains(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender">): boolean {
   const { zxid, peerEpoch, sender } = vote;
-  // The first leader may have begun its epoch without a txn. A vote for that one counts.
+  // The first leader may have begun its epoch without a txn. A vote for that leader counts.
   return zxid === untrustedZxid || (zxid === 0 && peerEpoch === 0 && sender?.isNew === true);
 }
 

@@ -44,12 +44,12 @@ export class Voter {
   readonly #received = new ReceivedVotes();
   readonly #startWaitMs: number;
   #membership: ElectionMembership;
-  /** "between": its role has ended or is about to, and {@link look} follows. Votes are kept for that. */
+  /** "between": the role has ended or is about to, and {@link look} follows. Votes are kept until then. */
   #phase: "between" | "looking" | "settled" = "between";
   #progress: Progress = noProgress;
   /** What this server votes with, until a leader is established. */
   #own: OwnVote | undefined;
-  /** How the election has counted the current vote of each voter. Missing: not at all yet. */
+  /** How the election has counted each voter's current vote. No entry means not counted yet. */
   readonly #counted = new Map<ServerId, "abstention" | "vote">();
   #dueMs = Infinity;
   #startEndsMs = Infinity;
@@ -181,7 +181,7 @@ export class Voter {
     this.#received.onVote(from, vote, this.#input(nowMs));
     this.#counted.delete(from);
     this.review(nowMs, from);
-    // A server that finds its leader tells nobody. So a vote from before a search says nothing in it.
+    // A server that finds its leader tells nobody. So a vote from before a search is outdated in it.
     if (this.#phase === "settled") this.#received.outdate(from);
   }
 
@@ -243,7 +243,7 @@ export class Voter {
     this.#dueMs = dueMs;
   }
 
-  /** A vote that was refused may count later. One that counts is final. */
+  /** A vote that was refused may count later. A vote that counts is final. */
   #count(from: ServerId, vote: Notification, nowMs: number): void {
     const last = this.#counted.get(from);
     const now = vote.zxid === untrustedZxid ? "abstention" : "vote";
