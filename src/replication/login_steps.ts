@@ -29,7 +29,7 @@ export interface LoginEnd {
 /** What both sides have in common: they take the packets of a login one by one. */
 abstract class LoginSteps<End extends LoginEnd> extends Opening {
   protected readonly end: End;
-  /** This side has not made its next token yet. The next packet waits for that. */
+  /** True while this side is making its next token. The next packet waits until then. */
   protected isBusy = false;
 
   constructor(socket: Socket, end: End) {
@@ -72,7 +72,7 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
     }, fail);
   }
 
-  /** Ends login and connection. What was written before still arrives. */
+  /** Ends the login and the connection. Bytes that were already written still arrive. */
   fail(reason: string): void {
     if (this.isOver) return;
     this.finish();
@@ -152,7 +152,7 @@ export interface IncomingLoginEnd extends LoginEnd {
  */
 const silenceMs = 250;
 
-/** What the side that accepted the connection answers to a token. */
+/** The accepting side's answer to a token. */
 export type JudgeStep =
   | { readonly kind: "continue" | "done"; readonly token: Uint8Array }
   | { readonly kind: "refused"; readonly reason: string };

@@ -29,11 +29,11 @@ export interface MembershipKeeperParts {
   /** Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
   readonly zooCfg: string | undefined;
   readonly logger: Logger;
-  /** Blocks. @throws {DiskError} */
+  /** Does the work, and blocks. @throws {DiskError} */
   writeAtStart(work: DiskWork): void;
   /** See `Database.writeOtherFiles`. */
   write(work: DiskWork, holdsLog: boolean, done: WorkDone): void;
-  /** The disk did not take a proposed membership. It counts until the next start, but must not be acked. */
+  /** A proposed membership could not be written. It counts until the next start, but must not be acked. */
   onRefused(): void;
 }
 
@@ -54,7 +54,7 @@ export class MembershipKeeper {
   readonly #files: DynamicConfig | null;
   #committed: Membership;
   #lastSeen: Membership;
-  /** The last seen membership is on disk or on its way there, so the next start knows it. */
+  /** True if the last seen membership is on disk or being written, so the next start will know it. */
   #isLastSeenKept = true;
   /**
    * The membership in the data, while it is unknown if data and zoo.cfg belong to the same ensemble. Null
@@ -116,12 +116,12 @@ export class MembershipKeeper {
     return serverOf(this.#committed, this.#self);
   }
 
-  /** As {@link own}. While this server is not a member, its last entry, or the one that it started with. */
+  /** Like {@link own}. For a non-member: its last entry, or the entry that it started with. */
   get ownLast(): EnsembleMember | undefined {
     return this.#ownLast;
   }
 
-  /** A server in either membership. */
+  /** Finds a server in the committed or the last seen membership. */
   find(server: ServerId): EnsembleMember | undefined {
     return serverOf(this.#committed, server) ?? serverOf(this.#lastSeen, server) ??
       (server === this.#self ? this.#ownLast : undefined);

@@ -8,7 +8,7 @@ import type { Socket, SocketEvents } from "../base/network.ts";
  */
 export abstract class Opening implements SocketEvents {
   protected readonly socket: Socket;
-  /** What has arrived and is not used yet. */
+  /** Bytes that have arrived and are not used yet. */
   protected bytes: Uint8Array = new Uint8Array(0);
   protected isOver = false;
   #owner: SocketEvents | null = null;
@@ -54,7 +54,7 @@ export abstract class Opening implements SocketEvents {
     this.#timer?.cancel();
   }
 
-  /** There are more {@link bytes}. */
+  /** Called when more {@link bytes} have arrived. */
   protected abstract onBytes(): void;
   /** The connection ended during the opening. */
   protected abstract onEnd(): void;

@@ -8,7 +8,7 @@ import type { ServerId } from "../quorum/quorum.ts";
 import type { ClientHub } from "../serving/client_hub.ts";
 import type { Database } from "../storage/database.ts";
 
-/** What the roles of leader and learner both use of their server. */
+/** The parts of the server that both the leader role and the learner role use. */
 export interface RoleParts {
   readonly host: ClientHub;
   readonly metrics: ServerMetrics;
@@ -16,7 +16,7 @@ export interface RoleParts {
   readonly trace?: Trace;
 }
 
-/** What leader and learner both need among their peers. */
+/** The parts that both a leader and a learner need to talk to their peers. */
 export interface PeerParts extends RoleParts {
   readonly self: ServerId;
   readonly database: Database;

@@ -8,7 +8,7 @@ import type { Connection } from "../serving/connection.ts";
 import type { SessionClaimant } from "../serving/session_claimant.ts";
 import type { Session } from "../session/session_tracker.ts";
 
-/** A txn between its proposal and its place in the tree, and the client that waits for it. */
+/** A txn that is proposed and not yet applied, and the client that waits for it. */
 export class Proposal implements LoggedEntry {
   readonly zxid: Zxid;
   /** The entry is `bytes[start, end)`. */

@@ -59,7 +59,7 @@ export interface TreeSending {
 
 /** Something that is too large to be written at once. */
 interface Pieces {
-  /** Writes about {@link pieceBytes}. @returns True if they were the last. */
+  /** Writes about {@link pieceBytes}. @returns True if this was the last piece. */
   writeSome(out: JuteWriter): boolean;
   close(): void;
 }
@@ -69,7 +69,7 @@ interface Pieces {
  * 1500 clients that write 100 bytes each should fit.
  */
 const outBytesMax = 256 * 1024;
-/** Bytes of a piece, one in each event-loop turn. Other work is done in between. */
+/** Size of a piece, in bytes. One is sent per event-loop turn, so other work is done in between. */
 const pieceBytes = 256 * 1024;
 
 /**
@@ -93,7 +93,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   readonly #splitter: PacketSplitter;
   readonly #out = new JuteWriter(4096, chunks);
   #owner: QuorumLinkOwner | null = null;
-  /** Input from before there was an owner. */
+  /** Input that arrived before the link had an owner. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
   /** `behind` has the packets that follow the last piece. */
@@ -113,7 +113,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     this.#splitter = new PacketSplitter(host.fieldBytesMax);
   }
 
-  /** Limit of an incoming packet. With Infinity only the limits of its fields hold. */
+  /** Maximum size of an incoming packet. With Infinity, only the limits of its fields apply. */
   set packetBytesMax(bytes: number) {
     this.#splitter.packetBytesMax = bytes;
   }
@@ -216,7 +216,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     this.onData(new Uint8Array(0));
   }
 
-  /** A tree follows, not a packet. */
+  /** The next bytes are a tree, not a packet. */
   expectTree(consumer: RawConsumer): void {
     this.#splitter.expectRaw(consumer);
   }

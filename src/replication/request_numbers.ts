@@ -1,9 +1,9 @@
-/** Bits of a number that count requests. */
+/** How many bits of a request number are the counter. */
 const counterBits = 17;
 const counterMask = (1 << counterBits) - 1;
 /** Bits that tell the processes of one server apart: `serverProcessesMax` is 64. */
 const processBits = 6;
-/** Xids of clients are positive: none of them is a number of ours. */
+/** Set in every request number. Clients' xids are positive, so they never equal one. */
 const isForwarded = 1 << 31;
 
 /**
@@ -35,7 +35,7 @@ export class RequestNumbers {
   }
 
   next(): number {
-    // The highest count is left out: with it, all bits could be set, as in `moveMarkCxid`.
+    // Skip the highest count: with it, all bits could be set, as in `moveMarkCxid`.
     this.#count = (this.#count + 1) % counterMask;
     return this.#prefix | this.#count;
   }

@@ -16,12 +16,12 @@ export class ElectionLink implements SocketEvents, FrameHandler {
   readonly #owner: ElectionLinkOwner;
   readonly #splitter: FrameSplitter;
   #isClosed = false;
-  /** The network has not taken all of the last message. */
+  /** True while the network has not taken all of the last message. */
   #isStalled = false;
   /** The newest message that waits for the network. Older ones are obsolete. */
   #next: Uint8Array | null = null;
 
-  /** @param bytesMax Limit of an incoming message. */
+  /** @param bytesMax Maximum size of an incoming message. */
   constructor(socket: Socket, bytesMax: number, owner: ElectionLinkOwner) {
     this.#socket = socket;
     this.#splitter = new FrameSplitter(bytesMax);
@@ -72,7 +72,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
 
 /** Events of an {@link IncomingElectionLink}. */
 export interface IncomingOwner {
-  /** The handshake arrived, or never will. */
+  /** Called when the handshake has arrived, or never will. */
   done(): void;
   /** @returns The owner of the connection from now on. */
   introduced(handshake: Handshake): SocketEvents;

@@ -61,7 +61,7 @@ const earlyClosesMax = 3;
 export class ElectionPort {
   readonly #world: ElectionPortWorld;
   readonly #options: ElectionPortOptions;
-  /** For problems that anybody who can reach the port can cause, at any rate. */
+  /** A rate-limited log for problems that anybody who can reach the port can cause. */
   readonly #log: LimitedLog;
   readonly #events: ElectionPortEvents;
   readonly #listeners: ElectionListeners;

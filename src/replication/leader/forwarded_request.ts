@@ -23,7 +23,7 @@ export interface ForwardedRequest {
   readonly mayBeLocal: boolean;
   readonly cxid: number;
   readonly code: number;
-  /** Null for an operation that is no write, or that no client may ask for. */
+  /** Null if the operation is not a write, or if no client may request it. */
   readonly op: WriteOp | null;
   readonly authIds: readonly AuthId[];
   /**
@@ -47,7 +47,7 @@ export function forwardedRequest(
   const idLow = body.int();
   const cxid = body.int();
   const code = body.int();
-  // By halves: a bigint would be allocated for each request.
+  // Look up by halves, or a bigint would be allocated for each request.
   const session = sessions.find(idHigh, idLow) ?? null;
   const op = code === closeSession.code ? closeSession : opOf(code);
   return {

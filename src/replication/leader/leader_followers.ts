@@ -29,7 +29,7 @@ export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "ho
   quorums(): readonly Quorum[];
 }
 
-/** An established leader's use of Zoon's extensions of the protocol: heartbeats and hand-overs. */
+/** Zoon's protocol extensions on an established leader: heartbeats and hand-overs. */
 export class LeaderFollowers {
   readonly #parts: LeaderFollowersParts;
   #resume: (() => void) | null = null;
@@ -90,7 +90,7 @@ export class LeaderFollowers {
     this.#resume = null;
   }
 
-  /** True if all proposals that were sent are applied, and that follower has them. */
+  /** True if all proposals that were sent are applied, and `follower` has them. */
   isDrained(follower: ServerId | null): boolean {
     const { role } = this.#parts;
     const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>

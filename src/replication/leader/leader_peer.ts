@@ -110,7 +110,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     return nowMs - this.#protocol.quorumHeardMs(nowMs) > tickMs * syncLimitTicks / 2;
   }
 
-  /** For `mntr`. */
+  /** The leader's status, for `mntr`. */
   get status(): LeaderStatus {
     const synced = [...this.#protocol.learners()].filter(({ phase }) => phase === "broadcast");
     const votes = ({ serverId }: LearnerProgress) => votesInAny(this.#quorums, serverId);
@@ -184,7 +184,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#heartbeatExpiresMs = hasTimeout ? nowMs + heartbeatTimeoutMs : Infinity;
   }
 
-  /** A learner that waits for this leader need not wait for initLimit if it freezes. */
+  /** With heartbeats, a waiting learner need not wait for initLimit if this leader freezes. */
   #sendEarlyHeartbeat({ link, features, progress }: LearnerLink): void {
     if (progress.phase === "broadcast" || (features & LearnerFeature.earlyHeartbeats) === 0) return;
     link.sendNow(PacketType.heartbeat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
@@ -219,7 +219,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     for (const { link } of [...this.#learners.values()]) link.close(reason);
   }
 
-  /** Applies what the log has, once it is at rest. See {@link LeaderRole.finish}. */
+  /** Applies all txns in the log, once the log is idle. See {@link LeaderRole.finish}. */
   finish(): void {
     const { database } = this.#parts;
     const { tree } = database;

@@ -56,10 +56,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   #committedCount = 0;
   /** Number of proposals, the newest ones, that neither the log nor the followers have yet. */
   #batchCount = 0;
-  /** Calls of {@link pause} that are in force. */
+  /** Number of {@link pause} calls that are in force. */
   #pauses = 0;
   #batching = new ProposalBatching();
-  /** Syncs of clients of this server. */
+  /** Pending syncs from this server's own clients. */
   readonly #syncs = new PendingSyncs<{ readonly claimant: SyncClaimant; readonly request: ClientRequest }>(
     ({ claimant, request }) => claimant.onSyncDone(request),
   );
@@ -71,7 +71,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly #reconnects = new Deque<{ readonly zxid: Zxid; answer(): void }>();
   #isApplying = false;
   readonly #applySlices: ApplySlices;
-  /** The disk refused the last txn. The log says so for the first one only. */
+  /** True if the disk refused the last txn. Only the first refusal is logged. */
   #isDiskFull = false;
   readonly #refused: RefusedWrites;
   /**
@@ -153,7 +153,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#isRollingBack) return ErrorCode.systemError;
     if (this.#proposals.length >= limits.proposalsOutstandingMax) return ErrorCode.throttledOp;
     const session = connection.session!;
-    // A session has no owner until its client is heard after a change of the leader.
+    // After a leader change, a session has no owner until its client is heard.
     session.owner ??= connection;
     if (session.owner !== connection) return ErrorCode.sessionMoved;
     preparation.prepare(op, connection, request.xid, body, host.turn.wallMs);
@@ -182,7 +182,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     }
     let error = checkSession(request, this.#parts);
     if (error === ErrorCode.ok) {
-      // The learner reports its active sessions with the next PING only, which may be too late for this one.
+      // The learner reports active sessions only with the next PING, which may be too late for this session.
       if (session !== null) session.heardMs = host.turn.nowMs;
       try {
         preparation.prepare(op!, request, cxid, body, host.turn.wallMs);
@@ -207,7 +207,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#isRollingBack) {
       return host.workers?.onRefused(from, { sessionId, cxid: 0, error: ErrorCode.systemError });
     }
-    // Created after its closeSession, a session would never end.
+    // A session that is created after its closeSession would never end.
     if (!isSessionId(sessionId) || host.clients.global.get(sessionId)?.closing === true) {
       preparation.prepareError(sessionId, 0, ErrorCode.sessionExpired, host.turn.wallMs);
       return this.#propose(new Proposal(preparation, null, null, null, null, host.turn.nowMs));
@@ -218,7 +218,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   createSession(session: Session, connection: Connection | null): boolean {
-    // An upgrade of a local session stays pending, as the write behind it does.
+    // The upgrade of a local session stays pending, and so does the write after it.
     if (this.#isEnding()) return true;
     if (!this.#mayPropose()) return false;
     this.#proposeCreateSession(session, connection);
@@ -282,7 +282,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    */
   moveSession(session: Session, timeoutMs: number, owner: unknown): Move | null {
     const { preparation, tree, learners, host: { clients, turn } } = this.#parts;
-    // The client's leases rely on the timeout that it is granted, so the next leader must know a longer one.
+    // A client's leases rely on its granted timeout, so the next leader must know if the timeout grew.
     if (timeoutMs > session.recordedTimeoutMs && !this.#isEnding()) {
       session.recordedTimeoutMs = timeoutMs;
       preparation.prepareCreateSession(session.id, timeoutMs, turn.wallMs);
@@ -499,12 +499,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** Applies what is committed. */
   #applyReady(): void {
-    // A txn that is applied may lead to further commits, which come here again.
+    // Applying a txn may lead to further commits, which re-enter this method.
     if (this.#isApplying || this.#applySlices.isPaused) return;
     this.#isApplying = true;
     for (let next = this.#proposals.peek(); next !== undefined; next = this.#proposals.peek()) {
       if (this.#committedCount === 0) break;
-      // A sync that its client sent before this write is answered before it.
+      // A sync that the client sent before this write is answered first.
       this.#answerSyncs();
       this.#proposals.shift();
       this.#committedCount--;

@@ -20,7 +20,7 @@ export interface ProposalLog {
 export interface Broadcast {
   /** Sends a proposal to every follower. */
   onProposed(proposal: Proposal): void;
-  /** Proposals were sent or acked: bulk writes may have to wait, or may go on. */
+  /** Called after proposals were sent or acked. Bulk writes may then have to wait, or may resume. */
   checkBacklog(): void;
   /** Tells every learner that a quorum has this txn. */
   onCommitted(proposal: Proposal): void;
@@ -44,7 +44,7 @@ export interface Learners {
    * @returns The round that `LeaderRole.onConfirmed` reports.
    */
   confirm(): number;
-  /** Pauses the role until a quorum has confirmed it, if this leader has been silent beyond its promise. */
+  /** Pauses the role until a quorum confirms it, if this leader was silent for longer than it promised. */
   confirmAfterPause(): void;
   /** Ends this leadership: the disk refuses what followers have already, or the epoch has no zxids left. */
   stepDown(reason: string): void;

@@ -24,12 +24,12 @@ const recheckMs = 20;
 export class LearnerBroadcast implements Broadcast {
   readonly #parts: LeaderPeerParts;
   readonly #requests: LearnerRequests;
-  /** Learners that are synchronized, or being so. */
+  /** Learners that are synchronized, or are being synchronized. */
   #receivers: LearnerLink[] = [];
   /** Null while this leader makes no txns yet. */
   #preparation: Preparation | null = null;
   #isBacklogFull = false;
-  /** Runs while the backlog is full, as a follower that has stopped causes no event. */
+  /** Runs while the backlog is full, since a stopped follower causes no event. */
   #timer: Timer | null = null;
   /** The newest txn on the leader's disk, and when that disk last made progress or had a short queue. */
   #durableZxid = -1;

@@ -163,7 +163,7 @@ export class LearnerLink implements QuorumLinkOwner {
     if (zxid > this.#leader.role!.lastSent) {
       return link.close(`it acked 0x${zxidToHex(zxid)}, which was never proposed`);
     }
-    // The ack of UPTODATE, or of a part of a large proposal.
+    // This is the ack of UPTODATE, or of a part of a large proposal.
     if (counterOf(zxid) === 0) return progress.onProgress(this.#parts.host.turn.nowMs);
     if (!progress.isObserver) this.#ackedUpTo = Math.max(this.#ackedUpTo, zxid);
   }

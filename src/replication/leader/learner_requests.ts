@@ -27,7 +27,7 @@ export class LearnerRequests {
   readonly #parts: RoleParts;
   readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
-  /** The answer follows the commit at the latest, so that no later mark comes between. */
+  /** Each answer is sent at the commit of its move mark at the latest, so no later mark comes in between. */
   readonly #moves = new PendingMoves();
   readonly #syncs = new PendingSyncs<{ readonly link: QuorumLink; readonly isMember: boolean }>(
     ({ link, isMember }) => {
@@ -100,7 +100,7 @@ export class LearnerRequests {
   }
 
   #whenConfirmed({ link, progress }: LearnerLink, answer: () => void, asker?: LearnerProgress): void {
-    // Noted now: the membership may change before the answer.
+    // Read this now: the membership may change before the answer.
     const { isMember } = progress;
     if (!isMember) this.#limits.onAsked(link);
     const waits = this.#learners.whenConfirmed(() => {
@@ -141,7 +141,7 @@ export class LearnerRequests {
 
   /** A sync is answered after all that was proposed before it. */
   #onSync({ link, progress }: LearnerLink, { lastProposed, lastCommitted }: LeaderRole): void {
-    // Noted now: the membership may change before the answer.
+    // Read this now: the membership may change before the answer.
     const isMember = progress.isMember;
     if (!isMember) this.#limits.onAsked(link);
     this.#syncs.push({ link, isMember }, lastProposed, lastProposed, this.#learners.confirm());

@@ -8,7 +8,7 @@ import type { LeaderRole } from "./leader_role.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 
-/** Apache's learners write a received snapshot to the disk before they answer, at this speed or faster. */
+/** Minimum speed at which Apache's learners write a received snapshot to disk, before they answer. */
 const writtenBytesPerMs = 50_000;
 /** Bytes of a znode in a snapshot without its path and data. */
 const znodeBytes = 76;

@@ -4,7 +4,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 /** The mark of a session's move (protocol/session_move.ts). */
 export interface Move {
   readonly zxid: Zxid;
-  /** The round of `QuorumCheck` that began after the mark was sent; null if only its commit will do. */
+  /** The `QuorumCheck` round that began after the mark was sent; null if only the mark's commit counts. */
   readonly round: number | null;
 }
 

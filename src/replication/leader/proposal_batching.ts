@@ -37,7 +37,7 @@ const fastDiskMs = 1.9;
 const concurrentMin = 8;
 /** Longest wait for concurrent writes, ms, unless the previous batch has shown that they come. */
 const briefMs = 0.8;
-/** Longer fsyncs are a fault of the disk, and cause no longer waits, ms. */
+/** Cap on the fsync duration, ms. A longer fsync is a disk fault, and does not lengthen the waits. */
 const fsyncMsMax = 50;
 
 class Batch {
@@ -58,7 +58,7 @@ export class ProposalBatching {
   #open = new Batch();
   #previous = new Batch();
   readonly #uncommitted = new Deque<Batch>();
-  /** By session: the batch of its last write, and its score. */
+  /** For each session: the batch of its last write, and its score. */
   readonly #writers = new WeakMap<object, { batch: Batch; score: number }>();
   /** Moving average of the fsync duration, ms. */
   #fsyncMs = 0;
@@ -99,7 +99,7 @@ export class ProposalBatching {
     return writes < wanted && nowMs < firstWriteMs + waitMs;
   }
 
-  /** The open batch was sent. @param inFlight All writes that are not committed. */
+  /** The open batch was sent. @param inFlight Number of writes that are not committed. */
   onSent(lastZxid: Zxid, inFlight: number, nowMs: number): void {
     const batch = this.#previous = this.#open;
     this.#open = new Batch();

@@ -104,7 +104,7 @@ export class QuorumPort {
     });
   }
 
-  /** Closes one connection. */
+  /** Makes room by closing one waiting connection. */
   #makeRoom(): void {
     const members = new Set<ServerId>();
     let victim: QuorumLink | undefined;

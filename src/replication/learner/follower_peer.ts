@@ -162,7 +162,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     return this.#leaderZxid;
   }
 
-  /** Clients cannot be held after a leader that does not mark the moves of sessions. */
+  /** Clients cannot be held if the last leader did not mark the moves of sessions. */
   get hold(): HoldOrReason {
     if (leaderHas(this.#link?.leaderInfo, "handOver")) return { heardMs: this.#heardMs };
     return { reason: "the last leader was Apache's, or a release of Zoon before 0.2" };
@@ -205,7 +205,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#heardMs = Math.min(this.#heardMs + ms, this.#parts.clock.monotonicMs());
   }
 
-  /** Sends a heartbeat at once, if the leader sends some. */
+  /** Sends a heartbeat at once, if the leader sends heartbeats too. */
   sendHeartbeat(): void {
     if (this.#heartbeatTimeoutMs === null || this.#hasEnded || !this.isUpToDate) return;
     this.#hasSentHeartbeat = true;

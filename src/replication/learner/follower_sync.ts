@@ -68,11 +68,11 @@ export interface FollowerSyncOwner {
   /** Called only after the leader has sent a packet. */
   getLink(): QuorumLink;
   hasEnded(): boolean;
-  /** The leader is not silent while it sends a snapshot, nor while this server is busy with its disk. */
+  /** Counts as hearing from the leader: it is sending a snapshot, or this server is busy with its disk. */
   onProgress(): void;
   /** The leader's tree is complete. */
   onSnapshot(): void;
-  /** Must end the connection at once: the next packet would build on what has failed. */
+  /** Must end the connection at once: the next packet would build on the step that failed. */
   onError(error: StorageError): void;
 }
 
@@ -87,7 +87,7 @@ export class FollowerSync implements LearnerSyncEffects {
   /** Held clients may wait for the txns of the synchronization. */
   readonly #delivery: TxnDelivery;
   #state: State = { name: "equal" };
-  /** The steps that wait for the disk, oldest first; "without disk" if none waits any more. */
+  /** The steps that wait for the disk, oldest first; "without disk" once steps no longer wait for it. */
   #waiting: Set<WaitingStep> | "without disk" = new Set();
   /** When this server acked the leader's epoch, monotonic ms. */
   #beganMs = 0;
@@ -235,7 +235,7 @@ export class FollowerSync implements LearnerSyncEffects {
     const { database: { log }, isLogged } = this.#parts;
     this.#enter({ name: "logging", unapplied: entries });
     if (isLogged) { for (const { bytes, start, end, zxid } of entries) log.append(bytes, start, end, zxid); }
-    // If a full disk refuses them, as it may at each attempt, the tree need not be loaded again.
+    // Apply after logging: if a full disk refuses the txns, maybe at each attempt, no reload is needed.
     this.#afterDisk(() => this.#applyLogged());
   }
 

@@ -20,7 +20,7 @@ export interface LeaderConnectorParts extends PeerParts {
 }
 
 export interface LeaderConnectorOwner {
-  /** @returns True if the leader is connected on the election port, so that it runs. */
+  /** @returns True if the leader is connected on the election port, which shows that it is running. */
   isLeaderRunning(): boolean;
   /** Called when there is a connection. @returns The handler of its events. */
   onConnected(socket: Socket): SocketEvents;
@@ -46,7 +46,7 @@ export class LeaderConnector {
   readonly #beganMs: number;
   #attempts = 0;
   #timer: Timer | null = null;
-  /** True once there is a connection, or none is wanted any more. */
+  /** True once there is a connection, or no connection is wanted any more. */
   #isDone = false;
 
   constructor(parts: LeaderConnectorParts, owner: LeaderConnectorOwner) {

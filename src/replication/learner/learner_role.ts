@@ -44,9 +44,9 @@ export interface LearnerRoleParts extends RoleParts, Pick<PeerParts, "makePrepar
   readonly requestNumbers: RequestNumbers;
 }
 
-/** Session id, number and type, before the request in a REQUEST. */
+/** Bytes before the request in a REQUEST packet: session id, xid and type. */
 const requestHeadBytes = 16;
-/** While a large proposal arrives, the leader hears of that this often, ms. */
+/** Interval at which the leader is told that a large proposal is still arriving, ms. */
 const partAckMs = 50;
 
 /**
@@ -80,7 +80,7 @@ export class LearnerRole implements Role {
   #committed: Zxid;
   /** Syncs without an answer from the leader, oldest first. */
   readonly #syncsAsked = new Deque<[SyncClaimant, ClientRequest]>();
-  /** The leader's answers to syncs and about sessions. Each is passed on right after its zxid is applied. */
+  /** The leader's answers about syncs and sessions. Each is passed on right after its zxid is applied. */
   readonly #answers = new Deque<{ readonly after: Zxid; pass(): void }>();
   readonly #out = new JuteWriter(256);
   #isApplying = false;
@@ -127,7 +127,7 @@ export class LearnerRole implements Role {
     return this.#forward(connection, op, request, body);
   }
 
-  /** @returns 0, or an error if the client has another connection, or the leader cannot read so much. */
+  /** @returns 0, or an error if the client has another connection or the request is too large to forward. */
   #forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     const session = connection.session!;
     if (this.sessions.isAsked(session.id)) return ErrorCode.sessionMoved;
@@ -185,7 +185,7 @@ export class LearnerRole implements Role {
     const { link } = this.#parts;
     while (this.#owesAck(zxid)) {
       const acked = this.#unacked.shift()!;
-      // Zoon's leaders take an ack for all earlier txns, too. Apache's count those of each txn.
+      // For a Zoon leader an ack covers all earlier txns, too. An Apache leader needs an ack for each txn.
       if (link.leaderInfo === null || !this.#owesAck(zxid)) link.send(PacketType.ack, acked, null);
     }
   }
@@ -262,7 +262,7 @@ export class LearnerRole implements Role {
     this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid, moveZxid));
   }
 
-  /** The leader answers the oldest renewal. Sessions that it has ended before are closed here first. */
+  /** The leader answers the oldest renewal. Sessions that the leader ended earlier are closed here first. */
   onRenewed(ending: ReadonlySet<SessionId>): void {
     this.#afterCommitted(() => this.sessions.onRenewed(ending));
   }
@@ -309,7 +309,7 @@ export class LearnerRole implements Role {
     this.#isApplying = true;
     for (let next = this.#entries.peek(); next !== undefined; next = this.#entries.peek()) {
       if (next.zxid > this.#committed) break;
-      // A sync that its client sent before this write is answered before it.
+      // A sync that the client sent before this write is answered first.
       this.#passAnswers();
       this.#entries.shift();
       this.#apply(next);

@@ -45,7 +45,7 @@ export class LearnerSessions {
   /** See `Role.renew`. */
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
     const { leaderInfo } = this.#link;
-    // Zoon before 0.3 cannot be asked: it would take the PING below for the answer to one of its own.
+    // Zoon before 0.3 cannot be asked: it would mistake the PING below for the answer to its own PING.
     if (leaderInfo !== null && !leaderHas(leaderInfo, "leases")) return done(new Set());
     this.#renewals.push(done);
     if (leaderInfo !== null) return this.#send(PacketType.renew, -1, sessions);

@@ -166,7 +166,7 @@ export class TranslatedWrites {
       if (next.isTranslated) return this.#sync(connection, next);
       const refusal = this.#host.forward(connection, next.op, next.request, new JuteReader(next.body));
       if (refusal !== ErrorCode.ok) {
-        // If the leader has an earlier write, the reply to that one would have to come first.
+        // If the leader still has an earlier write, that write's reply would have to come first.
         const isInTurn = connection.requests.oldestWrite === next.request;
         return isInTurn ? this.#answer(connection, zxid, refusal) : connection.close();
       }
