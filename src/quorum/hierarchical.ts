@@ -10,7 +10,7 @@ export class Hierarchical implements Quorum {
   /** Each voter's weight, and the index of its group in `#weightNeeded`; in the order of the voters. */
   readonly #weights: readonly number[];
   readonly #groups: readonly number[];
-  /** Weight that each group needs; only groups with weight. */
+  /** The weight that each group needs. Groups without weight are left out. */
   readonly #weightNeeded: readonly number[];
   readonly #groupsNeeded: number;
 

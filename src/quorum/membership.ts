@@ -20,7 +20,7 @@ export interface EnsembleAddress {
 /** One server of an ensemble: the content of a `server.N` line. */
 export interface EnsembleMember {
   readonly id: ServerId;
-  /** At least one; more only with `multiAddress.enabled`. */
+  /** The server's addresses: at least one, and more only with `multiAddress.enabled`. */
   readonly addresses: readonly EnsembleAddress[];
   readonly observer: boolean;
   /** The part after `;`. Undefined if the address is set by `clientPort` instead. */
@@ -37,7 +37,7 @@ export interface EnsembleMember {
  * dynamic configuration file, or of a text from another server.
  */
 export interface Membership {
-  /** In the order of their ids. */
+  /** The members, in the order of their ids. */
   readonly servers: readonly EnsembleMember[];
   /** Group of each server. Undefined: there are no groups, and each voter has one vote. */
   readonly groups: ReadonlyMap<ServerId, number> | undefined;

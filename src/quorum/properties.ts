@@ -86,7 +86,7 @@ function* logicalLines(text: string): Generator<LogicalLine> {
     while (isContinued(part)) {
       parts.push(part.slice(0, -1));
       part = "";
-      // Nothing but a backslash continues nothing: the next line may even be a comment.
+      // A line with only a backslash continues nothing: the next line may even be a comment.
       if (parts[0] === "" || index + 1 === naturalLines.length) break;
       index += 1;
       part = naturalLines[index].replace(leadingBlanks, "");

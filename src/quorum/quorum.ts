@@ -3,7 +3,7 @@ export type ServerId = number;
 
 /** The voters of an ensemble, and the rule that decides which of them are a quorum. (QuorumVerifier) */
 export interface Quorum {
-  /** Ids in ascending order, without observers. */
+  /** Ids of the voters in ascending order, without observers. */
   readonly voters: readonly ServerId[];
 
   /** @returns True if the voters in `acks` are a quorum. */
