@@ -19,7 +19,7 @@ export const unknownAclKey = -2;
 
 const nobodyAcl: readonly Acl[] = [{ perms: 0, scheme: "world", id: "anyone" }];
 
-/** Encoded bytes of the ACLs that are also kept as objects, which take several times as much. */
+/** Maximum encoded bytes of the ACLs that are cached as objects, which take several times as much memory. */
 const decodedBytesMax = 4 * 2 ** 20;
 
 interface AclEntry {
@@ -40,7 +40,7 @@ interface AclEntry {
 export class AclCache {
   readonly #byKey = new Map<number, AclEntry>();
   readonly #byHash = new Map<number, AclEntry[]>();
-  /** ACLs that were read, by key. It is emptied when it is full. */
+  /** Cache of decoded ACLs, by key. It is emptied when it is full. */
   readonly #decoded = new Map<number, readonly Acl[]>();
   #decodedBytes = 0;
   readonly #reader = new JuteReader();
@@ -123,7 +123,7 @@ export class AclCache {
     const entry = this.#byKey.get(key);
     assert(entry !== undefined, "the key of a znode has an ACL");
     if (this.#decodedBytes > decodedBytesMax) this.#clearDecoded();
-    // A copy, since a small array keeps an ArrayBuffer of its own once a DataView has asked for one.
+    // Copy the bytes: a small array keeps its own ArrayBuffer once a DataView has asked for one.
     this.#reader.reset(entry.bytes.slice());
     const acl = this.#reader.vector(decodeAcl) ?? openAcl;
     this.#decoded.set(key, acl);

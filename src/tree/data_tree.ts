@@ -154,7 +154,7 @@ export class DataTree {
     this.#derived.forgetWalker(walker);
   }
 
-  /** Removes all but an empty root, to load a snapshot. There must be no walker. */
+  /** Leaves only an empty root, so that a snapshot can be loaded. There must be no walker. */
   beginLoad(): void {
     assert(!this.#derived.hasWalkers, "a tree is not loaded while a snapshot of it is written");
     this.store.clear();
@@ -165,7 +165,7 @@ export class DataTree {
     this.lastProcessedZxid = 0;
   }
 
-  /** Makes the tree like a new one. There must be no walker. */
+  /** Resets the tree to the state of a new one. There must be no walker. */
   clear(): void {
     this.beginLoad();
     this.#addFirstZnodes();

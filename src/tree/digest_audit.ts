@@ -41,7 +41,7 @@ export class DigestAudit {
   #contradictedZxid: Zxid = -1;
   readonly #digest: TreeDigest;
   readonly #logger: Logger;
-  /** The digest that the loaded snapshot gives, until replay has reached its zxid. */
+  /** The digest stored in the loaded snapshot, kept until replay reaches its zxid. */
   #awaited: ZxidDigest | null = null;
   /** See {@link awaitMatch}. */
   #awaitsMatch = false;
@@ -122,7 +122,7 @@ export class DigestAudit {
     this.#awaitsMatch = true;
   }
 
-  /** A txn was applied. @param version Of its digest; 0 for none. */
+  /** A txn was applied. @param version Version of the txn's digest; 0 if it has none. */
   onApplied(zxid: Zxid, version: number, high: number, low: number): void {
     this.#zxid = zxid;
     this.#version = version;

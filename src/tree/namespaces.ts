@@ -24,7 +24,7 @@ export class Namespaces {
     return this.trafficOf(parent === this.#store.root ? child : parent);
   }
 
-  /** Must be called before a znode is removed. A top-level znode takes the metrics of its namespace along. */
+  /** Must be called before a znode is removed. Removing a top-level znode drops its namespace's metrics. */
   forget(ref: ZnodeRef): void {
     const store = this.#store;
     // One txn may remove a million top-level znodes, and few of them have metrics. The others need no string.

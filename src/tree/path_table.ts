@@ -22,16 +22,16 @@ export interface PathRecords {
 
 const tagBits = 6;
 const tagMask = (1 << tagBits) - 1;
-/** Numbers of records must leave room for the tag. */
+/** Upper bound of record numbers. They must leave room for the tag. */
 export const refsMax = 2 ** (32 - tagBits);
 
 const capacityMin = 256;
 const loadMax = 0.8;
 const loadMin = 0.1;
-/** Share of places in use after growing, and after shrinking. */
+/** Load factor after growing, and after shrinking. */
 const loadGrown = 0.54;
 const loadShrunk = 0.4;
-/** Places of the old table that one change moves. All are moved before the new table is full. */
+/** Number of places in the old table that each change moves. All are moved before the new one is full. */
 const movedPerChange = 8;
 /**
  * Growing makes room for at most this many times the present records: the first estimates may be far too
@@ -47,7 +47,7 @@ export class PathTable {
   /** The hash of each record, so that moving an entry need not read its path from somewhere in memory. */
   readonly #hashes = new ZnodeNumbers();
   #table: Int32Array = new Int32Array(capacityMin);
-  /** The first place of a hash is `hash * scale`; it is capacity / 2^32. */
+  /** The search for a hash begins at place `hash * scale`, where scale is capacity / 2^32. */
   #scale = capacityMin / 2 ** 32;
   #count = 0;
   #old: Int32Array | null = null;
@@ -164,7 +164,7 @@ export class PathTable {
     table[gap] = 0;
   }
 
-  /** Only while there is no old table. */
+  /** May be called only while there is no old table. */
   #shrink(): void {
     const { length } = this.#table;
     if (length > capacityMin && this.#count < length * loadMin) this.#resize(loadShrunk);

@@ -12,7 +12,7 @@ const statsName = "/zookeeper_stats";
 const textEncoder = new TextEncoder();
 const quotaPrefix = textEncoder.encode(`${quotaRoot}/`);
 
-/** @returns True below /zookeeper/quota, where limits and usage are stored. */
+/** @returns True for a path below /zookeeper/quota, where limits and usage are stored. */
 export function isQuotaPath(bytes: Uint8Array, start: number, length: number): boolean {
   return length > quotaPrefix.length && hasPrefix(bytes, start, length, quotaPrefix);
 }

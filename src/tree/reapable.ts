@@ -81,7 +81,7 @@ export class ReapableIndex {
     for (const refs of [this.#containers, this.#ttls]) {
       for (const ref of refs) {
         if (due.length >= countMax) return due;
-        // Most containers have children, and need no further look.
+        // Most containers have children, and need no further check.
         if (store.numChildrenOf(ref) > 0) continue;
         const fields = {
           owner: store.ownerOf(ref),

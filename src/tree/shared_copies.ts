@@ -41,7 +41,7 @@ export class SharedCopies {
     return copy;
   }
 
-  /** This part of the znode changes, or the znode is removed. */
+  /** Called when this part of the znode changes, or the znode is removed. */
   onChange(ref: ZnodeRef): void {
     if (this.#current.size > 0) this.#current.delete(ref);
   }

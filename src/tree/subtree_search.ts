@@ -17,7 +17,7 @@ export interface Subtree {
   readonly bytes: number;
 }
 
-/** Znodes in one step. They take about 1 ms. */
+/** Number of znodes in one step. A step takes about 1 ms. */
 export const stepZnodes = 20_000;
 const sampleCount = 1000;
 const depthMax = 10;

@@ -3,7 +3,7 @@
  * but depend on the data alone: all servers count the same, and a delete frees at once what its create took.
  */
 
-/** A znode without its path and data: the stat, and its entries in the tables. */
+/** Bytes of a znode without its path and data: the stat, and its entries in the tables. */
 export const znodeOverheadBytes = 64;
 
 /** @param dataLength -1 for null. */
@@ -11,7 +11,7 @@ export function znodeBytes(pathLength: number, dataLength: number): number {
   return znodeOverheadBytes + pathLength + Math.max(dataLength, 0);
 }
 
-/** What an ephemeral takes in addition: the list of its session, and the txn that ends the session. */
+/** Extra bytes of an ephemeral: in the list of its session, and in the txn that ends the session. */
 export function ephemeralBytes(pathLength: number): number {
   return 80 + pathLength;
 }

@@ -25,7 +25,7 @@ import { noZnode, type ZnodeRef } from "./znode_store.ts";
 const znodeTailBytes = 8 + statPersistedBytes;
 const endBytes = 5;
 
-/** Bytes that a skipped znode counts as, so that skipping many of them causes no long pause. */
+/** A skipped znode counts as this many bytes, so that skipping many of them causes no long pause. */
 const skipCostBytes = 64;
 
 /**
@@ -37,7 +37,7 @@ const skipCostBytes = 64;
  * replay creates them.
  */
 export class TreeSnapshotCursor implements TreeWalker {
-  /** The newest txn that the snapshot has for certain. */
+  /** The newest txn that the snapshot is certain to contain. */
   readonly zxid: Zxid;
   protected readonly tree: DataTree;
   readonly #sessions: [SessionId, number][];
@@ -283,7 +283,7 @@ export class TreeSnapshotLoader {
     return count;
   }
 
-  /** @returns Bytes of the znode at `offset`; 0 if it is not complete, or the end is there. */
+  /** @returns Bytes of the znode at `offset`; 0 if it is incomplete, or if the end marker is there. */
   #znodeSizeAt(offset: number): number {
     if (!this.#has(offset + 4)) return 0;
     const pathLength = this.#lengthAt(offset);

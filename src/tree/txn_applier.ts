@@ -17,7 +17,7 @@ import { noZnode, type ZnodeRef, type ZnodeStore } from "./znode_store.ts";
 
 /** Offset of the zxid in a txn. Its time follows. */
 const zxidOffset = 12;
-/** Makes an ephemeralOwner a TTL: its highest byte is 0xff. */
+/** Bits that mark an ephemeralOwner as a TTL: the highest byte is 0xff. */
 const ttlBits = -0x100000000000000n;
 
 /**
@@ -55,7 +55,7 @@ export class TxnApplier {
   #events: TreeEvents | null = null;
   /** The znode of the txn, or of the latest part of a multi, for the reply. */
   #resultRef: ZnodeRef = noZnode;
-  /** The latest `check` has {@link createdVersion}. */
+  /** True if the latest `check` has {@link createdVersion}. */
   #standsForCreate = false;
 
   constructor(

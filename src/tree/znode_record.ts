@@ -289,7 +289,7 @@ export function ownerIn(view: DataView, at: number): bigint {
   return view.getBigInt64(groupIn(view, at, groups.owned));
 }
 
-/** The record must have the group of the fields, as for all setters below: see {@link beginGroup}. */
+/** The record must have these fields' group, as for all setters below: see {@link beginGroup}. */
 export function setModifiedIn(view: DataView, at: number, version: number, zxid: Zxid, timeMs: number): void {
   const start = groupIn(view, at, groups.modified);
   setLongNumber(view, start, zxid);
@@ -313,7 +313,7 @@ export function setAversionIn(view: DataView, at: number, aversion: number): voi
   view.setInt32(groupIn(view, at, groups.guarded) + 4, aversion);
 }
 
-/** Changes the number of children by `by`, and the first child. */
+/** Sets the first child, and adds `by` to the number of children. */
 export function setChildrenIn(view: DataView, at: number, first: number, by: number): void {
   const start = groupIn(view, at, groups.children);
   view.setInt32(start, first, true);

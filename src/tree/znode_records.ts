@@ -62,7 +62,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return this.#slotsUsed;
   }
 
-  /** @param ref From 1 and below {@link refsEnd}. @returns False if the handle is free. */
+  /** @param ref At least 1, and below {@link refsEnd}. @returns False if the handle is free. */
   has(ref: ZnodeRef): boolean {
     return this.#slots[ref] >= 0;
   }

@@ -62,9 +62,9 @@ const textEncoder = new TextEncoder();
 export class ZnodeStore {
   readonly root: ZnodeRef = 1;
   readonly ownerRules: OwnerRules;
-  /** Large data that replies hold. */
+  /** Copies of large data that replies share. */
   readonly sharedData = new SharedCopies();
-  /** Large lists of children that replies hold, without their count. */
+  /** Copies of large child lists that replies share, without their count. */
   readonly sharedLists = new SharedCopies();
   readonly #records: ZnodeRecords;
   #size = 0;
@@ -101,7 +101,7 @@ export class ZnodeStore {
     return this.#records.refsEnd;
   }
 
-  /** @param ref From 1 and below {@link refsEnd}. @returns True if a znode has this number. */
+  /** @param ref At least 1, and below {@link refsEnd}. @returns True if a znode has this number. */
   has(ref: ZnodeRef): boolean {
     return this.#records.has(ref);
   }
@@ -263,7 +263,7 @@ export class ZnodeStore {
     const path = at + pathAt;
     let end = path + pathLengthIn(view, at) - 1;
     while (view.getUint8(end) !== slash) end--;
-    // Use the view: a look-up by bytes would have to create one each time.
+    // Use the view: a look-up by bytes would have to create a view each time.
     return end === path ? this.root : this.#records.findIn(view, path, end - path);
   }
 
