@@ -72,7 +72,7 @@ export class PendingChanges {
     return this.#digest.low;
   }
 
-  /** Call it after each txn. Forgets the znodes that it read and did not change. */
+  /** Must be called after each txn. Forgets the znodes that the txn read and did not change. */
   endTxn(): void {
     for (let znode = this.#loaded.pop(); znode !== undefined; znode = this.#loaded.pop()) {
       if (!znode.isPending) this.#spare(znode);

@@ -151,7 +151,7 @@ export class PlainMulti {
     this.#parts.push({ type, path: path.text, count });
   }
 
-  /** Writes a delete for each part of the txn from `start` on. @returns Their number. */
+  /** Writes a delete for each part of the txn from `start` on. @returns The number of deletes. */
   #writeDeletes(txn: JuteWriter, start: number): number {
     const reader = new JuteReader(txn.bytes, start, txn.length);
     let count = 0;

@@ -28,7 +28,7 @@ import { TxnParts } from "./txn_parts.ts";
 /** A buffer for txns that is larger than this is freed after use. */
 const txnBytesKept = 64 * 1024;
 
-/** What the reply to a write contains. "results" are those of a multi. */
+/** What the reply to a write contains. "results" means the results of a multi. */
 export type WriteReply = "nothing" | "path" | "path and stat" | "stat" | "data and stat" | "results";
 
 /** A write: the leader turns it into a txn. */
@@ -64,7 +64,7 @@ export interface PreparationSettings {
   readonly ownerRules: OwnerRules;
   /** Clients may create TTL znodes. */
   readonly createsTtl: boolean;
-  /** Hard quotas refuse creates and setDatas (`enforceQuota`). */
+  /** If true, hard quotas refuse create and setData requests (`enforceQuota`). */
   readonly enforceQuota: boolean;
   /** closeSession txns list the ephemerals they remove (`closeSessionTxn.enabled`). */
   readonly closeSessionTxn: boolean;
@@ -125,9 +125,9 @@ export class Preparation {
   txnType = 0;
   /** Path of the last request, if a quota refused it; else null. */
   quotaExceededAt: string | null = null;
-  /** Set by a leader that accepts reconfigurations. Null: they are refused with {@link reconfigRefusal}. */
+  /** Set by a leader that accepts reconfigurations. If null, they fail with {@link reconfigRefusal}. */
   reconfigContext: ReconfigContext | null = null;
-  /** RECONFIGDISABLED. On a standalone server with `reconfigEnabled=true`: UNIMPLEMENTED. */
+  /** The error: RECONFIGDISABLED, or UNIMPLEMENTED on a standalone server with `reconfigEnabled=true`. */
   reconfigRefusal: number = ErrorCode.reconfigDisabled;
   /** The new membership, if the last txn is a reconfiguration; else null. */
   newMembership: Membership | null = null;

@@ -26,7 +26,7 @@ export const getChildren2: ReadOp = {
   },
 };
 
-/** @param watching False: ignore the request's watch flag, as in a multiRead. */
+/** @param watching If false, the request's watch flag is ignored, as in a multiRead. */
 export function readChildren(
   context: ReadContext,
   body: JuteReader,
@@ -44,6 +44,6 @@ export function writeNames(context: ReadContext, ref: ZnodeRef, reply: JuteWrite
   const { store } = context.tree;
   const before = reply.length;
   store.writeChildren(ref, reply);
-  // Only the names count, without the count of the vector and their lengths.
+  // Count only the names, without the vector's count and the length fields.
   countRead(context, ref, reply.sizeFrom(before) - 4 * (store.numChildrenOf(ref) + 1));
 }

@@ -17,7 +17,7 @@ export const getData: ReadOp = {
   execute: (context, body, reply) => readData(context, body, reply, true),
 };
 
-/** @param watching False: ignore the request's watch flag, as in a multiRead. */
+/** @param watching If false, the request's watch flag is ignored, as in a multiRead. */
 export function readData(
   context: ReadContext,
   body: JuteReader,

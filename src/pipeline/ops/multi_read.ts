@@ -57,7 +57,7 @@ export const multiRead: ReadOp = {
 
 /** Answers the parts of one multiRead, within the limits that the operator has set. */
 export class MultiReadParts {
-  /** The limit that the request exceeds. It then fails as a whole, with BADARGUMENTS. */
+  /** The limit that the request exceeds. The request then fails as a whole, with BADARGUMENTS. */
   problem: string | null = null;
   #count = 0;
   /** Bytes of data, and of names with their lengths, in the reply so far (FinalRequestProcessor). */

@@ -33,9 +33,9 @@ const neverChanged = { mzxid: 0, pzxid: 0, aclKey: openAclKey };
  */
 function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: boolean): number {
   const seenZxid = body.longNumber();
-  // Watched by getData, or by exists while the znode was there.
+  // Paths watched by getData, or by exists while the znode existed.
   const data = decodePaths(body);
-  // Watched by exists while there was no znode.
+  // Paths watched by exists while the znode did not exist.
   const exist = decodePaths(body);
   const child = decodePaths(body);
   const persistent = withPersistent ? decodePaths(body) : [];
