@@ -43,7 +43,7 @@ export interface ConnectResponse {
   readonly sessionId: SessionId;
   /** The session's password, 16 bytes. */
   readonly password: Uint8Array;
-  /** Null leaves the field out, for a client that sent none. */
+  /** The read-only flag. Null omits the field, for a client that did not send it. */
   readonly readOnly: boolean | null;
 }
 

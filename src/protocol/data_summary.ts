@@ -74,7 +74,7 @@ export interface DataSummary {
   readonly history: History;
   /** False if the server has forgotten which epoch it accepted last. */
   readonly isAcceptedKnown: boolean;
-  /** An operator has made a file named `initialize`. */
+  /** True if an operator has created a file named `initialize`. */
   readonly isDeclaredNew: boolean;
 }
 

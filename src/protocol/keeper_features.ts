@@ -20,7 +20,7 @@ export interface KeeperAbilities {
 const conditions: Partial<Record<KeeperFeature, (server: KeeperAbilities) => boolean>> = {
   check_stat: (server) => server.takesKeeperWrites,
   create_ttl: (server) => server.createsTtl,
-  // ClickHouse would hold its reads to /keeper/max_request_size, too. They may be far larger than writes.
+  // ClickHouse would limit its reads to /keeper/max_request_size, too. They may be far larger than writes.
   max_request_size: () => false,
   list_with_options: () => false,
 };

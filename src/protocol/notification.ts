@@ -203,7 +203,7 @@ function writeLong(value: number): void {
 
 /** Where a server takes election connections. */
 export interface ElectionAddress {
-  /** Name or address; an IPv6 address without brackets. */
+  /** Host name or address; an IPv6 address has no brackets. */
   readonly host: string;
   readonly port: number;
 }
@@ -216,7 +216,7 @@ export interface Handshake {
   readonly addresses: readonly ElectionAddress[];
 }
 
-/** What the bytes received so far contain. */
+/** The result of decoding the handshake bytes received so far. */
 export type HandshakeResult =
   | { readonly kind: "more" }
   /** The bytes are not a valid handshake: the connection cannot be used. */

@@ -39,7 +39,7 @@ export const OpCode = {
   tryRemove: 505,
   listWithStatAndData: 506,
   getChildrenRecursive: 507,
-  // Only Zoon has it.
+  // Only Zoon has this request.
   getChildrenPart: 1000,
   createSession: -10,
   closeSession: -11,

@@ -31,7 +31,7 @@ export const LeaderFeature = {
   leases: 4,
 } as const;
 
-/** @param info From LEADERINFO; absent for an Apache server. */
+/** @param info The leader's LEADERINFO; absent for an Apache server. */
 export function leaderHas(
   info: { readonly features: number } | null | undefined,
   feature: keyof typeof LeaderFeature,

@@ -14,7 +14,7 @@ import { decodeQuorumAuth, encodeQuorumAuth, QuorumAuthStatus } from "./sasl/quo
  */
 export const probeName = "trial.zoon.invalid";
 
-/** Above the id of every member, so that no server connects back. */
+/** A probe's server id. It is above every member's id, so that no server connects back. */
 const probeId = 2 ** 52;
 
 export interface PortProbe {
@@ -45,7 +45,7 @@ export const portProbes = {
     },
     isAnswer: (bytes) => bytes.length >= 32 && bytes[0] === 0 && bytes[7] <= 3,
   },
-  /** Only a leader answers. Its next packets would be all of its data. */
+  /** Only a leader answers. Its next packets would carry all of its data. */
   quorum: {
     request() {
       const info = new JuteWriter(64), out = new JuteWriter(128);

@@ -173,7 +173,7 @@ const intake = new ChunkIntake();
 export class PacketSplitter {
   /** Largest size of a packet in bytes. A larger one ends the stream. */
   packetBytesMax = Infinity;
-  /** While set, the handler gets no packet. The first {@link push} after it brings those that waited. */
+  /** While true, the handler gets no packets. The next {@link push} after that delivers those that waited. */
   isHeld = false;
   readonly #dataBytesMax: number;
   readonly #packet = new QuorumPacket();

@@ -7,14 +7,14 @@
  * that has wrapped to a negative value. It has ended, too.
  */
 
-/** The value at which a counter stays. No child gets it as its number. */
+/** The value at which a sequence counter stops. No child gets this number. */
 export const sequenceEnd = 0x7fffffff;
 
 export function sequenceNumbersLeft(counter: number): number {
   return counter < 0 ? 0 : sequenceEnd - counter;
 }
 
-/** What an operator does about a counter that ends. */
+/** The remedy for a sequence counter that runs out. */
 export const sequenceRemedy =
   "delete the znode while it has no children and create it again, or let its clients use another path";
 

@@ -23,7 +23,7 @@ import type { Zxid } from "./zxid.ts";
  * its part of it.
  */
 
-/** Port of a SERVE packet if the server has no port for clients without TLS. */
+/** The port in a SERVE packet if the server has no plaintext client port. */
 export const noOrdinaryPort = -1;
 
 /** Types of packets between the processes of one server. The quorum protocol has other numbers. */

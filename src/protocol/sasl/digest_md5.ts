@@ -19,7 +19,7 @@ import type { LoginExchange, MechanismStep } from "./mechanism.ts";
 export interface DigestRealm {
   /** Realm and host: `zk-sasl-md5` for clients, `zk-quorum-sasl-md5` between servers. */
   readonly name: string;
-  /** `zookeeper` or `zookeeper-quorum`. */
+  /** The service name: `zookeeper` or `zookeeper-quorum`. */
   readonly service: string;
 }
 

@@ -1,4 +1,4 @@
-/** What the side that logs in does next. */
+/** The next step of the side that logs in. */
 export type MechanismStep =
   | { readonly kind: "send"; readonly token: Uint8Array }
   /** The other side has accepted the login and proved itself. */
@@ -18,6 +18,6 @@ export interface LoginExchange {
   readonly description: string;
   /** The first token to send. */
   first(): Uint8Array | Promise<Uint8Array>;
-  /** @param token Null if the other side accepts without one. */
+  /** @param token Null if the other side accepts the login without sending a token. */
   next(token: Uint8Array | null): MechanismStep | Promise<MechanismStep>;
 }

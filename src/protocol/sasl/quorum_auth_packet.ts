@@ -15,7 +15,7 @@ const tokenBytesMax = 64 * 1024;
 /** Values of the field `status`. */
 export const QuorumAuthStatus = { inProgress: 0, success: 1, error: -1 } as const;
 
-/** What the bytes received so far contain. */
+/** The result of decoding the bytes received so far. */
 export type QuorumAuthResult =
   | { readonly kind: "more" }
   /** The bytes are not a login packet: the other side does not log in. */
