@@ -16,7 +16,7 @@ export const chunkBytesMin = 1 << smallestLog2;
  * A chunk that is never given back is left to the garbage collector.
  */
 export class ChunkPool {
-  /** Bytes of the unused chunks that are kept. */
+  /** Maximum bytes of unused chunks to keep. */
   freeBytesMax: number;
   /** Free chunks by log2 of their size. The last is used first, as it may still be in the CPU's cache. */
   readonly #free: Chunk[][] = Array.from({ length: largestLog2 + 1 }, () => []);

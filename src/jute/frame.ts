@@ -92,7 +92,7 @@ export class FrameSplitter {
     return this.#held.bytes.length;
   }
 
-  /** Size of the frame that has begun to arrive, with its length; 0 if there is none, or during a pause. */
+  /** Size of the arriving frame, including its length field; 0 if there is none, or during a pause. */
   get arrivingBytes(): number {
     const held = this.#held;
     return held.length < 4 || this.#stopped || this.#splitting ? 0 : 4 + int32At(held.bytes, held.start);

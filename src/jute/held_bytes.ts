@@ -2,7 +2,7 @@ import { type Chunk, chunks, newChunk } from "./chunk_pool.ts";
 
 const empty = newChunk(0);
 
-/** Bytes of a stream that wait for the rest of their frame or packet. Without any, it holds no buffer. */
+/** Bytes of a stream that wait for the rest of their frame or packet. Holds no buffer while empty. */
 export class HeldBytes {
   start = 0;
   end = 0;

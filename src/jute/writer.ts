@@ -134,7 +134,7 @@ export class JuteWriter {
     this.length += 8;
   }
 
-  /** Writes a 64-bit value given as two halves. `high` is signed, `low` may be. */
+  /** Writes a 64-bit value given as two halves. `high` is signed, and `low` is signed or unsigned. */
   longHalves(high: number, low: number): void {
     this.reserve(8);
     this.dataView.setInt32(this.length, high);
