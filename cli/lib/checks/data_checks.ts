@@ -20,7 +20,7 @@ import { limitFindings } from "../servers/limit_findings.ts";
  * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
  */
 const largePart = 0.8;
-/** Fewer children are not measured: their names fit into any limit. */
+/** Child lists shorter than this are not measured: their names fit into any limit. */
 const manyChildren = 1000;
 
 /**

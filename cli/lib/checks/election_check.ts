@@ -6,12 +6,12 @@ import type { ServerEvidence } from "../servers/server_evidence.ts";
 const recentMs = 5 * 60_000;
 /** A rolling restart takes fewer elections than this. */
 const recentElectionsMin = 6;
-/** For a counter that runs since the start of the server. */
+/** The threshold for an election counter that has run since the server started. */
 const countedElectionsMin = 10;
 
 /** Finds an ensemble that elects a leader again and again. */
 export function checkElections(servers: readonly ServerEvidence[]): Finding[] {
-  // Apache's `uptime` begins again at each election, and so does `leader_uptime` at every leader.
+  // Apache's `uptime` restarts at each election, and `leader_uptime` restarts with each leader.
   const times = servers.flatMap(({ figures }) =>
     figures?.get("leader_uptime") ?? figures?.get("uptime") ?? []
   );

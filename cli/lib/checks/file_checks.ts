@@ -22,7 +22,7 @@ import { checkMembers } from "./server_checks.ts";
 import { dataNearConfig } from "../server_files/data_near_config.ts";
 import { runningServer } from "../server_files/data_user.ts";
 
-/** Files of one kind in a data directory. */
+/** Number and size of the files of one kind in a data directory. */
 interface FileCount {
   readonly count: number;
   readonly bytes: number;
@@ -57,7 +57,7 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   }
   const pid = runningServer(config.storage.dataDir);
   checkUser(config, configFiles, add);
-  // A server that runs has started, perhaps as another user and from another directory.
+  // A running server has proved that it can start, perhaps as another user and from another directory.
   if (pid === undefined) checkStart(config, add);
   const nearby = dataNearConfig(config);
   if (nearby !== undefined) add("warning", nearby.seen, nearby.advice);
@@ -101,7 +101,7 @@ export function checkConfig(
     return { findings };
   }
   const { config, notices } = loaded;
-  // Notices about the number of servers have no fields: checkMembers() tells that, too.
+  // Notices about the number of servers have no fields. Skip them, since checkMembers() reports that.
   const findings = notices.filter(({ fields }) => Object.keys(fields).length > 0).map((
     { message, fields },
   ): Finding => ({
@@ -225,7 +225,7 @@ function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
   return { count, bytes, newestBytes };
 }
 
-/** @returns Directories of moved files that are older than those that a server purges. */
+/** @returns Directories of moved files that are so old that a server would have purged them. */
 function longMoved(directory: string): string[] {
   return namesIn(directory).filter((name) => /^version-2\.(before|replaced)-/.test(name))
     .map((name) => join(directory, name))

@@ -7,7 +7,7 @@ import type { Finding } from "../servers/finding.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 import { nounFor } from "../kit/text/quantities.ts";
 
-/** Bytes of a log that are read, from its end. */
+/** At most this many bytes are read from the end of a log. */
 const logBytesMax = 64 * 1024 * 1024;
 
 /** For each reason why a server calls itself sick: the words in the log, and what they mean. */
@@ -17,7 +17,7 @@ const sicknesses = {
   port: { sign: "its quorum port", seen: "the server was elected, and its quorum port was not reached" },
 };
 
-/** Log lines that tell of a fault, as Apache's servers and Zoon write them. */
+/** Log lines that indicate a fault, as Apache's servers and Zoon write them. */
 const signs: readonly {
   readonly pattern: RegExp;
   readonly severity: Finding["severity"];
@@ -26,7 +26,7 @@ const signs: readonly {
   readonly advice: string;
 }[] = [
   {
-    // The first four bytes of another protocol, taken for a length.
+    // The first four bytes of another protocol were misread as a length.
     pattern: /(?:advertised length of|Len error) (\d{9,10})/,
     severity: "warning",
     seen: ([, length]) => {

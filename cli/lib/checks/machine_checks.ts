@@ -25,7 +25,7 @@ export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfi
   }
 }
 
-/** @param times Of small writes, in ms. @param isShared Snapshots are on the same device. */
+/** @param times Durations of small writes, in ms. @param isShared Snapshots are on the same device. */
 export function judgeDisk(
   times: readonly number[],
   isShared: boolean,
@@ -92,7 +92,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
   }
 }
 
-/** Part of the machine's memory that the data may take. */
+/** Fraction of the machine's memory that the data may use. */
 const memoryPart = 0.7;
 /** Smaller amounts are not reported: the system swaps out a few pages of any process that sleeps. */
 const swapBytesMin = 16e6;

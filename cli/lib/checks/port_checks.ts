@@ -55,7 +55,7 @@ export async function checkPorts(
     const code = await listenProblem(address);
     if (code === "EADDRINUSE") {
       const owner = findPortOwner(port);
-      // Probably this very server: Apache's leaves no lock by which `runningServer` would know it.
+      // The owner is probably this server: Apache's leaves no lock for `runningServer` to find.
       if (owner?.name === "java") continue;
       add(
         severity,

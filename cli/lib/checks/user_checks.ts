@@ -93,7 +93,7 @@ export function isWritable(directory: string): boolean {
     rmSync(probe);
     return true;
   } catch (error) {
-    // What is missing or full is reported elsewhere.
+    // A missing directory or a full disk is reported elsewhere.
     return !["EACCES", "EPERM", "EROFS"].includes((error as NodeJS.ErrnoException).code ?? "");
   }
 }

@@ -15,7 +15,7 @@ const host = "127.0.0.1";
 const idleMs = 60_000;
 
 export interface BuiltInConsoleOptions {
-  /** 0 for any free port. */
+  /** The port to listen on; 0 for any free port. */
   readonly port: number;
   /** Flags of `zoon console`. */
   readonly flags: readonly string[];
@@ -67,7 +67,7 @@ export async function openBuiltInConsole(options: BuiltInConsoleOptions): Promis
 /** The child process. It runs while there are connections. */
 class ConsoleProcess {
   readonly #options: BuiltInConsoleOptions;
-  /** Ends it and removes its files; null while it does not run. */
+  /** Ends the process and removes its files; null while the process is not running. */
   #end: (() => void) | null = null;
   #page: Promise<string | null> = Promise.resolve(null);
   #connections = 0;
@@ -77,12 +77,12 @@ class ConsoleProcess {
     this.#options = options;
   }
 
-  /** The socket that it listens on; null if it could not start. */
+  /** The socket on which the process listens; null if the process could not start. */
   get page(): Promise<string | null> {
     return this.#page;
   }
 
-  /** Starts it if it does not run. @returns To be called when the connection has ended. */
+  /** Starts the process if it is not running. @returns A function to call when the connection ends. */
   enter(): () => void {
     this.#connections++;
     clearTimeout(this.#timer);
@@ -122,7 +122,7 @@ class ConsoleProcess {
       end();
       onFailure(code, (await new Response(child.stderr).text()).trim());
     });
-    // It prints its first line once it listens.
+    // The process prints its first line once it is listening.
     this.#page = child.stdout.getReader().read().then(({ done }) => done ? null : page);
   }
 }

@@ -25,7 +25,7 @@ const name = `zoon-ensemble-${userId ?? "user"}.sock`;
 const file = process.platform === "linux" ? undefined : join(tmpdir(), name);
 const address = file === undefined ? `\0${name}` : socketAddress(file);
 
-/** For the launcher on the default ports: lets others find its directory until this process ends. */
+/** Called by the launcher on the default ports: lets others find its directory until this process ends. */
 export function announceDefaultEnsemble(dataDir: string, onError: (error: Error) => void): void {
   try {
     // A launcher that was killed has left its file.

@@ -5,9 +5,9 @@ export const ExitCode = {
   failed: 1,
   /** The command line or the configuration is wrong. */
   usage: 2,
-  /** No answer came: a write may have been done or not, or a question could not be asked. */
+  /** No reply came: the outcome of a write is unknown, or a yes/no check could not be made. */
   unknown: 3,
-  /** What a command needed, such as a lock, was lost; the command was stopped. */
+  /** Something that a command needed, such as a lock, was lost, and the command was stopped. */
   lost: 123,
   /** Not done within `--timeout`. As in timeout(1). */
   timedOut: 124,

@@ -4,7 +4,7 @@ export interface Offer {
   readonly about?: string;
 }
 
-/** What may stand at some place of a command line: one of these words, a znode's path, or a local file. */
+/** The kind of word expected at a position in a command line: a listed word, a znode path, or a file. */
 export type Expected = readonly Offer[] | "path" | "file";
 
 export function offerWords(words: readonly string[]): Offer[] {

@@ -9,7 +9,7 @@ import { failure } from "./errors.ts";
 import { zkErrorSentence } from "./error_text.ts";
 import { within } from "./within.ts";
 
-/** Time limit for that request, in ms. Without a reply, Apache's message is printed. */
+/** Time limit for asking the server about a refusal, in ms. Without a reply, Apache's message is printed. */
 const lookTimeoutMs = 1_000;
 
 /**
@@ -30,7 +30,7 @@ export async function explainRefusal(error: unknown, client: ZooKeeper | null): 
   });
 }
 
-/** @returns A sentence for which the server had to be asked; null when it would add nothing. */
+/** @returns An explanation that needs a request to the server; null if it would add nothing. */
 async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string | null> {
   const { op, path } = error;
   if (path === null) return null;
@@ -81,12 +81,12 @@ async function quotaAbove(client: ZooKeeper, path: string): Promise<string | nul
   return null;
 }
 
-/** @returns What a client may not do, to follow "No permission to". */
+/** @returns The forbidden action, worded to follow "No permission to". */
 export function forbiddenText(op: string | null, path: string): string {
   return forbidden[op ?? ""]?.(path) ?? `see ${path}`;
 }
 
-/** What a client may not do, by the method that was refused. */
+/** The forbidden action, by the name of the method that was refused. */
 const forbidden: Readonly<Record<string, (path: string) => string>> = {
   getData: (path) => `read ${path}`,
   getChildren: (path) => `list the children of ${path}`,
@@ -153,7 +153,7 @@ function sentenceFor(error: ZkError): string | null {
   }
 }
 
-/** True if the server keeps a znode for itself. */
+/** True if the path is reserved for the server's own use. */
 export function isServersOwn(path: string): boolean {
   return path === "/zookeeper" || path.startsWith("/zookeeper/") || keeperPaths.has(path);
 }

@@ -26,7 +26,7 @@ function hasCollected(command: CommandUnknownOpts, option: Option, text: string)
   return !Bun.deepEquals(alone, command.getOptionValue(option.attributeName()));
 }
 
-/** Gives a subcommand the flags that stand before its name, as in `bench -s HOST check`. */
+/** Gives a subcommand the flags that precede its name, as in `bench -s HOST check`. */
 export function takeParentFlags(command: CommandUnknownOpts): void {
   const parent = command.parent!;
   for (const option of parent.options) {

@@ -34,7 +34,7 @@ export function outputProblem(error: unknown): string {
   return `cannot write to standard output: ${fileReason(error)}`;
 }
 
-/** Takes the error of a write to stdout. Prints the cause once, unless the reader has closed the pipe. */
+/** Handles a failed write to stdout. Prints the cause once, unless the reader has closed the pipe. */
 export function noteLostOutput(error: unknown): void {
   if (isClosedPipe(error) || hasFailed) return;
   hasFailed = true;

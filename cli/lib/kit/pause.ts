@@ -1,7 +1,7 @@
 /** While the process uses fewer bytes than this, garbage collection is left to the runtime. */
 const smallBytes = 150 * 1024 * 1024;
 
-/** Least time between two looks at the memory, in ms. */
+/** Minimum time between two checks of memory use, in ms. */
 const lookEveryMs = 50;
 
 let nextLookMs = 0;

@@ -114,7 +114,7 @@ export function buildProgram(
       program.addCommand(command);
     }
   }
-  // After the others, so that it stands in the last group.
+  // Added after the other commands, so that it is listed in the last group.
   program.helpCommand("help [command...]", helpAbout);
   for (const command of hidden) {
     inheritSettings(command, program);

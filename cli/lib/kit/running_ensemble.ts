@@ -12,7 +12,7 @@ import { connectLauncher, launcherSocketName, socketAddress } from "./launcher_s
 export const layoutName = "ensemble.json";
 export const launcherPidName = "zoon.pid";
 
-/** The address of all nodes: other machines cannot connect. */
+/** The address on which all nodes listen. Other machines cannot connect to it. */
 export const nodeHost = "127.0.0.1";
 
 export interface FoundEnsemble {
@@ -20,9 +20,9 @@ export interface FoundEnsemble {
   /** `host:port,host:port…`; empty if this user may not read them. */
   readonly servers: string;
   readonly isRunning: boolean;
-  /** Why it cannot be used, if it does not count as running. */
+  /** Why the ensemble cannot be used, if it does not count as running. */
   readonly problem: string;
-  /** True if all servers of a connection string are its own. @throws {CliError} The string is malformed. */
+  /** True if all these servers belong to this ensemble. @throws {CliError} The string is malformed. */
   owns(servers: string): boolean;
 }
 

@@ -26,7 +26,7 @@ export function selfNameAnywhere(): string {
 
 /** @returns The name that starts this program without a path; undefined if there is none. */
 export function installedName(): string | undefined {
-  // The npm package's launcher knows; its executable lies in a cache directory.
+  // The npm package's launcher passes the name, since its executable is in a cache directory.
   const { ZOON_CALLED_AS: name } = process.env;
   return name ?? (!isCompiled() || Bun.which("zoon") === process.execPath ? "zoon" : undefined);
 }

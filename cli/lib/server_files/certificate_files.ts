@@ -197,7 +197,7 @@ export function fileName(name: string): string {
   return name.replaceAll(":", "-").replaceAll("*", "_");
 }
 
-/** Tells authorities apart where several are trusted. */
+/** A random name distinguishes authorities where several are trusted. */
 function randomName(): string {
   return crypto.randomUUID().slice(0, 4);
 }

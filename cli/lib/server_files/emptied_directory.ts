@@ -2,7 +2,7 @@ import { existsSync, realpathSync, statfsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 
-/** The system deletes old files here, or all when it boots. The last is the `TMPDIR` of macOS. */
+/** Directories that the system clears of old files, or empties at boot. The last is macOS's `TMPDIR`. */
 const emptiedPlaces = ["/tmp", "/var/tmp", "/run", "/dev/shm", "/var/folders"];
 /** File systems in memory, by the number that Linux gives them: tmpfs and ramfs. */
 const memoryTypes: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
@@ -11,7 +11,7 @@ const memoryTypes: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
 export interface EmptiedDirectory {
   readonly key: "dataDir" | "dataLogDir";
   readonly path: string;
-  /** Why, to follow the path. */
+  /** The reason, worded to follow the path. */
   readonly reason: string;
 }
 
@@ -34,7 +34,7 @@ function reasonOf(directory: string): string | undefined {
   return isInMemory(real) ? "it is in memory, and lost when the machine stops" : undefined;
 }
 
-/** @returns True if the directory's file system is in memory. Only Linux tells. */
+/** @returns True if the directory's file system is in memory. Only Linux reports this. */
 export function isInMemory(directory: string): boolean {
   return memoryTypes.has(statfsSync(existingPart(directory)).type);
 }

@@ -7,7 +7,7 @@ import { CliError, ExitCode, failure } from "../kit/errors.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 
-/** Ends the message about a snapshot that needs a txn log. */
+/** End of the message about a snapshot that needs a txn log. */
 export const fuzzyRemedy =
   "it was taken while writes went on, and needs the txn log that was beside it. Put both into a directory version-2 and save " +
   "that: zoon backup save DIR FILE";

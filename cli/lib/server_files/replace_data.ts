@@ -58,7 +58,7 @@ export function givenUpOf(kept: Zxid, old: readonly OldData[]): GivenUp | undefi
   return had > kept ? rangeOf(kept, had) : undefined;
 }
 
-/** The zxid with which a decision begins is no txn. That data ends with what it was made from. */
+/** The first zxid of a decision is not a txn. Data at that zxid ends with the txn it was made from. */
 function newestTxnBefore(zxid: Zxid, history: History): Zxid {
   const decision = history.find((entry) => entry.decision?.begins === zxid)?.decision;
   return decision === undefined || decision.from >= zxid ? zxid : newestTxnBefore(decision.from, history);

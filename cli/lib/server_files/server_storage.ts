@@ -29,7 +29,7 @@ export interface ServerStorage {
  * @throws {CliError} If the zoo.cfg is wrong.
  */
 export function storageOf(word: string): ServerStorage {
-  // Some name the directory in which they see the files.
+  // Some users name the version-2 directory itself, since they see the files there.
   const name = basename(word);
   const path = /^version-2($|\.)/.test(name) ? dirname(word) : word;
   const isDirectory = existsSync(path) && statSync(path).isDirectory();
@@ -60,7 +60,7 @@ export function isMember({ config, isConfigured }: ServerStorage): boolean {
   return isConfigured ? config.ensemble !== undefined : existsSync(join(config.storage.dataDir, "myid"));
 }
 
-/** @returns What an operator does about the damaged data of a server. */
+/** @returns Advice for an operator whose server has damaged data. */
 export function damageRemedy(storage: ServerStorage): string {
   const { configFile, storage: { dataDir } } = storage.config;
   return isMember(storage)
@@ -81,7 +81,7 @@ function otherFormatOf(path: string): string | undefined {
     file = openSync(path, "r");
     return otherFormat(start, 0, readSync(file, start));
   } catch {
-    // It cannot be read, which the first error says.
+    // The file cannot be read. The original error already says so.
     return undefined;
   } finally {
     if (file !== undefined) closeSync(file);

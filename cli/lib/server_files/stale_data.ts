@@ -25,7 +25,7 @@ export function warnOfStoppedMember(storage: ServerStorage): void {
   }
 }
 
-/** @param state What is wrong with the server, such as {@link notRunning}. */
+/** @param state The server's problem, such as {@link notRunning}. */
 export function staleText(storage: ServerStorage, state: string): string {
   const timeMs = lastTxnMs(storage);
   const age = timeMs === undefined
@@ -49,7 +49,7 @@ function lastTxnMs({ dirs: { logs }, config }: ServerStorage): number | undefine
       ({ timeMs } = decodeTxnHeader(new JuteReader(reader.bytes, reader.start, reader.end)));
     }
   } catch (error) {
-    // The command reports these when it reads the data.
+    // The command reports damage and disk errors when it reads the data.
     if (!isDamage(error) && !(error instanceof DiskError)) throw error;
   }
   return timeMs;

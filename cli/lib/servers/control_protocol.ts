@@ -13,7 +13,7 @@ export const controlRequest = z.discriminatedUnion("command", [
   z.object({
     command: z.enum(nodeActionNames),
     nodes: z.array(z.string()).max(1000),
-    /** For `slow`. */
+    /** The fsync delay of the command `slow`. */
     delayMs: z.number().int().min(1).max(fsyncDelayMs.max).optional(),
   }).refine(({ command, nodes }) => nodes.length > 0 || command in undoneStates),
   z.object({ command: z.literal("down") }),

@@ -17,14 +17,14 @@ export interface EnsemblePorts {
   readonly problem?: string;
 }
 
-/** What a server tells of itself by `srvr` and, if it may, by `conf`. */
+/** A server's replies to `srvr` and, if the word is allowed, to `conf`. */
 interface Told {
   readonly address: ServerAddress;
   readonly srvr: ReadonlyMap<string, string>;
   readonly conf: string;
 }
 
-/** Apache's servers may not be allowed to tell their ports. These are the usual ones. */
+/** The usual ports, for Apache's servers that are not allowed to report theirs. */
 const usualPorts = { client: 2181, HTTP: 8080 } as const;
 
 /** @param tls How to connect to `servers`; null without TLS. Never rejects. */

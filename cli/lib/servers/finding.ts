@@ -7,7 +7,7 @@ export interface Finding {
   readonly severity: "error" | "warning" | "note";
   /** The server or file that it is about. */
   readonly where: string;
-  /** What was seen, with the figures. */
+  /** The observation, with its figures. */
   readonly seen: string;
   /** What to do, with the line to change if there is one. */
   readonly advice: string;

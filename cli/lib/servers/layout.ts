@@ -22,7 +22,7 @@ export type NodePlan = Readonly<z.infer<typeof nodePlan>>;
 
 /** The shape of {@link Layout} in `ensemble.json`. */
 export const layoutSchema = z.object({
-  /** Marks the file, and is the version of its format. */
+  /** Identifies the file, and gives the version of its format. */
   zoonEnsemble: z.literal(1),
   basePort: port,
   nodes: z.array(nodePlan).min(1).max(nodesMax),

@@ -1,7 +1,7 @@
 import { fsyncDelayMs } from "../../../local_ensemble/fsync_delay.ts";
 import { defaultDataDir } from "../kit/local_ensemble.ts";
 
-/** The faults of a local ensemble and their undoing, as commands of both `zoon ensemble` and the shell. */
+/** Actions that cause or undo faults in a local ensemble. `zoon ensemble` and the shell both have them. */
 export const nodeActions = {
   kill: { about: "Kill servers (SIGKILL)", example: "leader" },
   stop: { about: "Stop servers cleanly", example: "1 2" },

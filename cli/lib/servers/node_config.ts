@@ -34,7 +34,7 @@ const localSettings: readonly Setting[] = [
   ["syncLimit", "6"],
   ["minSessionTimeout", "1000"],
   ["maxSessionTimeout", "60000"],
-  // All clients have the same address.
+  // No limit per address, since all clients have the same one.
   ["maxClientCnxns", "0"],
   ["4lw.commands.whitelist", "*"],
   ["reconfigEnabled", "true"],

@@ -4,14 +4,14 @@ import type { ServerFinding } from "./server_report.ts";
 export const nodeState = z.enum([
   /** The process runs, but does not listen for clients yet. */
   "starting",
-  /** It looks for a leader or catches up with one, and serves no clients. */
+  /** The node is looking for a leader or catching up with one, and serves no clients. */
   "looking",
   "leader",
   "follower",
   "observer",
   "standalone",
   "read-only",
-  /** It accepts connections, but does not answer. */
+  /** The node accepts connections, but does not answer. */
   "silent",
   /** The process is frozen (SIGSTOP). */
   "paused",
@@ -37,9 +37,9 @@ export const nodeView = z.object({
   zxid: z.string().nullable(),
   connections: z.number().nullable(),
   rssBytes: z.number().nullable(),
-  /** True while nothing gets through between it and the other nodes. */
+  /** True while the node is cut off from the other nodes. */
   isCut: z.boolean().default(false),
-  /** What a slow disk adds to each fsync; 0 if the disk is not slow. */
+  /** The delay that a slow disk adds to each fsync; 0 if the disk is not slow. */
   fsyncDelayMs: z.number().default(0),
   log: z.string(),
 });

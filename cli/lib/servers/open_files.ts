@@ -6,7 +6,7 @@ import { failure } from "../kit/errors.ts";
 /** With room for fewer connections, health checks and commands alone can lock all clients out. */
 const clientsMin = 8;
 
-/** @returns Why this process may open too few files to be a server; undefined if it may open enough. */
+/** @returns A finding if the limit on open files is too low for a server; otherwise undefined. */
 export function tooFewFiles({ ensemble }: ServerConfig): { seen: string; advice: string } | undefined {
   const limit = processStatus.openFilesMax();
   // A leader has an election and a quorum connection for each member.

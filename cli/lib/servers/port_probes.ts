@@ -24,7 +24,7 @@ export interface TriedPort extends ServerPort {
   readonly speaksTls?: boolean;
 }
 
-/** The end of one connection. */
+/** The result of one connection attempt. */
 interface Attempt {
   readonly isAnswered: boolean;
   readonly speaksTls: boolean;

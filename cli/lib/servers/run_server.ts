@@ -42,7 +42,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   logger.info("Memory for this server", { MiB: Math.floor(memory.bytes / 2 ** 20), source: memory.source });
   for (const { level, message, fields } of notices) logger[level](message, fields);
   warnOfManyWorkers(workers, logger);
-  // Who starts a server without a file tries something out.
+  // A server without a config file is only a trial, so it gets no warning.
   for (const { key, path, reason } of file === undefined ? [] : emptiedDirectories(config)) {
     logger.warn(`The data will be lost: set ${key} to another directory, and move them there`, {
       path,
@@ -104,7 +104,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
 }
 
-/** The addresses to listen on that clients of localhost reach. "" stands for all. */
+/** Listen addresses that a client of localhost can reach. "" means all addresses. */
 const ofLocalhost: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "localhost", "127.0.0.1", "::1"]);
 
 /** @returns The ports for clients on which another program answers before this server listens. */
@@ -141,7 +141,7 @@ const waitingStatus = "STATUS=Waiting for a leader";
 /** Keeps what `systemctl status` shows up to date. Without `NOTIFY_SOCKET` it does nothing. */
 class ServiceStatus {
   #mode: ServerMode | null = null;
-  /** Null before the start has ended, and after the stop has begun. */
+  /** Null until the server has started, and again once it begins to stop. */
   #running: { readonly server: RunningServer; readonly notify: Notify } | null = null;
 
   /** Reports readiness even without a leader, or the first of three servers would block the others. */

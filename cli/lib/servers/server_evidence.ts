@@ -21,7 +21,7 @@ export interface ServerEvidence {
   readonly refused: readonly string[];
   /** The reply to `srvr`. */
   readonly report?: ServerReport;
-  /** From `srvr`, also while it does not serve. */
+  /** The sickness that `srvr` reports, even while the server does not serve. */
   readonly sickness?: SicknessStatus;
   readonly failedLookups?: readonly FailedLookup[];
   /** Bytes of the snapshots and of the log, from `dirs`. */
@@ -39,7 +39,7 @@ export interface ServerEvidence {
   readonly digests?: ReadonlyMap<string, string>;
 }
 
-/** A word that evidence comes from. */
+/** The four-letter words that evidence comes from. */
 export type EvidenceWord = "srvr" | "conf" | "mntr" | "cons" | "hash" | "dirs" | "envi";
 
 type Replies = Partial<Record<EvidenceWord, string>>;

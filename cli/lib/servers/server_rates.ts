@@ -1,13 +1,13 @@
 /** What a server did between two readings of its replies. */
 import type { ServerEvidence } from "./server_evidence.ts";
 
-/** Undefined: not reported, or nothing happened. */
+/** A rate is undefined if the server does not report it, or if nothing happened. */
 export interface ServerRates {
   readonly requestsPerSecond?: number;
-  /** Means over the interval. */
+  /** Mean latencies over the interval. */
   readonly readMs?: number;
   readonly writeMs?: number;
-  /** Of reads and writes. */
+  /** Mean latency of reads and writes together. */
   readonly latencyMs?: number;
   readonly fsyncMs?: number;
 }
@@ -38,7 +38,7 @@ export function rate(
   return rounded((now - before) / seconds);
 }
 
-/** Mean of the values of summaries. Apache names their parts by the metrics provider. */
+/** Mean of summary metrics between two readings. Apache's names for their parts depend on the provider. */
 function meanBetween(
   before: ServerEvidence,
   now: ServerEvidence,

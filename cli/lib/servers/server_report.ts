@@ -15,7 +15,7 @@ export interface ServerReport {
   readonly version: string;
   /** When that version was built, as the server writes it; undefined if it does not say. */
   readonly built?: string;
-  /** Hexadecimal, with `0x` before it. */
+  /** The zxid in hexadecimal, with the prefix `0x`. */
   readonly zxid: string;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number };
   readonly received: number;
@@ -24,7 +24,7 @@ export interface ServerReport {
   readonly connections: number;
   /** Pending requests. */
   readonly outstanding: number;
-  /** As in `srvr`, which counts the root twice. */
+  /** The znode count of `srvr`, which counts the root twice. */
   readonly znodes: number;
 }
 
@@ -102,7 +102,7 @@ function shortVersion(text: string): string {
   return text.replace(/,.*$/s, "").replace(/-(?:[0-9a-f]{40}|\$\{.*\})$/, "");
 }
 
-/** What `mntr` adds to `srvr`. A value that the server does not report is undefined. */
+/** The values that `mntr` adds to `srvr`. A value that the server does not report is undefined. */
 export interface MonitorReport {
   readonly uptimeMs: number | undefined;
   readonly ephemerals: number | undefined;
@@ -131,9 +131,9 @@ export interface MonitorReport {
    * What a mirror does (`zoon mirror`), such as `Following server 2 (zk2:2888)`; undefined for other servers.
    */
   readonly mirror?: string;
-  /** Txns that its leader has and it has not; undefined unless it follows one. */
+  /** Number of txns by which a mirror is behind its leader; undefined unless it follows one. */
   readonly mirrorBehindTxns?: number;
-  /** Whole days until a certificate of the server ends; negative afterwards. */
+  /** Whole days until a certificate of the server expires; negative once it has expired. */
   readonly certificateDaysLeft?: number;
   /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
   readonly highestCounter?: HighCounter;
@@ -208,7 +208,7 @@ export function treeSizeOf(figures: ReadonlyMap<string, string>): TreeSizeStatus
   };
 }
 
-/** @param figures The `mntr` of a server. @returns The limits on clients that it tells of. */
+/** @param figures The `mntr` of a server. @returns The limits on clients that the server reports. */
 export function limitsOf(figures: ReadonlyMap<string, string>): LimitUse[] {
   return limitNames.filter((name) => figures.has(`limit_max_${name}`)).map((name) => {
     const number = (field: string) => Number(figures.get(`limit_${field}_${name}`));

@@ -5,12 +5,12 @@ import type { TableOptions } from "../kit/text/table.ts";
 
 /** The result of `status` and `ensemble`, which are commands of both `zoon` and its shell. */
 export interface ServersAnswer {
-  /** For stdout, with a line feed after each line. */
+  /** The text for stdout, with a line feed after each line. */
   text(options: Required<TableOptions>): string;
   readonly json: object;
   /** False if the exit code is 1. */
   readonly isGood: boolean;
-  /** For stderr: what was not done. */
+  /** Messages for stderr about what was not done. */
   readonly problems?: readonly string[];
 }
 

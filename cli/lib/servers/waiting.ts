@@ -1,18 +1,18 @@
-/** Why a server serves nobody: its own account in `mntr`, corrected by what the other servers answer. */
+/** Why a server serves no clients: its own reason in `mntr`, corrected by the other servers' replies. */
 import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 
 export interface Waiting {
-  /** With the data that it has. */
+  /** Why the server waits, and which data it has. */
   readonly seen: string;
   readonly next: string;
-  /** Its id. Earlier releases do not tell it. */
+  /** The server's id. Earlier releases do not report it. */
   readonly serverId?: number;
-  /** Ids of the voters that it does not hear; undefined if it waits for another reason. */
+  /** Ids of the voters that the server does not hear from; undefined if it waits for another reason. */
   readonly awaited?: readonly number[];
 }
 
-/** @param figures The `mntr` of a server. @returns Undefined if it serves, or does not tell. */
+/** @param figures The `mntr` of a server. @returns Undefined if the server serves, or reports no reason. */
 export function waitingOf(figures: ReadonlyMap<string, string> | undefined): Waiting | undefined {
   if (figures === undefined) return undefined;
   const next = figures.get("waiting_next"), reason = figures.get("waiting_reason");
@@ -26,7 +26,7 @@ export function waitingOf(figures: ReadonlyMap<string, string> | undefined): Wai
       ...(isMissing && { awaited: reason?.match(/\d+/g)?.map(Number) }),
     };
   }
-  // Earlier releases tell only this.
+  // Earlier releases report only the reason for healing.
   const damage = figures.get("healing_reason");
   return damage === undefined
     ? undefined
@@ -37,11 +37,11 @@ export function waitingText({ seen, next }: Waiting): string {
   return `${seen}. Next: ${next}`;
 }
 
-/** What one of the servers that were asked has answered. */
+/** The reply of one of the servers that were asked. */
 export interface Answered {
   /** `host:port`. */
   readonly server: string;
-  /** Undefined unless it serves. */
+  /** Undefined unless the server serves clients. */
   readonly mode?: ServerMode;
   readonly waiting?: Waiting;
   readonly sickness?: SicknessStatus;

@@ -106,7 +106,7 @@ export function findLockout(acl: readonly Acl[], oldAcl?: readonly Acl[]): strin
     : `has an entry that lets nobody in: ${impossibleId(wrong)}`;
 }
 
-/** @returns The form that every server demands of this entry, if the entry does not have it. */
+/** @returns The syntax that every server requires for this scheme, if the entry does not match it. */
 export function findMissedForm({ scheme, id }: Acl): string | undefined {
   if (scheme === "world" && id !== "anyone") return "world:anyone:PERMS";
   if (scheme === "digest" && !hasUserAndHash(id ?? "")) return "digest:USER:HASH:PERMS";

@@ -26,7 +26,7 @@ import { multiBytesMax } from "./write_sizes.ts";
 
 const neverAborted = new AbortController().signal;
 
-/** How far an apply has come. */
+/** The progress of an apply. */
 export interface ApplyState extends LeftAcls {
   /** How many of the plan's changes are committed. If all are, counters and ACLs may not be final. */
   readonly done: number;
@@ -55,11 +55,11 @@ export class ApplyError extends Error {
 export interface ApplyOptions {
   /** Stops the apply once the current batch is finished or undone. */
   readonly signal: AbortSignal;
-  /** Stops it at once, after `signal`. */
+  /** Stops the apply at once. It aborts after `signal`. */
   readonly abandon?: AbortSignal;
-  /** Takes changes that are complete. That of an ACL is complete when the final ACL is set. */
+  /** Receives completed changes. An ACL change is complete once the final ACL is set. */
   readonly onWritten?: (changes: readonly Change[]) => void;
-  /** Takes a sentence about what the result lacks. */
+  /** Receives a sentence about what the result lacks. */
   readonly onLoss?: (sentence: string) => void;
   readonly onAdvanced?: (counter: Counter) => void;
 }
@@ -103,7 +103,7 @@ class Apply {
   /** Committed changes that wait for their final ACL, or for the end of their batch. */
   #unreported: Change[] = [];
   #done = 0;
-  /** A reply may still come after an abandonment, but nothing is reported after the error. */
+  /** A reply may still arrive after the apply is abandoned, but nothing is reported after the error. */
   #hasStopped = false;
   #step: "interimAcls" | "multi" | "finalAcls" = "interimAcls";
   /** The parents that the multi in flight creates with entries for this client. */
@@ -124,7 +124,7 @@ class Apply {
     } catch (error) {
       const isInterruption = error instanceof CliError && error.code === interrupted().code;
       if (!(error instanceof ZkError) && !isInterruption) throw error;
-      // What this cannot clean up is named in the error.
+      // The error lists whatever this cannot clean up.
       await this.#unlessAbandoned(this.#cleanUp()).catch(() => {});
       throw new ApplyError(error, this.#plan, this.#stop());
     }

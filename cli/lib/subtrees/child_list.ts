@@ -20,7 +20,7 @@ import { decodeStat, encodeStat, statBytes } from "../../../src/protocol/stat.ts
 import { pause } from "../kit/pause.ts";
 import { listWithStats, sendRaw } from "./keeper_server.ts";
 
-/** Names that are sorted without a pause. */
+/** Number of names that are sorted without yielding to the event loop. */
 const runLength = 16_384;
 
 export class ChildList {
@@ -28,14 +28,14 @@ export class ChildList {
   readonly stat: Stat;
   readonly #reply: JuteReader;
   readonly #bytes: Buffer;
-  /** Where each name's length stands, and at the end where the last name ends. */
+  /** Offset of each name's length field. The final entry is the offset at which the last name ends. */
   readonly #starts: Uint32Array;
   /** Where the Stats of the children begin; -1 if the reply has none. */
   readonly #statsAt: number;
   /** Indexes into `#starts`, in the order of the names. */
   #order: Uint32Array;
 
-  /** @param reply At the names. The parent's Stat follows, and perhaps those of the children. */
+  /** @param reply Positioned at the names. The parent's Stat follows, and perhaps the children's Stats. */
   private constructor(reply: JuteReader) {
     const count = Math.max(0, reply.int());
     this.#reply = reply;
@@ -120,7 +120,7 @@ async function listRaw(client: ZooKeeper, path: string): Promise<JuteReader> {
   }
 }
 
-/** Lets the client list the children, and gives them the form of a reply. That takes more memory. */
+/** Lists the children through the client, and encodes them as a reply. This takes more memory. */
 async function listByClient(client: ZooKeeper, path: string, watch?: WatchListener): Promise<JuteReader> {
   const { children, stat } = await client.getChildren(path, watch && { watch });
   if (children.length > runLength) await pause();

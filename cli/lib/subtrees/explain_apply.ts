@@ -1,4 +1,4 @@
-/** The message of every apply that has stopped: why, what is written, which ACLs are left, and what to do. */
+/** Explains a stopped apply: why it stopped, what was written, which ACLs are left, and what to do. */
 import { errorName, type ZkError, type ZooKeeper } from "../../../mod.ts";
 import { isFateUnknown, zkErrorSentence } from "../kit/error_text.ts";
 import { CliError, ExitCode } from "../kit/errors.ts";
@@ -9,7 +9,7 @@ import type { ApplyError } from "./apply_plan.ts";
 import { isWrite } from "./plan.ts";
 import { describeRace, showPath, type Step, summarizeSteps } from "./plan_text.ts";
 
-/** What only the command knows. */
+/** Facts about an apply that only the calling command knows. */
 export interface ApplyContext {
   /** How to complete the work, as a sentence without its full stop. */
   readonly remedy: string;
@@ -17,9 +17,9 @@ export interface ApplyContext {
   readonly aclRemedy?: string;
   /** True if the command had `--plan`. That id does not fit a target that has changed. */
   readonly wasReviewed?: boolean;
-  /** What the command had written before this apply. */
+  /** The steps that the command had written before this apply. */
   readonly earlier?: readonly Step[];
-  /** For `--json`, in place of those of the refusal. */
+  /** Values for `--json` that replace those of the refusal. */
   readonly code?: string;
   readonly path?: string;
 }
@@ -73,7 +73,7 @@ function describeState(error: ApplyError, context: ApplyContext): string {
   const setsAcls = plan.changes.some(({ action }) => action === "setAcl");
   const hasLeftAcls = locked.length + extended.length > 0;
   if (writes.length === 0 && done < plan.changes.length && !hasLeftAcls && !isMultiUnanswered) {
-    // An ACL that was taken back has another version, which is a part of the plan's id.
+    // A restored ACL has a new version, and the version is part of the plan's id.
     const isIdStale = context.wasReviewed === true && setsAcls;
     const undone = isFateUnknown(error) ? ": the old ACLs are back" : "";
     return `Nothing was written${undone}${isIdStale ? ". --plan may need the id of a new --dry-run" : ""}`;

@@ -28,23 +28,23 @@ import { listSome } from "./plan_text.ts";
 import { countChildren, placeIn, type ZnodeContent } from "./subtree.ts";
 import { dataFile, type FileOptions, filesPerTurn, takeBreak } from "./subtree_directory.ts";
 
-/** Names that Windows takes for a path or a device, or changes. */
+/** Names that Windows reads as a path or a device, or alters. */
 const notOnWindows = /[\\:*?"<>|]|[. ]$|^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
 
 /** The longest name that common file systems take. */
 const nameBytesMax = 255;
 
-/** The Finder of macOS leaves this file in each directory that it shows. It goes with its directory. */
+/** The macOS Finder leaves this file in each directory that it shows. It is deleted with its directory. */
 const finderFile = ".DS_Store";
 
-/** Files that the advice to use `--delete` names. */
+/** Maximum number of files listed in the advice to use `--delete`. */
 const namedMax = 20;
 
 export interface FileChange {
   readonly action: "create" | "setData" | "delete";
-  /** For messages. That of a directory ends in a slash. */
+  /** The path for messages. A directory's path ends in a slash. */
   readonly path: string;
-  /** With a slash before it; "" for the target itself. */
+  /** The path with a leading slash; "" for the target itself. */
   readonly relativePath: string;
   readonly isDirectory: boolean;
 }
@@ -113,7 +113,7 @@ export async function planDirectory(
   }
 }
 
-/** The id covers the new files and those that they replace. Of a deleted file it covers the size. */
+/** The id covers the new files and the files that they replace. For a deleted file it covers the size. */
 export function identifyDirectoryPlan({ directory, files, changes }: DirectoryPlan): string {
   try {
     return hashFacts(
@@ -154,7 +154,7 @@ export async function writeDirectory(
       if (action === "setData") chmodSync(source, lstatSync(target).mode & 0o777);
       if (action === "delete") (isDirectory ? rmdirSync : rmSync)(target);
       else if (path !== "" && !moved.has(path.slice(0, path.lastIndexOf("/")))) renameSync(source, target);
-      // A new directory takes all below it along.
+      // Moving a new directory also moves everything below it.
       if (action === "create" && isDirectory && path !== "") moved.add(path);
       done++;
     }

@@ -15,7 +15,7 @@ import {
 } from "../../../src/protocol/keeper_requests.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 
-/** What the present server of each session can do. It is asked when that is first needed. */
+/** The features of each session's current server. They are fetched on first use. */
 const known = new WeakMap<ZooKeeper, Promise<ReadonlySet<string>>>();
 
 /** How long to wait for the next connection, in ms. */
@@ -95,7 +95,7 @@ function featuresOf(client: ZooKeeper): Promise<ReadonlySet<string>> {
   if (features === undefined) {
     features = readFeatures(client);
     known.set(client, features);
-    // The next server may have others.
+    // The next server may have other features.
     const stop = client.onState(() => {
       known.delete(client);
       stop();
@@ -105,7 +105,7 @@ function featuresOf(client: ZooKeeper): Promise<ReadonlySet<string>> {
 }
 
 async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
-  // To a connection that begins with the second request, servers reply in ClickHouse's form.
+  // If a connection begins with the second request, servers reply in ClickHouse's format.
   const isThere = client.exists("/");
   const flags = sendRaw(client, OpCode.getData, (body) => {
     body.string("/keeper/feature_flags");

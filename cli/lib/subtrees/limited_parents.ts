@@ -28,7 +28,7 @@ const ownEntries: readonly Acl[] = addedPerms.map((perms) => ({ scheme: "auth", 
 /** No password has this hash. An ACL without entries is refused. */
 const forNobody: Acl = { scheme: "digest", id: `nobody:${"A".repeat(27)}=`, perms: Perms.admin };
 
-/** What it takes to advance the sequence counter of a znode. */
+/** The permissions needed to advance the sequence counter of a znode. */
 const counterPerms = Perms.create | Perms.delete | Perms.read;
 
 /** A server checks the ids of these schemes as `findMissedForm` does. It may not know any other scheme. */

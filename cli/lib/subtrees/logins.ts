@@ -4,7 +4,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { hasKeeperFeatures, outlastClose, sendRaw } from "./keeper_server.ts";
 import { kindOf } from "./znode_kind.ts";
 
-/** Null if the server does not tell them: ClickHouse Keeper, and Apache before 3.7. */
+/** Null if the server does not report logins: ClickHouse Keeper, and Apache before 3.7. */
 export type Logins = readonly Identity[] | null;
 
 /**
@@ -13,7 +13,7 @@ export type Logins = readonly Identity[] | null;
  * @throws {ZkError} The session has ended.
  */
 export async function readLogins(client: ZooKeeper): Promise<Logins> {
-  // A keeper would end the session, too. Zoon has a keeper's features, but only Zoon tells kinds.
+  // A keeper would end the session, too. Zoon has a keeper's features, but only Zoon reports kinds.
   if (await hasKeeperFeatures(client) && await kindOf(client, "/").catch(() => "refused") === null) {
     return null;
   }

@@ -14,7 +14,7 @@ import { readLogins } from "./logins.ts";
 import { sequenceOf } from "./sequence_counters.ts";
 import { addSizes, noSize, type Size, WriteSizes } from "./write_sizes.ts";
 
-/** What a plan knows of a znode that exists. */
+/** The state of an existing znode, as far as a plan knows it. */
 export interface TargetZnode {
   /** Absent if it was not read. */
   readonly data?: Uint8Array | null;
@@ -42,7 +42,7 @@ interface Operation {
   readonly op: "check" | "create" | "setData" | "delete";
   readonly path: string;
   readonly data?: DataInput;
-  /** Only a create has them, always with an ACL. */
+  /** Only a create has options, and they always include an ACL. */
   readonly options?: CreateOptions;
 }
 

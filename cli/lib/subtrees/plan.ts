@@ -15,7 +15,7 @@ import { type Counter, planCounters } from "./sequence_counters.ts";
 import { countChildren, placeIn, type ZnodeContent } from "./subtree.ts";
 import { multiBytesMax, neededBufferBytes, noSize, type Size, WriteSizes } from "./write_sizes.ts";
 
-/** Changes in a batch of a plan that is not atomic anyway. Other clients wait while a server writes one. */
+/** Maximum changes per batch of a non-atomic plan. Other clients wait while a server writes a batch. */
 const batchChangesMax = 2_000;
 
 /** A znode of the source, at its place in the target. */
@@ -50,7 +50,7 @@ export interface AclChange extends SourceZnode {
   readonly aclVersion: number;
   /** True if the plan replaces the data, too. */
   readonly hasNewData: boolean;
-  /** True if only the entries are left to remove that an interrupted apply has added. */
+  /** True if the only work left is to remove the entries that an interrupted apply added. */
   readonly isUnfinished: boolean;
 }
 
@@ -172,7 +172,7 @@ function splitChanges(changes: readonly Change[], lengths: readonly number[]): (
   const batches: Change[][] = [[]];
   let [bytes, count] = [0, 0];
   for (const [at, change] of changes.entries()) {
-    // What takes no room stays in the batch. So a setAcl is never separated from its setData.
+    // A change of zero bytes stays in the batch, so a setAcl is never separated from its setData.
     if (lengths[at] > 0 && count > 0 && (count === batchChangesMax || bytes + lengths[at] > multiBytesMax)) {
       batches.push([]);
       [bytes, count] = [0, 0];

@@ -63,7 +63,7 @@ export interface PlanOptions {
    * missing parents of the target are created.
    */
   readonly isDirectory?: boolean;
-  /** Refuse an ACL that lets nobody in. A copy of what servers had gets only a warning. */
+  /** True to refuse an ACL that lets nobody in. A copy of data from servers gets only a warning. */
   readonly refusesLockout?: boolean;
   /** Read the data and ACLs of what the plan replaces or deletes, to show them. */
   readonly isShown?: boolean;
@@ -108,7 +108,7 @@ class Planner {
   readonly #readAcls: (readonly Acl[])[] = [];
   #batches: ReadBatches | null = null;
   #users: Logins = null;
-  /** Children that the Stats of the target count, less those that were compared. */
+  /** Number of children according to the target's Stats, minus the children that were compared. */
   #unmatchedChildren = 0;
   #compared = 0;
 
@@ -125,7 +125,7 @@ class Planner {
     const { deleteOthers, acls, signal } = this.#options;
     const sources = placeAll(this.#target, znodes).filter(({ path }) => !this.#isSpared(path));
     this.#batches = batchesFor(this.#client, sources.length);
-    // Before any other read is in flight.
+    // Read the users before any other read is in flight.
     if (znodes.some(({ acl }) => acl.some(isAuthEntry))) this.#users = await this.#parents.readUsers();
     let changes = await this.#listChanges(sources);
     if (deleteOthers) this.#refuseEmptySource(znodes, changes);
@@ -180,9 +180,9 @@ class Planner {
   /** An empty source is usually a wrong directory, or a volume that was not mounted. */
   #refuseEmptySource([root, ...below]: readonly ZnodeContent[], changes: readonly Change[]): void {
     const { isDirectory } = this.#options;
-    // Only a directory has null data there.
+    // A znode with null data counts as empty only if the source is a directory.
     if (below.some(({ data }) => !isDirectory || data !== null)) return;
-    // A znode without children is no mistake, as long as nothing is lost.
+    // A source without children is not a mistake, as long as nothing is lost.
     const losses = root.data?.length ? ["delete"] : ["delete", "setData", "create"];
     if (!changes.some(({ action }) => losses.includes(action))) return;
     const lacks = isDirectory ? "no file that could be a child znode" : "no znode below its root";
@@ -279,7 +279,7 @@ class Planner {
       return [{ action: "keep", path, reason: existing === "keep" ? undefined : "ephemeral" }];
     }
     if (old.refusal !== undefined && existing !== "keep") {
-      // An interrupted run has written it, with an ACL that shuts this client out.
+      // An interrupted run wrote this znode, with an ACL that locks this client out.
       if (await this.#parents.isBelowUnfinished(path)) return [{ action: "keep", path }];
       // An import needs only the permission to write.
       if (this.#sparesForeign) throw old.refusal;
@@ -367,7 +367,7 @@ class Planner {
       const old = await this.#read(path, isShown);
       this.#options.onCompared?.(++this.#compared);
       if (old === null) return;
-      // It might be ephemeral.
+      // An unreadable znode might be ephemeral.
       if (old.refusal !== undefined) throw old.refusal;
       if (old.isEphemeral) return void changes.set(path, { action: "keep", path });
       const acl = old.data?.length ? (await this.#readAcl(path))?.oldAcl : undefined;
@@ -393,7 +393,7 @@ class Planner {
     for (const path of closed) {
       if (this.#isSpared(path) || this.#isHidden(path) || this.#closed.has(path)) continue;
       if (await this.#parents.isBelowUnfinished(path)) continue;
-      // Its error is the reason for the user.
+      // The error of this request tells the user the reason.
       await this.#client.getChildren(path);
     }
     return [...new Set([...listed ?? [], ...pending?.listCreated(this.#target) ?? []])];

@@ -1,13 +1,13 @@
-/** The words for the changes of a plan. */
+/** Formats the changes of a plan as text. */
 import { BadVersionError, NodeExistsError, NoNodeError, NotEmptyError, type ZkError } from "../../../mod.ts";
 import { counted, grouped } from "../kit/text/quantities.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Counter } from "./sequence_counters.ts";
 
-/** Names that a sentence lists. */
+/** Maximum number of names listed in one sentence. */
 const namedMax = 3;
 
-/** Changes other than deletes that an apply names. */
+/** Maximum number of changes that an apply lists, not counting deletes. */
 const reportedMax = 10;
 
 const words = {
@@ -66,7 +66,7 @@ export function stepsToJson(steps: readonly Step[]) {
   };
 }
 
-/** Names what an apply changes, as it goes: each delete, and the first of the other steps. */
+/** Prints an apply's changes as they happen: every delete, and the first few of the other steps. */
 export class ApplyReport {
   readonly steps: Step[] = [];
   readonly #print: (lines: string) => void;

@@ -5,10 +5,10 @@
 import type { ReadResult, ZooKeeper } from "../../../mod.ts";
 import { outlastClose } from "./keeper_server.ts";
 
-/** Znodes in one request. Their data fits into a reply even if each has the largest size. */
+/** Maximum znodes per request. Their data fits into a reply even if each has the largest size. */
 const batchMax = 48;
 
-/** With more data than this in a znode on average, a request for each is cheaper, in bytes. */
+/** Above this average data size, in bytes, one request per znode is cheaper. */
 const dataBytesMax = 8 * 1024;
 
 interface Wanted {

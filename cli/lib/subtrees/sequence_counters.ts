@@ -13,17 +13,17 @@ import { showText } from "../kit/text/show.ts";
 import { forEachPipelined, type ZnodeContent } from "./subtree.ts";
 import { grouped } from "../kit/text/quantities.ts";
 
-/** How far one command advances all counters together. */
+/** Maximum number of steps by which one command advances all counters together. */
 const stepsMax = 200_000;
 
-/** Steps in one transaction, and bytes of their paths: well below a server's `jute.maxbuffer`. */
+/** Maximum steps per transaction, and bytes of their paths: well below a server's `jute.maxbuffer`. */
 const multiStepsMax = 1_000;
 const multiBytesMax = 256 * 1024;
 
-/** Counters that are advanced at the same time. */
+/** Number of counters that are advanced at the same time. */
 const countersInFlight = 16;
 
-/** Counters that are named if they were not kept. */
+/** Maximum number of counters listed in the message that counters were not kept. */
 const namedMax = 5;
 
 const stepName = "zoon-advances-the-sequence-counter";
@@ -32,7 +32,7 @@ const stepName = "zoon-advances-the-sequence-counter";
 export interface Counter {
   readonly action: "advanceCounter";
   readonly path: string;
-  /** The number of the next sequential child once the plan's changes are written, and in the end. */
+  /** The next sequence number once the plan's changes are written, and after the counter is advanced. */
   readonly from: number;
   readonly to: number;
 }

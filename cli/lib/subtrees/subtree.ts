@@ -6,7 +6,7 @@ import type { LastingKind } from "./znode_kind.ts";
 
 export { walkRequestsMax } from "./walk.ts";
 
-/** Characters of all paths in one request: well below a server's `jute.maxbuffer`. */
+/** Maximum total length of the paths in one request: well below a server's `jute.maxbuffer`. */
 const requestCharsMax = 256 * 1024;
 
 /** A znode of a subtree, without its place in the tree. */
@@ -20,7 +20,7 @@ export interface ZnodeContent {
   readonly hasDefaultAcl?: true;
   /** Absent if it is not known: the znode is then created as a persistent one. */
   readonly kind?: LastingKind;
-  /** The number of its next sequential child. May be absent if that is just the number of its children. */
+  /** The number of the next sequential child. May be absent if that equals the number of children. */
   readonly sequence?: number;
   /** True if `sequence` is derived from the names of the children. */
   readonly isSequenceGuessed?: true;

@@ -23,7 +23,7 @@ import {
 } from "./subtree.ts";
 import { kindOf, readKinds } from "./znode_kind.ts";
 
-/** Znodes whose kinds are read with one request. Each needs another one for its ACL. */
+/** Maximum znodes whose kinds are read in one request. Each znode needs another request for its ACL. */
 const groupPathsMax = 32;
 const groupsInFlight = 8;
 
@@ -64,7 +64,7 @@ export async function readSubtree(
       ]);
       return { relativePath: relativeTo(root, path), data, acl, stat };
     } catch (error) {
-      // Others have deleted it meanwhile.
+      // Another client has deleted the znode meanwhile.
       if (path !== root && error instanceof NoNodeError) return null;
       throw error;
     }

@@ -8,7 +8,7 @@ import { forEachPipelined, groupPaths } from "./subtree.ts";
 import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";
 import { grouped } from "../kit/text/quantities.ts";
 
-/** Transactions in flight, as in Apache's shell. */
+/** Maximum number of transactions in flight, as in Apache's shell. */
 const multisMax = 10;
 
 /**

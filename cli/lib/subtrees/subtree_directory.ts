@@ -23,7 +23,7 @@ import type { ZnodeContent } from "./subtree.ts";
 
 export const dataFile = "zknode.data";
 
-/** Files that are read or written between two pauses for the session's pings. */
+/** Number of files read or written between two pauses, which let the session send its pings. */
 export const filesPerTurn = 500;
 
 export interface FileOptions {
@@ -43,7 +43,7 @@ export interface DirectoryContent {
 export async function readDirectory(directory: string, options: FileOptions): Promise<DirectoryContent> {
   const znodes: ZnodeContent[] = [];
   const hidden: string[] = [];
-  /** What is being read, for messages. */
+  /** The file being read, for messages. */
   let file = directory;
   /** @param above The real paths of the directories on the way here, the top first and this one last. */
   const read = async (relativePath: string, above: readonly string[]) => {

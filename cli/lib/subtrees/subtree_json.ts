@@ -36,7 +36,7 @@ import type { ZnodeContent } from "./subtree.ts";
 const format = "zoon subtree";
 const version = 1;
 
-/** Bytes that tell JSON from a snapshot. */
+/** Number of leading bytes that are read to distinguish JSON from a snapshot. */
 const startBytes = 256;
 
 const defaultAcl = { acl: openAcl, hasDefaultAcl: true } as const;
@@ -170,7 +170,7 @@ function checked<S extends z.ZodMiniObject>(schema: S, value: unknown, keys: Key
 
 function readZnodes(root: unknown): ZnodeContent[] {
   const nodes: ZnodeContent[] = [];
-  // Grows while it is walked.
+  // This list grows while the loop iterates over it.
   const waiting: [string, unknown, Keys][] = [["", root, ["znode"]]];
   for (const [relativePath, value, keys] of waiting) {
     if (isTextLeaf(value)) {

@@ -15,14 +15,14 @@ import type { LimitedParents } from "./limited_parents.ts";
 import { type AclChange, type Change, findWrittenAcl } from "./plan.ts";
 import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
 
-/** How long a temporary ACL waits for the next connection, in ms. */
+/** How long the replacement of a temporary ACL waits for the next connection, in ms. */
 const reconnectMs = 5_000;
 
 /** The znodes that may have neither their old ACL nor the new one. */
 export interface LeftAcls {
-  /** Only clients that both ACLs let read, and the client of the apply, have access. */
+  /** Znodes open only to clients that both ACLs allow to read, and to the client of the apply. */
   readonly locked: readonly string[];
-  /** They have the new ACL, and more entries for the client of the apply. */
+  /** Znodes with the new ACL, plus extra entries for the client of the apply. */
   readonly extended: readonly string[];
 }
 

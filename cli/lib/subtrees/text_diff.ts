@@ -65,7 +65,7 @@ function showLines(lines: readonly string[]): string[] {
   });
 }
 
-/** @param partner The line that it replaces, or that replaces it. */
+/** @param partner The line that `text` replaces, or that replaces `text`. */
 function showChange(text: string, partner: string): string {
   if (text.length <= wholeChars && !text.includes("\t")) return revealText(text);
   const start = countCommon(text, partner);
@@ -104,7 +104,7 @@ function revealText(text: string): string {
   );
 }
 
-/** @returns The length of the start that both have. */
+/** @returns The length of the common prefix. */
 function countCommon(one: ArrayLike<unknown>, other: ArrayLike<unknown>): number {
   let length = 0;
   while (length < one.length && one[length] === other[length]) length++;

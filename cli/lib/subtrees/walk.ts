@@ -21,10 +21,10 @@ export const walkRequestsMax = 256;
  */
 const walkRequestsLow = walkRequestsMax / 2;
 
-/** Znodes that the walk reads ahead of its consumer. */
+/** Maximum number of znodes that the walk reads ahead of its consumer. */
 const walkAheadMax = 20_000;
 
-/** Znodes that the consumer gets at once. */
+/** Maximum number of znodes that the consumer gets at once. */
 const batchMax = 1_000;
 
 /** Longer lists are read without the children's Stats, which take 68 bytes each. */
@@ -73,7 +73,7 @@ export interface Visited {
    * level.
    */
   readonly stat: Stat | null;
-  /** Null if the walk does not go on below it. */
+  /** Null if the walk does not descend below this znode. */
   readonly children: ChildList | null;
   /** Names of children to leave out. Only a walk by level heeds it: depth first, they are already read. */
   skipped: ReadonlySet<string> | null;
@@ -118,7 +118,7 @@ async function* visitFrom(
   const parents: Visit[] = [];
   let batch: Visited[] = [];
   for (let visit = waiting.pop(); visit !== undefined; visit = waiting.pop()) {
-    // The consumer gets what is known before the walk waits or fails.
+    // Yield the known znodes before the walk waits or fails.
     if (visit.state !== "known" || visit.error !== null || batch.length === batchMax) {
       if (batch.length > 0) yield batch;
       batch = [];
@@ -140,7 +140,7 @@ async function* visitFrom(
   return parents;
 }
 
-/** Where a znode stands among its parent's children. */
+/** The position of a znode among its parent's children. */
 interface Origin {
   readonly parent: Visit;
   readonly place: number;
@@ -153,13 +153,13 @@ class Visit implements Visited {
   stat: Stat | null;
   children: ChildList | null = null;
   skipped: ReadonlySet<string> | null = null;
-  /** True if it has too many children to read their Stats with the list. */
+  /** True if the znode has too many children to read their Stats with the list. */
   isCrowded = false;
-  /** True if it is crowded, and none of its children has children. */
+  /** True if the znode is crowded, and none of its children has children. */
   hasOnlyLeaves = false;
   error: unknown = null;
   state: "waiting" | "asked" | "known" = "waiting";
-  /** What the consumer gets after this znode. A sibling is made only when the one before it is asked for. */
+  /** The znodes that the consumer gets next. A sibling is created only when the previous one is requested. */
   firstChild: Visit | null = null;
   nextSibling: Visit | null = null;
   /** Neighbours in the list of znodes that are not known yet. */
@@ -200,7 +200,7 @@ class ReadAhead implements Disposable {
   #first: Visit | null = null;
   #awaited: { readonly visit: Visit; readonly wake: () => void } | null = null;
   #inFlight = 0;
-  /** Known and not yet consumed. */
+  /** Number of znodes that are known but not yet consumed. */
   #ahead = 0;
   #found = 1;
   #isEnded = false;
@@ -216,7 +216,7 @@ class ReadAhead implements Disposable {
     this.#isEnded = true;
   }
 
-  /** Takes the next znodes to read. All earlier ones are known. */
+  /** Queues the next znodes to read. All earlier znodes are already known. */
   begin(starts: readonly Visit[]): void {
     for (const [at, visit] of starts.entries()) this.#link(starts[at - 1] ?? null, visit);
   }

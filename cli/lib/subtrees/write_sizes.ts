@@ -14,7 +14,7 @@ import type { Logins } from "./logins.ts";
 /** Bytes for the operations of one multi: the default `jute.maxbuffer`, less a margin for headers. */
 export const multiBytesMax = limits.frameBytesMax - 256;
 
-/** Bytes around the operations: in a request its header and end, in a txn its header, count and digest. */
+/** Overhead in bytes: the header and end of a request; the header, count and digest of a txn. */
 const requestFrameBytes = 8 + 9;
 const txnFrameBytes = txnHeaderBytes + 4 + txnDigestBytes;
 
@@ -34,7 +34,7 @@ const sequenceBytes = 10;
 
 export interface Size {
   readonly requestBytes: number;
-  /** An upper bound. */
+  /** An upper bound on the size in the txn. */
   readonly txnBytes: number;
 }
 
@@ -52,7 +52,7 @@ export function neededBufferBytes({ requestBytes, txnBytes }: Size): number {
 /** Measures the operations of one session. */
 export class WriteSizes {
   readonly #chroot: string;
-  /** Bytes that an `auth` entry becomes. */
+  /** Size of an `auth` entry after the server has expanded it, in bytes. */
   readonly #authBytes: number;
 
   constructor({ chroot }: ZooKeeper, logins: Logins) {

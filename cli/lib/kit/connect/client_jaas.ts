@@ -39,7 +39,7 @@ export function readJaasUser(
   if (named === undefined || settings("sasl.client")?.value.toLowerCase() === "false") return undefined;
   const section = settings("sasl.clientconfig")?.value ?? "Client";
   const namedPath = jaasPath(named.value, propertyOf);
-  // JVMFLAGS may be meant for a server. Its JAAS file may have no section for clients, or be closed to them.
+  // JVMFLAGS may be meant for a server, whose JAAS file may lack a client section or be unreadable.
   try {
     if (named.where === "JVMFLAGS" && modulesOf(namedPath, section, propertyOf) === undefined) {
       return undefined;

@@ -67,7 +67,7 @@ export function tlsOptions(environment: Environment): TlsOptions | undefined {
   };
 }
 
-/** @param keyFile A file for the key alone. */
+/** @param keyFile A separate file that holds the private key. */
 function ownKey(file: string, keyFile: string | undefined, password: string): KeyAndCertificate {
   const { keys, trusted } = open(file, password);
   if (keys.length > 0) return best(file, keys, Usage.clientAuth);
@@ -196,7 +196,7 @@ export function bunTls({ ca, serverName, ...identity }: TlsOptions, host: string
   const name = serverName ?? host;
   return {
     ...identity,
-    // Bun's types leave it out. Each certificate is trusted by itself.
+    // Bun's types lack this option. It makes each trusted certificate a trust anchor.
     ...{ allowPartialTrustChain: true },
     ...(ca === undefined ? {} : { ca: typeof ca === "string" ? ca : [...ca] }),
     ...(isIP(name) === 0 ? { serverName: name } : {}),

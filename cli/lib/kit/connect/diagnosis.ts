@@ -17,7 +17,7 @@ const askTimeoutMs = 1_500;
 export interface Finding {
   /** `host:port`. */
   readonly server: string;
-  /** The problem, to follow the server's name. */
+  /** The problem, worded to follow the server's name. */
   readonly problem: string;
   /** True if waiting longer is useless: nothing listens there, the host does not exist, or TLS fails. */
   readonly isLasting: boolean;

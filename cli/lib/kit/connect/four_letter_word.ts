@@ -12,7 +12,7 @@ export type WordAnswer =
   | { readonly kind: "text"; readonly text: string }
   | {
     readonly kind: "problem";
-    /** The problem, to follow the server's name. */
+    /** The problem, worded to follow the server's name. */
     readonly problem: string;
     /** True if nothing listens there, or the host does not exist: waiting longer is useless. */
     readonly nothingListens: boolean;
@@ -29,7 +29,7 @@ export type WordAnswer =
 const dropsAfterHandshake =
   "ends the connection after the TLS handshake: it may not accept this client's certificate, as its log then says";
 
-/** Ends the problem if the system accepts a connection, and the server says nothing. */
+/** End of the message for a server that accepts a connection but sends nothing. */
 export const seemsFrozen = "its process is frozen, or this is not its client port";
 
 /** Longest reply accepted, in bytes. No ZooKeeper server sends more. */

@@ -12,7 +12,7 @@ import { lenientProperties } from "../../../../src/quorum/properties.ts";
 export interface InstalledAddresses {
   /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
   readonly own: string | undefined;
-  /** The same as it is configured. Its host is empty or a wildcard for all addresses. */
+  /** That address as configured. Its host is empty or a wildcard if the server listens on all addresses. */
   readonly listening: ClientAddress | undefined;
   /** `host:port,host:port…` of all members. */
   readonly all: string;
@@ -63,7 +63,7 @@ export function installedAddresses(zooCfg: string, wantsTls: boolean): Installed
   };
 }
 
-/** What is wrong with a file, the server and `zoon doctor` say. */
+/** Ignores errors in the file: the server and `zoon doctor` report them. */
 function keysIn(path: string | undefined): Map<string, string> {
   return lenientProperties(textOf(path));
 }

@@ -7,13 +7,13 @@ import { type ClientOptions, ConnectionLossError, ZkError, type ZooKeeper } from
 import { limits } from "../../../../src/base/limits.ts";
 import { badArguments } from "../../../../src/client/errors.ts";
 
-/** Leaves the limit to the server. */
+/** Client options that leave the size limit of requests to the server. */
 export const anyRequestSize = { requestBytesMax: 0x7fff_ffff } satisfies ClientOptions;
 
-/** Bytes of an `exists` without its path. */
+/** Size of an `exists` request without its path, in bytes. */
 const existsBytes = 13;
 
-/** The largest request that a session's server has taken. */
+/** For each session, the largest request that its server has accepted, in bytes. */
 const acceptedBytes = new WeakMap<ZooKeeper, number>();
 
 /** @returns True if this much data needs a raised `jute.maxbuffer`. */

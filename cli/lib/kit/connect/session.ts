@@ -26,11 +26,11 @@ export const connectTimeoutMs = 5_000;
 const refusedTimeoutMs = 750;
 
 export interface SessionWait {
-  /** In ms (default: 5000). */
+  /** How long to wait for the session, in ms (default: 5000). */
   readonly timeoutMs?: number;
   /** Wait the full time even if no server listens: one may be starting. */
   readonly evenIfRefused?: boolean;
-  /** Wait for ever, see {@link waitLong}. */
+  /** True to wait without a time limit; see {@link waitLong}. */
   readonly forEver?: boolean;
 }
 

@@ -72,7 +72,7 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
   if (flags.dataDir !== undefined) throw failure(`${problem}: start it, or name the servers with -s`);
   const other = options.isZkCli ? undefined : await findDefaultEnsemble();
   if (dataDir === undefined && typeof other === "object") {
-    // A script may compare the first line of stderr, so it is told only what would surprise its author.
+    // A script may compare the first line of stderr, so it gets a notice only if the choice is surprising.
     if (here !== undefined || options.isVerbose || isatty(2)) tellEnsemble(other.dataDir, here?.problem);
     return toTarget(other);
   }
@@ -157,7 +157,7 @@ async function checkOwner(servers: string, dataDir: string): Promise<string> {
 const silentDefaultText =
   'the "zoon ensemble" on the default ports does not answer. If Ctrl-Z has suspended it, type fg in its terminal';
 
-// These load modules that a command with `-s` does not need.
+// These functions import their modules lazily, since a command with `-s` does not need them.
 async function readEnsemble(dataDir: string): Promise<FoundEnsemble | undefined> {
   return existsSync(dataDir)
     ? await (await import("../running_ensemble.ts")).readEnsemble(dataDir)

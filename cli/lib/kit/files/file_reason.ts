@@ -1,6 +1,6 @@
 import { DiskError, type DiskErrorCode } from "../../../../src/base/disk.ts";
 
-/** Calls with an open file: their errors have no path. */
+/** System calls on an open file. Their errors have no path. */
 const callsWithoutPath: ReadonlySet<string | undefined> = new Set(["read", "write", "fsync", "ftruncate"]);
 
 /** @returns The cause of a file system error, in words and without the path; undefined for other errors. */

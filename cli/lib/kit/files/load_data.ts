@@ -9,7 +9,7 @@ import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import { newTree } from "../new_tree.ts";
 import { readDisk } from "../text/reading_progress.ts";
 
-/** A running server may purge files while they are read. */
+/** Loading is retried, since a running server may purge files while they are read. */
 const triesMax = 3;
 
 /** @returns Where a server keeps its data. */

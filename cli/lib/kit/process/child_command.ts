@@ -39,10 +39,10 @@ export function exitCodeOf(name: NodeJS.Signals): number {
   return 128 + constants.signals[name];
 }
 
-/** How often to look whether Ctrl-Z has stopped the command, in ms. */
+/** How often to check whether Ctrl-Z has stopped the command, in ms. */
 const stopCheckMs = 100;
 
-/** How often to look whether all processes of the command have ended, in ms. */
+/** How often to check whether all processes of the command have ended, in ms. */
 const endCheckMs = 10;
 
 /**

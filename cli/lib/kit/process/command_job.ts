@@ -1,6 +1,6 @@
 import { WindowsJob } from "../../../../src/io/process/windows_processes.ts";
 
-/** As shells report an end by SIGKILL. */
+/** The exit code that shells report for a process killed by SIGKILL. */
 const killedCode = 137;
 
 /**
@@ -17,7 +17,7 @@ export class CommandJob implements Disposable {
     this.#job.setKillAtExit(true);
   }
 
-  /** Passes on what zoon received. Only TERM does not come from the console. */
+  /** Forwards a signal that zoon received. Only TERM needs this: the console delivers the others. */
   sendToFirst(signal: NodeJS.Signals): void {
     if (signal === "SIGTERM") this.#job.killOthers(killedCode);
   }
@@ -28,7 +28,7 @@ export class CommandJob implements Disposable {
     return this.#job.others().length > 0;
   }
 
-  /** Leaves the command alone. */
+  /** Leaves the command running. */
   [Symbol.dispose](): void {
     this.#job.setKillAtExit(false);
   }

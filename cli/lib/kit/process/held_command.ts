@@ -27,7 +27,7 @@ import { formatTimeout } from "../text/timeouts.ts";
 const heldVariable = "ZOON_HELD_LOCKS";
 
 export interface HeldEnd {
-  /** That of the command, or `ExitCode.lost`. */
+  /** The command's exit code, or `ExitCode.lost`. */
   readonly exitCode: number;
   /** Why the lock was lost; null if it was held to the end. */
   readonly lost: string | null;
@@ -61,7 +61,7 @@ export class HeldRun implements AsyncDisposable {
     return this.#endedBy === null ? null : exitCodeOf(this.#endedBy);
   }
 
-  /** Limits of a call that needs no more than answers of a server. */
+  /** Signal and timeout for a call that waits only for the server's replies. */
   get answerLimits(): WaitOptions {
     return { signal: this.signal, timeoutMs: connectTimeoutMs };
   }

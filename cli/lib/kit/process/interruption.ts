@@ -6,10 +6,10 @@ import { constants } from "node:os";
  */
 const repeatMs = 100;
 
-/** A command that takes longer to stop says why, in ms. */
+/** If a command takes longer than this to stop, it prints why. In ms. */
 const quietMs = 300;
 
-/** What a command says if it was interrupted when only its last writes were left. */
+/** Message for a command that was interrupted when only its last writes were left. */
 export const interruptedTooLate = "Interrupted, but the command has run to its end";
 
 /** The requests to stop a command: Ctrl-C, or signals. */

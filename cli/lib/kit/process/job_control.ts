@@ -30,7 +30,7 @@ const standardInput = 0;
 const byId = 1; // P_PID
 const stoppedNow = process.platform === "darwin" ? 0x1 | 0x8 : 0x1 | 0x2; // WNOHANG | WSTOPPED
 
-/** The terminal that standard input is. */
+/** Controls the terminal on standard input. */
 export class TerminalControl {
   readonly #libc: Libc;
 
@@ -84,7 +84,7 @@ export function becomeForeground(words: readonly string[]): void {
   libc.setpgid(0, 0);
   libc.signal(SIGTTOU, ignored);
   libc.tcsetpgrp(standardInput, process.pid);
-  // The runtime ignores the last two.
+  // The runtime ignores SIGPIPE and SIGXFSZ, so reset those too.
   for (const signal of [SIGTTOU, SIGPIPE, SIGXFSZ]) libc.signal(signal, defaultHandling);
   const texts = words.map((word) => new TextEncoder().encode(`${word}\0`));
   const pointers = new BigUint64Array(words.length + 1);
@@ -97,7 +97,7 @@ function openLibc(): Libc | null {
     try {
       return dlopen(name, functions).symbols;
     } catch {
-      // The next system's name.
+      // Try the library's name on the next system.
     }
   }
   return null;

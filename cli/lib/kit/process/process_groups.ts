@@ -22,7 +22,7 @@ export class ProcessGroups {
 
   /** Sends a signal to all groups. 0 only checks the known ones. @returns False if all have ended. */
   sendToAll(signal: NodeJS.Signals | 0): boolean {
-    // Before the signal: a process whose parent has ended is no descendant any more.
+    // Search before the signal: a process whose parent has ended is no longer a descendant.
     if (signal !== 0) this.#findOthers();
     for (const group of this.#others) if (!trySend(-group, signal)) this.#others.delete(group);
     return this.sendToFirst(signal) || this.#others.size > 0;

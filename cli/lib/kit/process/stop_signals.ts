@@ -3,7 +3,7 @@ import { loadCall } from "../../../../src/io/libc.ts";
 import { onParentEnd } from "../../../../src/io/process/parent_process.ts";
 import { writeErr } from "../output.ts";
 
-/** What a service logs at SIGHUP. */
+/** The line that a service logs on SIGHUP. */
 export const nothingToReload = "SIGHUP is ignored: there is nothing to reload. New settings need a restart";
 
 /**
@@ -32,7 +32,7 @@ export function stopSignals(): readonly NodeJS.Signals[] {
   return isHangupIgnored() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];
 }
 
-/** True under systemd, supervisord, launchd or another first process, and as the first one of a container. */
+/** True under systemd, supervisord, launchd or another init, and as the first process of a container. */
 function isService(): boolean {
   const { NOTIFY_SOCKET, INVOCATION_ID, JOURNAL_STREAM, SUPERVISOR_ENABLED } = process.env;
   if (NOTIFY_SOCKET) return true;

@@ -1,12 +1,12 @@
 /** Turns samples into the lines of a chart. */
 
-/** A figure at a moment; null where it is not known. */
+/** A sample: a time and a value. The value is null if it is unknown. */
 export interface Point {
   readonly atMs: number;
   readonly value: number | null;
 }
 
-/** The part of time that charts show. */
+/** The time range that charts show. */
 export interface TimeSpan {
   readonly startMs: number;
   readonly endMs: number;
@@ -24,7 +24,7 @@ export function timeSpanOf(timesMs: readonly number[]): TimeSpan {
   return { startMs: endMs - Math.min(spanMs.max, Math.max(spanMs.min, endMs - firstMs)), endMs };
 }
 
-/** @returns Where a time is, from 0 (left) to 1. */
+/** @returns The position of a time in the range, from 0 (left) to 1. */
 export function placeIn({ startMs, endMs }: TimeSpan, atMs: number): number {
   return (atMs - startMs) / (endMs - startMs);
 }

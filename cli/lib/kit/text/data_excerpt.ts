@@ -1,7 +1,7 @@
 import { counted } from "./quantities.ts";
 import { showData } from "./show.ts";
 
-/** Longer data is cut. */
+/** Data is cut after this many characters. */
 const shownCharacters = 60;
 
 /**
@@ -17,7 +17,7 @@ export function describeData(data: Uint8Array | null | undefined, isShown: boole
 
 /** @returns Data for one line of text, cut if it is long. */
 export function dataExcerpt(data: Uint8Array): string {
-  // More bytes than characters that are shown could not show up.
+  // A character has at most four bytes, so further bytes would never be shown.
   const isLong = data.length > shownCharacters * 4;
   const text = showData(isLong ? data.subarray(0, shownCharacters * 4) : data).replaceAll("\n", "\\n")
     .replaceAll("\r", "\\r");

@@ -127,7 +127,7 @@ class Scanner {
   }
 
   #fail(expected: string): never {
-    // One character only, as the text may have a password.
+    // Show only one character, since the text may contain a password.
     const rest = this.#text.slice(this.#at, this.#at + 1).trim();
     const end = this.#at < this.#text.length ? "the end of the line" : "the end of the text";
     const found = rest === "" ? end : JSON.stringify(rest);

@@ -8,7 +8,7 @@ export type Paint = (style: Style, text: string) => string;
 
 export const plain: Paint = (_style, text) => text;
 
-/** Adds the control sequences of terminals. */
+/** Styles text with terminal control sequences. */
 export const colored: Paint = (style, text) => styleText(style, text, { validateStream: false });
 
 /** @returns True if stdout is a terminal that can move its cursor. */

@@ -2,7 +2,7 @@ import { type Paint, plain, type Style } from "./style.ts";
 
 export interface Column {
   readonly title: string;
-  /** Aligned to the right, for numbers. */
+  /** True to align the column to the right, as for numbers. */
   readonly right?: true;
   /** If the table is too wide, columns with this field are left out, highest number first. */
   readonly expendable?: number;
@@ -13,7 +13,7 @@ export type Cell = string | { readonly text: string; readonly style: Style };
 
 /** Width and colours of a table. */
 export interface TableOptions {
-  /** Columns of the terminal (default: no limit). */
+  /** Width of the terminal, in characters (default: no limit). */
   readonly width?: number;
   readonly paint?: Paint;
 }

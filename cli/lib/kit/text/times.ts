@@ -51,7 +51,7 @@ async function parseTime(text: string, now: Date): Promise<number | null> {
   const [found] = casual.parse(isSpan ? `${text} ago` : text, now);
   if (found === undefined || found.text.length < text.length) return null;
   const date = found.date();
-  // "yesterday" is its beginning, not this time of that day.
+  // "yesterday" means the start of that day, not the current time on that day.
   if (!found.start.isCertain("hour") && !/ago$/.test(found.text) && text !== "now") date.setHours(0, 0, 0, 0);
   return date.getTime();
 }

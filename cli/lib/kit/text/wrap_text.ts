@@ -52,7 +52,7 @@ export function wrapIndented(line: string, width: number): string[] {
 
 /** How a long line of each language can be broken without changing its meaning. */
 const languages: Readonly<Record<string, { comment: string; breaksAfter: RegExp; lineEnd: string }>> = {
-  // Not after a flag, which belongs with its value.
+  // Never break after a flag, which belongs with its value.
   sh: { comment: "#", breaksAfter: /^(?!--?\w)/, lineEnd: " \\" },
   ts: { comment: "//", breaksAfter: /(?:[,={|&+?:]|=>)$/, lineEnd: "" },
 };

@@ -37,7 +37,7 @@ export function lastDeletionOf(search: Omit<HistorySearch, "below">): Deletion |
     }
     // A transaction that also writes does not begin a deletion: the state before it would lack its writes.
     if (zxid === lastOtherZxid && path !== search.path) continue;
-    // A session that ends deletes its ephemerals alone.
+    // The end of a session deletes ephemerals, and counts as a deletion of its own.
     const isEnd = "paths" in txn;
     let run = begun.get(session);
     if (run === undefined || isEnd || timeMs - run.lastMs > pauseMaxMs) {

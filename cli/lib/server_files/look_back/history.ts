@@ -31,7 +31,7 @@ export interface HistorySearch {
   /** The version-2 directory of the logs. It may belong to a running server. */
   readonly directory: string;
   readonly path: string;
-  /** Changes of znodes below the path count too. */
+  /** True to include changes of znodes below the path. */
   readonly below: boolean;
   /** Leave out changes before this time, in ms since 1970. */
   readonly sinceMs?: number;
