@@ -1,4 +1,4 @@
-/** What all shells without a prompt share: their output, and their end by a signal. */
+/** Output and signal handling for all non-interactive shells. */
 import { isatty } from "node:tty";
 import { exitCodeAfter } from "../lib/kit/process/interruption.ts";
 import { stopSignals } from "../lib/kit/process/stop_signals.ts";

@@ -125,7 +125,7 @@ export function defineShellCommand() {
           checkOnly: flags.check === true,
           isStrict: flags.strict === true,
           variables: flags.var ?? new Map(),
-          // Who uses flags that Apache's shell lacks wants ours.
+          // A user who passes flags that Apache's shell lacks wants our shell.
           isZkCli: flags.asZkcli === true && !isScript && !(flags.json || flags.strict || flags.pipeline),
         }, words);
       } finally {

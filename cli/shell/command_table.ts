@@ -48,7 +48,7 @@ import { treeCommand } from "./commands/tree.ts";
 import { waitCommand } from "./commands/wait.ts";
 import { addWatchCommand, printWatchesCommand, removeWatchesCommand } from "./commands/watches.ts";
 
-/** In the order of the help, within each family. */
+/** The commands, in the order in which the help lists them within each family. */
 export const commandTable: readonly ShellCommand[] = [
   lsCommand,
   getCommand,

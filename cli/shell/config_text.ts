@@ -17,7 +17,7 @@ export function clientConfigText(config: string): string {
   for (const { key, value } of properties(config)) {
     if (key === "version") version = value;
     if (!key.startsWith("server.")) continue;
-    // The plain port, else the one for TLS.
+    // Use the plaintext port if there is one, else the TLS port.
     const address = value.split(";").slice(1).map((part) => part.trim()).find((part) => part !== "");
     if (address === undefined) continue;
     addresses.push(address.includes(":") ? address : `0.0.0.0:${address}`);

@@ -8,7 +8,7 @@ export interface Line {
 
 /** How a line ended. */
 export interface Outcome {
-  /** 0 done, 1 refused or failed, 2 wrong usage, 3 a question or a write got no answer. */
+  /** 0 done, 1 refused or failed, 2 wrong usage, 3 a yes/no check or a write got no reply. */
   readonly exitCode: number;
   /** The line at fault. For a `commit` that is one of the lines before it. */
   readonly line: Line;

@@ -76,7 +76,7 @@ function flagForData(command: ShellCommand, words: readonly string[]): string | 
       call.text(0)
     } gets no data. Data that begins with - comes after --`;
   } catch {
-    // The command says what is wrong.
+    // The command reports the error itself.
     return null;
   }
 }

@@ -7,7 +7,7 @@ export interface ShellOutput {
    * True if results are not written any more: the reader has closed the pipe, or there is a {@link problem}.
    */
   readonly isLost: boolean;
-  /** Why results could not be written, as on a full disk. A closed pipe is no problem. */
+  /** Why results could not be written, such as a full disk. A closed pipe does not count. */
   readonly problem: string | null;
   print(text: string | Uint8Array): void;
   warn(text: string): void;

@@ -15,7 +15,7 @@ export const commonFlags = {
 const shellFlags =
   /^--(?:auth|auth-file|jaas|tls|ca|cert|key|timeout|read-only|keep-going|pipeline|server|strict|var)(?:=|$)/;
 
-/** Where the words of a call stand. */
+/** The context in which the words of a call are parsed. */
 export interface CallContext {
   /** The shell itself was started with `--json`. */
   readonly json?: boolean;
@@ -31,7 +31,7 @@ export interface ParsedCall {
   readonly help: boolean;
   /** The words without a comment at their end. */
   readonly words: readonly Word[];
-  /** Why its operands may not do what their writer meant. */
+  /** Warnings about operands that may not do what the user intended. */
   readonly warnings: readonly string[];
 }
 
@@ -100,7 +100,7 @@ export function flagOf(command: ShellCommand, word: string): FlagSpec | null {
   return name === null ? null : flags[name];
 }
 
-/** @returns What the command takes as its operand number `index`; undefined if nothing. */
+/** @returns The definition of the command's operand at `index`; undefined if there is none. */
 export function operandAt(
   { operands }: Pick<ShellCommand, "operands">,
   index: number,
@@ -194,7 +194,7 @@ function isComment({ text }: Word, expected: OperandSpec | undefined): boolean {
 
 function looksLikeFlag(command: ShellCommand, { bare, text }: Word): boolean {
   if (bare.length < 2 || bare[0] !== "-") return false;
-  // A value may only be the value of a flag: --timeout=$time.
+  // In a flag, only the value may come from a variable, as in --timeout=$time.
   if (bare !== text && !bare.includes("=")) return false;
   return !/[0-9.]/.test(bare[1]) || nameOf(command.flags, bare.slice(0, 2)) !== null;
 }
@@ -202,7 +202,7 @@ function looksLikeFlag(command: ShellCommand, { bare, text }: Word): boolean {
 interface FlagUse {
   readonly name: string;
   readonly spec: FlagSpec;
-  /** Where its value begins in the same word, as in `-t5`; null if there is none. */
+  /** Offset of the flag's value in the same word, as in `-t5`; null if there is none. */
   readonly valueAt: number | null;
 }
 
@@ -266,7 +266,7 @@ function flagValues(command: ShellCommand, given: ReadonlyMap<string, Word | nul
   return values;
 }
 
-/** @returns The operands at the places of the command's definition. */
+/** @returns The operands, at their positions in the command's definition. */
 function placeOperands(
   command: ShellCommand,
   words: readonly Word[],
@@ -343,7 +343,7 @@ function operandWarnings(
 ): string[] {
   const { kind, name, warning } = operandAt(command, at)!;
   if (kind === "path") return pathWarnings(word, place ?? null);
-  // `cd` is meant to leave the place.
+  // `cd` is meant to leave the current path.
   if (kind === "place") return word.text === "/" ? [] : pathWarnings(word, null);
   const mayBeEmpty = kind === "data" || command.literal === true;
   return [

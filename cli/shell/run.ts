@@ -46,7 +46,7 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
 }
 
 interface Script<Lines = AsyncIterable<string> | Iterable<string>> {
-  /** Its name in messages. */
+  /** The script's name in messages. */
   readonly name: string;
   readonly lines: Lines;
 }
@@ -78,7 +78,7 @@ function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<
     let script: Script;
     const onWarning = (message: string, line: number | null) => {
       const text = findingText(script.name, { line, message, isMistake: false });
-      // The check may have printed it.
+      // The check of the script may have printed this warning already.
       if (!printedWarnings.has(text)) shell.warn(text);
     };
     let mustExplainTimeout = options.hasTimeoutFlag;

@@ -25,7 +25,7 @@ export interface FlagSpec {
   readonly about: string;
   /** Values to offer at Tab. */
   readonly choices?: readonly string[];
-  /** May be given again; the values are joined by commas. */
+  /** True if the flag may be repeated. Its values are joined by commas. */
   readonly repeats?: boolean;
 }
 
@@ -57,7 +57,7 @@ export interface OperandSpec {
   readonly repeats?: boolean;
   /** @throws {CliError} The operand is wrong. */
   readonly check?: (word: Word) => unknown;
-  /** @returns Why the operand may not do what its writer meant; undefined if it is fine. */
+  /** @returns A warning if the operand may not do what the user intended; otherwise undefined. */
   readonly warning?: (word: Word) => string | undefined;
 }
 
@@ -86,10 +86,10 @@ export interface Call<F extends FlagTable = FlagTable> {
   text(index: number): string;
 }
 
-/** What `name = command` keeps. */
+/** The result that `name = command` stores in a variable. */
 export interface Kept {
   readonly data: Uint8Array | string | null;
-  /** Gives the fields, such as `${name.version}`. */
+  /** The source of fields such as `${name.version}`. */
   readonly stat?: Stat | null;
   /** True while a script is checked, if `data` is only a placeholder. */
   readonly isPending?: boolean;
@@ -97,7 +97,7 @@ export interface Kept {
 
 /** Result of a command, as text and JSON. */
 export interface Answer {
-  /** Printed with a line feed after it; null prints nothing. */
+  /** The text to print, followed by a line feed; null prints nothing. */
   readonly text: string | Uint8Array | null;
   /** The text gets no line feed after it. */
   readonly isExact?: boolean;
@@ -148,16 +148,16 @@ export interface Screen {
   readonly paint: Paint;
 }
 
-/** What a command may use of the shell that runs it. */
+/** The parts of the shell that a command may use. */
 export interface Shell {
   readonly commands: readonly ShellCommand[];
-  /** Connected, for a command that needs a session. */
+  /** The client. It is connected if the command needs a session. */
   readonly client: ZooKeeper;
   /** For the commands that open, close or replace the session. */
   readonly session: RunnerSession;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;
-  /** A command that must not be cut off delays it. The next command after a Ctrl-C gets another one. */
+  /** A command that must not be cut off delays this. After Ctrl-C, the next command gets a fresh one. */
   readonly interruption: Interruption;
   /** Null if the results go to a pipe or file. */
   readonly screen: Screen | null;
@@ -233,7 +233,7 @@ export interface DryRun extends Shell {
 /** How a command takes part in `begin` … `commit`. */
 export type StepSpec<F extends FlagTable> =
   & {
-    /** Flags that a transaction cannot follow. */
+    /** Flags that are not supported in a transaction. */
     readonly without?: readonly (keyof F & string)[];
   }
   & ({
@@ -264,9 +264,9 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly needsSession: boolean;
   /** The line contains a secret: it is not written to the history file, and is masked elsewhere. */
   readonly secret?: boolean;
-  /** It has no flags: all its words are operands. */
+  /** True if the command has no flags: all its words are operands. */
   readonly literal?: boolean;
-  /** It answers yes or no. Exit code 1 means no, and 3 that it could not ask. */
+  /** True if the command answers yes or no. Exit code 1 means no, and 3 that it could not ask. */
   readonly isQuestion?: boolean;
   /** What `name = command` keeps: a text, or the data or path of a znode with its Stat. Absent: nothing. */
   readonly keeps?: "text" | "data" | "path";
@@ -288,7 +288,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * @param isPipeline True with `--pipeline`, which accepts more requests and less advice in an error.
    */
   sendsAtOnce?(call: Call<F>, isPipeline: boolean): boolean;
-  /** Of a command with `sendsAtOnce`: true if it changes znodes. */
+  /** For a command with `sendsAtOnce`: true if it changes znodes. */
   readonly writes?: boolean;
   /**
    * Absent for the words of the language, such as `begin`, which the interpreter runs itself.
@@ -298,7 +298,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   run?(call: Call<F>, shell: Shell): Promise<Answer | null> | Answer | null;
 }
 
-/** Most commands need a session. What a command does not take can be left out. */
+/** Most commands need a session. A command without flags or operands can omit those fields. */
 const defaults = { flags: {}, operands: [], needsSession: true };
 
 /**

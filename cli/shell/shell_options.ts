@@ -5,7 +5,7 @@ import { shellWord } from "../lib/kit/text/shell_word.ts";
 
 export interface ShellOptions {
   readonly server: string;
-  /** What named the servers: `-s`, `ZOON_SERVER`, or nothing. */
+  /** Where the server list came from: `-s`, `ZOON_SERVER`, or the default. */
   readonly serverSource: "flag" | "variable" | "default";
   /** The session timeout to ask for. */
   readonly timeoutMs: number;
@@ -25,9 +25,9 @@ export interface ShellOptions {
   readonly isPipeline: boolean;
   /** The scripts of `-f`. */
   readonly files: readonly string[];
-  /** The script is only parsed. */
+  /** True to parse the script without running it. */
   readonly checkOnly: boolean;
-  /** Each warning is a refusal. */
+  /** True to treat every warning as an error. */
   readonly isStrict: boolean;
   /** The values of `--var`. */
   readonly variables: ReadonlyMap<string, string>;
@@ -116,7 +116,7 @@ export function fromApacheFlags(
   return out;
 }
 
-/** @param words What stands after `-c`: a whole line, as for bash or psql, or a command and its words. */
+/** @param words The words after `-c`: a whole line, as for bash or psql, or a command and its words. */
 function commandAdvice([first = "COMMAND", ...rest]: readonly string[]): string {
   const line = [first, ...rest.map(shellWord)].join(" ");
   // A password must not be repeated in a log.

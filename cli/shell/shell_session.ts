@@ -63,7 +63,7 @@ export class ShellSession {
   #closed = false;
   /** True after this client was connected once. */
   #served = false;
-  /** Also added to the sessions that follow this one. */
+  /** Credentials of this session. They are also added to the sessions that follow it. */
   #credentials: Credentials[];
   #sasl: ClientOptions["sasl"];
 

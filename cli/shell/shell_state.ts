@@ -28,7 +28,7 @@ const chunkChars = 64 * 1024;
 /** After the second interruption, how long a command may take to say what it leaves, in ms. */
 const lastWordsMs = 1_500;
 
-/** Where a shell runs. */
+/** The environment in which a shell runs. */
 export interface ShellHost {
   /** Where its commands come from: the command line, a file, standard input, or a person. */
   readonly source: "words" | "file" | "stdin" | "prompt";
@@ -144,7 +144,7 @@ export class ShellState implements Shell {
     });
   }
 
-  /** Begins a command at once, on the connection of this moment. @throws {CliError} @throws {ZkError} */
+  /** Starts a command at once, on the current connection. @throws {CliError} @throws {ZkError} */
   async send(command: ShellCommand, call: Call): Promise<Answer | null> {
     this.#use(this.session.ready);
     if (command.writes === true) this.#writesSent++;
@@ -162,7 +162,7 @@ export class ShellState implements Shell {
     }
   }
 
-  /** Waits for `work` until it is interrupted, unless it delays that. It may go on in the background then. */
+  /** Waits for `work` until an interruption that it has not delayed. It may then go on in the background. */
   async perform<T>(work: () => Promise<T>): Promise<T> {
     if (this.signal.aborted) this.interruption = new Interruption((line) => this.warn(line));
     const { interruption, interruption: { signal, abandon } } = this;
@@ -193,7 +193,7 @@ export class ShellState implements Shell {
     const { signal } = this;
     this.#use(await this.session.client());
     if (this.mayBeDisconnected) {
-      // A read is repeated on the next connection. A write in its place would be lost.
+      // Test with a read, which is repeated on the next connection. A write would be lost.
       await this.client.sync("/").catch(() => {});
       this.mayBeDisconnected = signal.aborted;
       this.#use(await this.session.client());

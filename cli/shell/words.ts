@@ -27,7 +27,7 @@ export interface Value {
   readonly isPath?: boolean;
 }
 
-/** What stands for a variable: its value, or why it has none. */
+/** The replacement for a variable: its value, or why it has none. */
 export type Replacement = Value | { readonly problem: string };
 
 /** A variable in a word. */
@@ -42,11 +42,11 @@ export interface Use {
 
 /** How a word of a line was typed. */
 export interface Source {
-  /** Its place in the line, including the quote. */
+  /** The word's offset in the line, including the quote. */
   readonly start: number;
-  /** What stands between the double quotes at its start. */
+  /** The text between the double quotes at the start of the word. */
   readonly quoted: string;
-  /** What stands outside of quotes. */
+  /** The text outside of quotes. */
   readonly unquoted: string;
   readonly uses: readonly Use[];
   /** Names of variables that are not set, and so stay text. */
@@ -57,7 +57,7 @@ export interface Source {
 
 const none: readonly never[] = [];
 
-/** The source of a word that is no part of a line, such as an argument of the command line. */
+/** The source of a word that is not part of a line, such as a command-line argument. */
 const untyped: Source = { start: 0, quoted: "", unquoted: "", uses: none, unset: none, problem: null };
 
 /** @returns Undefined if the name was never set. */
@@ -291,10 +291,10 @@ class Splitter {
 /** Collects the text, bytes and values of one word. */
 class Content {
   readonly unset: string[] = [];
-  /** All that came before `#text`. */
+  /** The parts of the word before `#text`. */
   readonly #parts: Uint8Array[] = [];
   #text = "";
-  /** Null as long as all is bare. */
+  /** Null as long as the whole word is bare text. */
   #bare: string | null;
   readonly #uses: Use[] = [];
   #problem: string | null = null;

@@ -1,4 +1,4 @@
-/** What `expect` and `wait --data` share. Their failures end up in the logs of CI, so they name no secret. */
+/** Compares data for `expect` and `wait --data`. Failures end up in CI logs, so they show no secret. */
 import type { ZooKeeper } from "../../../mod.ts";
 import { describeData } from "../../lib/kit/text/data_excerpt.ts";
 import { isProtected } from "../../lib/subtrees/acls.ts";
@@ -6,7 +6,7 @@ import { sameData } from "../operands.ts";
 
 export interface ExpectedData {
   readonly data: Uint8Array | null;
-  /** False if it comes from a variable or a file. */
+  /** False if the data comes from a variable or a file. */
   readonly isTyped: boolean;
 }
 

@@ -6,7 +6,7 @@ import { wholeNumber } from "../operands.ts";
 import { defineCommand, type Screen } from "../shell_command.ts";
 import { forbiddenText } from "./ls.ts";
 
-/** Subtrees that a terminal shows without `-n`. */
+/** Number of subtrees shown on a terminal without `-n`. */
 const shownByDefault = 20;
 
 /** The size of a subtree, with its root. */
@@ -40,7 +40,7 @@ export const duCommand = defineCommand({
     const progress = shell.progress();
     const forbidden: string[] = [];
     let sizes: Size[] = [];
-    /** The sizes to which the current znode counts, by their depth. */
+    /** The subtree sizes that include the current znode, indexed by depth. */
     const above: Size[] = [];
     const batches = walk(shell.client, root, {
       signal: shell.signal,
@@ -51,7 +51,7 @@ export const duCommand = defineCommand({
     const [first, second] = call.flags["by-znodes"]
       ? ["znodes", "bytes"] as const
       : ["bytes", "znodes"] as const;
-    // The sort is stable, so the whole stays first.
+    // The sort is stable, so the total stays first.
     const sort = () => sizes.sort((one, other) => other[first] - one[first] || other[second] - one[second]);
     let count = 0;
     for await (const batch of batches) {

@@ -2,7 +2,7 @@ import { defineCommand } from "../shell_command.ts";
 import { withoutSecret } from "../find_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 
-/** Lines that `history` prints, including its own. */
+/** Number of lines that `history` prints, including the `history` command itself. */
 const shownLines = 11;
 
 /** @see Apache's ZooKeeperMain.processZKCmd */

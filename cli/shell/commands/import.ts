@@ -84,7 +84,7 @@ export const importCommand = defineCommand({
       if (flags[flag] && !flags["dry-run"]) throw wrongUsage(`--${flag} needs --dry-run`);
     }
   },
-  // It connects after it has read the source, which may take long.
+  // The command connects after it has read the source, which may take a long time.
   needsSession: false,
   async dryRun(call, shell) {
     const file = call.text(1) || "-";
@@ -282,7 +282,7 @@ function describeSteps(call: ImportCall, steps: readonly Step[]) {
   };
 }
 
-/** The dry run. */
+/** Shows the plan, for a dry run. */
 async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise<Answer> {
   const { "exit-code": isQuestion, "show-data": showsData } = call.flags;
   const fail = async (error: unknown): Promise<never> => {

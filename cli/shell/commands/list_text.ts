@@ -2,7 +2,7 @@
 import { showText } from "../../lib/kit/text/show.ts";
 import type { ChildList } from "../../lib/subtrees/child_list.ts";
 
-/** Characters in a piece. */
+/** A piece is yielded once it has this many characters. */
 const pieceChars = 16 * 1024;
 
 /** A longer list gets a line for each name: nobody reads it in columns. */
@@ -35,7 +35,7 @@ export function shownName(name: string): string {
   return /\s/.test(name) ? JSON.stringify(name) : showText(name);
 }
 
-/** Sets the names down the columns, as ls(1) does, in as few rows as fit. */
+/** Lists the names in columns, top to bottom as ls(1) does, in as few rows as fit. */
 export function inColumns(children: ChildList, width: number): Iterable<string> {
   if (children.length > columnNamesMax) return joined("", children.names(), "\n", "\n", shownName);
   const names = Array.from(children.names(), shownName);

@@ -8,19 +8,19 @@ import type { Shell } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
 import { shownName } from "./list_text.ts";
 
-/** Children whose requests are in flight together. */
+/** Number of children whose requests are in flight together. */
 const batchSize = 1_000;
 
 interface Entry {
   readonly name: string;
   /** Null if it may not be read, or was deleted meanwhile. */
   readonly stat: Stat | null;
-  /** Null if the server does not tell it. */
+  /** Null if the server does not report the kind. */
   readonly kind: string | null;
   readonly ttlMs?: number;
 }
 
-/** @param isJson Gives the key `entries` of an object that is open. */
+/** @param isJson True to yield the key `entries` of a JSON object that the caller has opened. */
 export async function* longList(
   parent: string,
   children: ChildList,

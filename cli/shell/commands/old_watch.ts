@@ -5,7 +5,7 @@ import type { Word } from "../words.ts";
 
 const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-w] path" };
 
-/** What scripts for ZooKeeper 3.4 write to set a watch. That shell takes any word. */
+/** Words that scripts for ZooKeeper 3.4 use to set a watch. That shell accepts any word. */
 const watchWords = /^(?:true|false|watch|\d)$/i;
 
 /** ZooKeeper 3.4 has a second operand in place of `-w`. Most people who write one mean a second path. */

@@ -58,7 +58,7 @@ export const waitCommand = defineCommand({
     "wait /workers --children 3",
     "wait /state --data done",
   ],
-  // It connects by itself, within its timeout.
+  // The command connects by itself, within its timeout.
   needsSession: false,
   isQuestion: true,
   check({ flags: { gone, change, data, children } }) {
@@ -85,7 +85,7 @@ class Waiting {
   readonly #conditions: Conditions;
   readonly #shell: Shell;
   readonly #signal: AbortSignal;
-  /** The znode at the first look; undefined before that. */
+  /** The znode's Stat at the first check; undefined before that. */
   #first: Stat | null | undefined;
   /** True if an event has shown the awaited state, even if the znode has changed again since. */
   #wasMet = false;
@@ -147,7 +147,7 @@ class Waiting {
     return this.#hasToldOfServers = true;
   }
 
-  /** Looks at the znode, and sets watches. @returns What is lacking; null if nothing is. */
+  /** Checks the znode, and sets watches. @returns The unmet condition; null if all are met. */
   async #look(client: ZooKeeper): Promise<string | null> {
     const path = this.#path;
     const { gone, change, data, children } = this.#conditions;

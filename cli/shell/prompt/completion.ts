@@ -6,7 +6,7 @@ import { splitLine, typeWord, Word } from "../words.ts";
 /** Lists the names of a znode's children. Empty also if the server cannot be asked. */
 export type ListChildren = (path: string) => Promise<readonly string[]>;
 
-/** What Tab offers. */
+/** The completions that Tab offers. */
 export interface Completion {
   /** Completions that can take the place of `replaced`, sorted. */
   readonly hits: readonly string[];

@@ -12,7 +12,7 @@ type KeyListener = (text: string | undefined, key: Key) => void;
 /** A long paste arrives in pieces. It is over when no key has come for this time, in ms. */
 const pasteEndMs = 200;
 
-/** What the keys need of their terminal. */
+/** The terminal functions that the extra keys need. */
 export interface KeyHost {
   /** Earlier lines, the newest first. */
   history(): readonly string[];
@@ -52,7 +52,7 @@ export class ExtraKeys {
   #cut = "";
   #wasCutting = false;
 
-  /** Puts itself between `input` and the editor, which must be listening already. */
+  /** Inserts itself between `input` and the editor, which must already be listening. */
   constructor(input: NodeJS.ReadStream, editor: Interface, host: KeyHost) {
     this.#editor = editor;
     this.#host = host;

@@ -2,7 +2,7 @@ import { appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync } fro
 import { dirname } from "node:path";
 import { statePath } from "../../lib/kit/files/state_path.ts";
 
-/** Lines kept. A file with twice this number is cut to the newest lines. */
+/** Number of lines kept. A file with twice as many is cut to the newest lines. */
 export const historyLinesMax = 1000;
 
 /** Longest line kept, in characters. Longer ones hold pasted data. */
@@ -24,7 +24,7 @@ export function historyPath(env: Readonly<Record<string, string | undefined>>): 
 export class HistoryFile {
   readonly #path: string | null;
 
-  /** @param path Null: no history. */
+  /** @param path The history file; null to keep no history. */
   constructor(path: string | null) {
     this.#path = path;
   }
@@ -55,7 +55,7 @@ export class HistoryFile {
       // A file that was created by other means may be readable for others.
       chmodSync(this.#path, 0o600);
     } catch {
-      // For example a read-only home directory.
+      // Ignore the error. The home directory may be read-only, for example.
     }
   }
 }

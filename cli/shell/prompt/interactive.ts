@@ -29,7 +29,7 @@ const completionTimeoutMs = 2_000;
 /** How long the first prompt waits for the connection, in ms, so that it can show CONNECTED. */
 const firstPromptMs = 500;
 
-/** Completions that Tab lists without asking. */
+/** Maximum number of completions that Tab lists without asking. */
 const hitsShownMax = 100;
 
 /** @returns The first server, and `,…` in place of the others: a prompt must leave room to type. */
@@ -240,7 +240,7 @@ class Terminal implements ShellOutput {
     if (this.#ended) return;
     this.#ended = true;
     if (!this.#shell.quitting && this.#session.started) this.print("\n");
-    // The end of the input is no second interruption.
+    // The end of the input does not count as a second interruption.
     if (!this.#shell.signal.aborted) this.#shell.interrupt();
     void this.#shell.idle.then(this.#end.resolve);
   }

@@ -6,12 +6,12 @@ import type { ShellCommand } from "../shell_command.ts";
 import { Interpreter } from "./interpreter.ts";
 import { DryRunShell } from "./dry_run.ts";
 
-/** Something about a script. */
+/** A mistake or a warning in a script. */
 export interface Finding {
-  /** From 1; null if it is about no line. */
+  /** The line number, from 1; null if the finding is not about a line. */
   readonly line: number | null;
   readonly message: string;
-  /** False: the script can run, but may not do what its writer meant. */
+  /** False if the script can run, but may not do what the user intended. */
   readonly isMistake: boolean;
 }
 

@@ -16,7 +16,7 @@ import type { Step } from "./transaction.ts";
 const noOutput = { isLost: false, problem: null, print() {}, warn() {}, keepUp() {} };
 
 export class DryRunShell extends ShellState implements DryRun {
-  /** Warnings of the line that runs. The caller takes them out. */
+  /** Warnings of the current line. The caller removes them. */
   readonly warnings: string[] = [];
   /** Local files that earlier lines write. */
   readonly #written = new Set<string>();
@@ -86,7 +86,7 @@ export class DryRunShell extends ShellState implements DryRun {
   }
 
   willWrite(file: string): void {
-    // Any file may be the one that it writes.
+    // The name is unknown, so the line could write any file.
     if (!this.#isKnown(file)) return this.willWait();
     this.#written.add(resolve(file));
     // A directory is created with its parents.
@@ -136,7 +136,7 @@ export class DryRunShell extends ShellState implements DryRun {
   }
 }
 
-/** Only knows whether the script has closed its session. */
+/** A stand-in session that only tracks whether the script has closed it. */
 class NoSession implements RunnerSession {
   readonly servers = "";
   readonly ready = null;

@@ -16,9 +16,9 @@ import { isLarge } from "../../lib/kit/connect/large_requests.ts";
 export interface InterpreterOptions {
   /** The values of `--var`. */
   readonly variables?: ReadonlyMap<string, string>;
-  /** A line with a warning fails. */
+  /** True if a warning makes its line fail. */
   readonly isStrict?: boolean;
-  /** Takes a warning and the number of its line. By default the warning is printed as it is. */
+  /** Receives a warning and its line number. By default the warning is printed unchanged. */
   readonly onWarning?: (message: string, line: number | null) => void;
   /** Called before a line runs, unless it is sent ahead. */
   readonly onRun?: (statement: Statement, line: Line) => void;

@@ -31,7 +31,7 @@ export class ParentsAhead {
       return await client.create(path, data, options);
     } catch (error) {
       if (!(error instanceof NoNodeError)) throw error;
-      // The lowest refusal counts. Those above it may be for parents that exist.
+      // The deepest refusal is the cause. Refusals above it may be for parents that exist.
       const isCause = (each: unknown) =>
         each !== null && !(each instanceof NoNodeError || each instanceof NodeExistsError);
       throw (await Promise.all(parents)).findLast(isCause) ?? error;

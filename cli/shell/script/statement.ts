@@ -15,11 +15,11 @@ export interface Statement {
   readonly name: string | null;
   readonly command: ShellCommand;
   readonly call: Call;
-  /** It only asks for the command's help. */
+  /** True if the line only asks for the command's help. */
   readonly help: boolean;
   /** The words after the command's name, without a comment. */
   readonly words: readonly Word[];
-  /** Why the line may not do what its writer meant. */
+  /** Warnings that the line may not do what the user intended. */
   readonly warnings: readonly string[];
 }
 
@@ -27,13 +27,13 @@ export interface Statement {
 export interface Mistake {
   /** The variable that was to get the result. */
   readonly name: string | null;
-  /** Null if the line names none. */
+  /** Null if the line names no command. */
   readonly command: ShellCommand | null;
   readonly words: readonly Word[];
   readonly error: unknown;
 }
 
-/** What the meaning of a line depends on. */
+/** The context in which a line is parsed. */
 export interface Scope extends CallContext {
   readonly commands: readonly ShellCommand[];
   readonly isInTransaction: boolean;

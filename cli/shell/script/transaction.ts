@@ -38,12 +38,12 @@ export class OpenTransaction {
     this.begin = begin;
   }
 
-  /** A line could not become a step. Without it, the others must not be written. */
+  /** Records a line that could not become a step. The other steps must not be written without it. */
   spoil(line: Line): void {
     this.#firstMistake ??= line;
   }
 
-  /** @returns The steps to send. @throws {StepError} One is missing. */
+  /** @returns The steps to send. @throws {StepError} A line could not become a step. */
   complete(): readonly Step[] {
     if (this.#firstMistake === null) return this.steps;
     throw new StepError(this.#firstMistake, failure("A line of the transaction could not be used"));

@@ -29,7 +29,7 @@ const fields: ReadonlyMap<string, keyof Stat> = new Map([
 
 type Entry =
   | { readonly value: Kept & Pick<Value, "emptyPart" | "isPath"> }
-  /** Why it has no value. A name that was meant to be set must not be written as the text `$name`. */
+  /** Why the variable has no value. A name that was meant to be set must not be written as `$name`. */
   | { readonly problem: string };
 
 export function isVariableName(text: string): boolean {

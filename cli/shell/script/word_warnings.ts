@@ -102,7 +102,7 @@ function notSet(name: string, typed: string, names: Iterable<string>): string {
   if (new RegExp(`(?<!\\\\)\\\\\\$\\{?${name}\\b`).test(typed)) {
     return `\\$${name} keeps its backslash, since $${name} is not set; for the text $${name}, use single quotes`;
   }
-  // Any two names of one letter are similar.
+  // Any two one-letter names are similar, so suggest one only if it differs just in case.
   const near = nearest(
     name,
     [...names].filter((each) => name.length > 1 || each.toLowerCase() === name.toLowerCase()),

@@ -51,7 +51,7 @@ export function apacheCall(
     words[1] = "-w";
     call = read();
   } else if (call.operands.length > 1 && name === "delete") {
-    // It then ignores that version.
+    // Apache's shell warns, and then ignores that version.
     shell.warn(oldVersionWarning);
   }
   checkAsApache(name, apache, call);
@@ -85,7 +85,7 @@ function checkAsApache(
     throw new Uncaught("java.lang.IllegalArgumentException: Illegal base64 data");
   }
   if (flags.has("v")) javaInt(flags.get("v")!);
-  // Without a size, ours would delete in one request of its own, which needs other permissions.
+  // Without a batch size, our command would use one request of its own, which needs other permissions.
   if (name === "deleteall" && !flags.has("b")) flags.set("b", "1000");
   if (name === "removewatches") {
     for (const letter of [..."cdpra"].filter((each) => flags.has(each)).slice(1)) flags.delete(letter);

@@ -10,15 +10,15 @@ import { subtreeText } from "../commands/ls.ts";
 import type { Answer, Call, Shell } from "../shell_command.ts";
 
 export interface ApacheCommand {
-  /** The usage after its name. */
+  /** The usage line after the command's name. */
   readonly usage: string;
   /** What follows the usage line if operands are missing. */
   readonly flagsHelp?: string;
-  /** Its flags; a colon follows each that takes a value. Absent: it reads no flags. */
+  /** The flag letters; a colon follows each that takes a value. Absent if the command reads no flags. */
   readonly letters?: string;
-  /** Least and most operands. Further ones are ignored. */
+  /** Minimum and maximum number of operands. Further operands are ignored. */
   readonly operands: readonly [number, number];
-  /** Failures that it prints, but for which its exit code is 0. */
+  /** Failures that Apache's shell prints, but for which it exits with 0. */
   readonly forgiven?: RegExp;
   /** @returns A replacement for our command in this call; null to run our command. */
   readonly runOf?: (call: Call) => ((call: Call, shell: Shell) => Promise<Answer | null>) | null;

@@ -17,7 +17,7 @@ export function splitAsApache(line: string): string[] {
 }
 
 export interface ApacheCall {
-  /** By letter. A flag without a value has null. */
+  /** Flag values by letter; null for a flag without a value. */
   readonly flags: Map<string, string | null>;
   readonly operands: string[];
 }

@@ -20,7 +20,7 @@ import { splitAsApache } from "./apache_syntax.ts";
 
 const notFound = 127;
 
-/** These run even if the session is closed. */
+/** Commands that run even if the session is closed. */
 const withoutSession = ["connect", "history", "printwatches", "quit", "redo"];
 
 /** Our commands that stay unknown here, besides those of the script language. */
@@ -31,7 +31,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 export class ZkCli implements LineRunner {
   readonly shell: ShellState;
   readonly isInTransaction = false;
-  /** That of the last line. */
+  /** The exit code of the last line. */
   exitCode = 0;
   readonly #waitsForConnection: boolean;
 
