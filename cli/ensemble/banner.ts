@@ -7,7 +7,7 @@ import { connectionString, hasDefaultPorts, type Layout, sizeText, votersOf } fr
 import { tlsFlags } from "./ensemble_certificates.ts";
 
 export interface Banner {
-  /** How to call this program in any directory. */
+  /** The command that starts this program from any directory. */
   readonly zoon: string;
   readonly layout: Layout;
   readonly dataDir: string;

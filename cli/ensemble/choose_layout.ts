@@ -60,7 +60,7 @@ export async function chooseLayout(
   const busy = await busyPorts(layout);
   if (busy.length === 0) return layout;
   const other = await freeBasePort(size, nextBasePorts(layout.basePort));
-  // The user of a child ensemble has typed another command than this one.
+  // The user of a child ensemble did not type `zoon ensemble`, so do not suggest that command.
   const command = flags.exitWithStdin
     ? ""
     : `${selfName()} ensemble${sizeFlags(voters, flags)}${dataDirFlag(dataDir)} `;

@@ -37,7 +37,7 @@ Examples:
   $ zoon ensemble --fresh --set snapCount=1000 --json
   $ zoon ensemble kill leader`;
 
-/** Splits off the command after `--`, and reports other words that are no number as misspelt commands. */
+/** Splits off the command after `--`, and reports other non-numeric words as misspelt commands. */
 class EnsembleCommandLine extends Command {
   /** The words after `--`. */
   job: string[] | undefined;

@@ -5,7 +5,7 @@ import { parseProperties } from "../../src/quorum/properties.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
 import type { Setting } from "../lib/servers/node_config.ts";
 
-/** Their directory, in that of the ensemble. */
+/** Name of the certificates' directory inside the ensemble's directory. */
 const certificatesName = "certificates";
 const days = 365;
 /** A certificate that expires within this time is renewed at the start. */

@@ -27,7 +27,7 @@ const stopMaxMs = 10_000;
 
 export interface LauncherOptions {
   readonly layout: Layout;
-  /** As the user wrote it. */
+  /** The directory as the user typed it. */
   readonly dataDir: string;
   /** The command that starts this program. */
   readonly command: readonly string[];
@@ -42,13 +42,13 @@ export class Launcher {
   readonly #ensemble: LocalEnsemble<Node>;
   readonly #monitor: Monitor;
   readonly #done = Promise.withResolvers<"stopped" | "failed">();
-  /** Called after every change, until they return true. */
+  /** Callbacks that run after every change, until they return true. */
   readonly #waiting = new Set<() => boolean>();
   #leaderSeenAt: number | undefined;
   /** The epoch of the newest leader that was asked about its election. */
   #explainedEpoch = 0;
   #ready = false;
-  /** A command for a node was carried out. */
+  /** True once a command for a node has been carried out. */
   #ordered = false;
   #stopping: Promise<void> | undefined;
 

@@ -44,7 +44,7 @@ export class LiveDisplay implements Display {
       this.#isReady = true;
       return this.#redraw(bannerLines(this.#banner, event, options));
     }
-    // The table shows how the start goes. Lines for it would push the banner off the screen.
+    // The table shows the progress of the start. Event lines would push the banner off the screen.
     const isStart = event.event === "ensemble" ||
       (event.event === "node" && !this.#isReady && event.node.state !== "down");
     if (isStart) return;

@@ -42,7 +42,7 @@ interface Watched {
   asking: Promise<void> | undefined;
   /** True if the node did not answer the last poll. */
   missedPoll: boolean;
-  /** Monotonic ms. */
+  /** Time of the next poll, in monotonic ms. */
   askAgainAt: number;
 }
 
@@ -75,7 +75,7 @@ export class Monitor {
     }));
   }
 
-  /** In the order of their ids. */
+  /** The views of all nodes, ordered by id. */
   get views(): readonly NodeView[] {
     return this.#nodes.map(({ view }) => view);
   }
@@ -84,7 +84,7 @@ export class Monitor {
     return this.#find(id)?.view;
   }
 
-  /** Looks at a node at once: its process was started, paused or resumed. */
+  /** Checks a node at once, because its process was started, paused or resumed. */
   look(id: number): void {
     const node = this.#find(id);
     if (node === undefined) return;

@@ -1,9 +1,9 @@
 import { dataDirFlag } from "../lib/kit/local_ensemble.ts";
 
-/** @returns Example commands for another terminal in the same directory, as a pipe gets them. */
+/** @returns Example commands for another terminal in the same directory, formatted for a pipe. */
 export function nextSteps(
   { zoon, hosts, dataDir, leader, voters, consoleUrl, tlsFlags }: {
-    /** How to call this program there. */
+    /** The command that starts this program in that terminal. */
     readonly zoon: string;
     readonly hosts: string;
     readonly dataDir: string;

@@ -6,11 +6,11 @@ import type { NodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { NodePlan } from "../lib/servers/layout.ts";
 import { lastReason } from "./log_reason.ts";
 
-/** The reason for an end is looked for in this many bytes at the end of the log. */
+/** Number of bytes at the end of the log that are searched for the reason of an exit. */
 const tailBytes = 64 * 1024;
 
 export interface NodeEvents {
-  /** The process is about to start. If this throws, it does not. */
+  /** The process is about to start. If this throws, the process is not started. */
   onStart(): void;
   /** Clients can connect. Happens once for each start. */
   onReady(): void;
@@ -49,7 +49,7 @@ export class Node extends LocalServer {
     this.#events = events;
   }
 
-  /** True while nothing gets through between it and the other nodes. */
+  /** True while this node is cut off from the other nodes. */
   get isCut(): boolean {
     return this.#isCut;
   }

@@ -56,7 +56,7 @@ export function* nextBasePorts(basePort: number): Iterable<number> {
   yield* randomBasePorts();
 }
 
-/** A message names this many busy ports. */
+/** Maximum number of busy ports listed in a message. */
 const namedMax = 3;
 
 /**

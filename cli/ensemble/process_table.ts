@@ -24,13 +24,13 @@ export function runsNode(pid: number, config: string): boolean {
   return commandOf(pid).includes(` server ${config} `);
 }
 
-/** @returns The local ensemble and the node that a process belongs to; undefined if to none. */
+/** @returns The local ensemble and the node that a process belongs to; undefined if there is none. */
 export function nodeOf(pid: number): { readonly directory: string; readonly id: string } | undefined {
   const [, home, id] = / server (.*[/\\]([0-9]+))[/\\]zoo\.cfg /.exec(commandOf(pid)) ?? [];
   return home !== undefined && isEnsemble(dirname(home)) ? { directory: dirname(home), id } : undefined;
 }
 
-/** @returns Resident memory of a process in bytes; null if the system does not tell. */
+/** @returns Resident memory of a process in bytes; null if the system does not report it. */
 export function rssBytesOf(pid: number): number | null {
   if (process.platform === "win32") return readWorkingSet(pid);
   const kilobytes = process.platform === "linux"
@@ -39,7 +39,7 @@ export function rssBytesOf(pid: number): number | null {
   return Number(kilobytes) * 1024 || null;
 }
 
-/** To start ps takes some ms, so its answers are used for this long, in ms. */
+/** How long the output of ps is cached, in ms. Starting ps takes several ms. */
 const rssKeptMs = 3_000;
 const keptRss = new Map<number, string>();
 
