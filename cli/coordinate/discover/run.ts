@@ -20,7 +20,7 @@ import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 export interface DiscoverFlags extends ClientFlags {
   readonly one?: true;
   readonly wait?: true;
-  /** In ms. */
+  /** The value of `--timeout`, in ms. */
   readonly timeout?: number;
   readonly register?: string;
   readonly payload?: string;
@@ -71,7 +71,7 @@ export async function runDiscover(operands: DiscoverOperands, flags: DiscoverFla
 interface Query {
   readonly path: string;
   readonly name: string;
-  /** True for one instance, chosen at random. */
+  /** True to pick one instance at random. */
   readonly one: boolean;
 }
 
@@ -87,7 +87,7 @@ async function readInstances(
 /** Waits until a service has an instance, also over reconnects and expired sessions. @throws {CliError} */
 async function waitForInstances(query: Query, run: HeldRun, timeoutMs?: number): Promise<ServiceInstance[]> {
   const endMs = performance.now() + (timeoutMs ?? Infinity);
-  // However short the timeout is, an instance that is there already is found.
+  // An instance that already exists is found, however short the timeout is.
   const present = await run.withSession((zk) => readInstances(zk, query, run.answerLimits));
   if (present.length > 0) return present;
   const done = new AbortController();

@@ -67,7 +67,7 @@ async function lead(
     graceMs = graceOf(zk, flags.grace);
     if (flags.timeout === undefined) await run.refuseSelfDeadlock(zk, path);
     const election = new Election(zk, path, { id: flags.id, graceMs, strict: flags.strict === true });
-    // Time enough for one answer, if the servers came late.
+    // Leave enough time for one reply, even if connecting used up the timeout.
     const timeoutMs = Math.max(deadlineMs - performance.now(), Math.min(flags.timeout ?? Infinity, 1_000));
     const held = await election.campaign({ timeoutMs, signal: run.signal });
     await refuseOtherKind("lock", zk, path, held);

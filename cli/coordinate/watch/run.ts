@@ -26,7 +26,7 @@ import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 export interface WatchFlags extends ClientFlags {
   readonly recursive?: true;
   readonly once?: true;
-  /** In ms. */
+  /** The value of `--timeout`, in ms. */
   readonly timeout?: number;
   readonly initial?: true;
   readonly data?: true;
@@ -39,7 +39,7 @@ interface Change {
   /** ZooKeeper's name of the event, or `Reconnected`, or `Initial`. */
   readonly event: string;
   readonly path: string;
-  /** -1 if unknown. */
+  /** The zxid of the change; -1 if unknown. */
   readonly zxid: number;
 }
 
