@@ -21,7 +21,7 @@ export interface DoctorFlags {
   readonly json?: true;
 }
 
-/** A frozen server shows at its first answer, which is short. Later ones may list thousands of clients. */
+/** The first reply is short, and reveals a frozen server. Later replies may list thousands of clients. */
 const firstAnswerMsMax = 2000;
 const answerMsMax = 5000;
 
@@ -46,7 +46,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
         : askWord(address, word, timeout);
     const evidence = await Promise.all(addresses.map(async (address) => {
       const first = await examineServer(address, timeout, undefined, ask);
-      // It has got or lost its role between two words, so their replies do not fit together.
+      // The server gained or lost its role between two words, so the replies are inconsistent.
       const isMixed = !first.isServing && (first.report !== undefined || first.figures?.has("server_state"));
       return isMixed ? await examineServer(address, timeout, undefined, ask) : first;
     }));

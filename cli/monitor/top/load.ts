@@ -14,7 +14,7 @@ export interface ServerLoad {
   readonly problem?: string;
   readonly sickness?: SicknessStatus;
   readonly requestsPerSecond?: number;
-  /** Means over the interval; undefined if nothing happened. */
+  /** Mean latencies over the interval; undefined if nothing happened. */
   readonly readMs?: number;
   readonly writeMs?: number;
   readonly fsyncMs?: number;
@@ -41,11 +41,11 @@ export interface ClientLoad {
 }
 
 export interface EnsembleLoad {
-  /** Txns of the whole ensemble. */
+  /** Txns per second in the whole ensemble. */
   readonly writesPerSecond?: number;
   readonly requestsPerSecond?: number;
   readonly servers: readonly ServerLoad[];
-  /** The 50 busiest, the busiest first. */
+  /** The 50 busiest clients, busiest first. */
   readonly clients: readonly ClientLoad[];
 }
 
@@ -53,7 +53,7 @@ const clientsMax = 50;
 
 /** Answers of all servers at one time. */
 export interface Measurement {
-  /** From a clock that is never set back. */
+  /** Time of the measurement, from a monotonic clock. */
   readonly atMs: number;
   readonly servers: readonly ServerEvidence[];
 }
@@ -126,7 +126,7 @@ function countOf(zxid: string | undefined): number | undefined {
   return zxid === undefined ? undefined : Number(BigInt(zxid) & 0xffffffffn);
 }
 
-/** A line of `cons` that has a session. Connections without one are those that ask words. */
+/** Matches a line of `cons` with a session. Connections without one only send four-letter words. */
 const connectionPattern =
   /^ \/(\S+)\[\d+\]\(queued=(\d+),recved=(\d+),sent=\d+,sid=(0x[0-9a-f]+),lop=(\w+).*,maxlat=(\d+)/;
 

@@ -19,7 +19,7 @@ export interface TopFlags {
 
 const words: readonly EvidenceWord[] = ["srvr", "mntr", "cons", "dirs"];
 const shortestIntervalMs = 100;
-/** Keeps the shell's screen as it was: the terminal shows another one until `leaveScreen`. */
+/** Switch to the terminal's alternate screen and back, which preserves the shell's screen. */
 const enterScreen = "\x1b[?1049h\x1b[?25l", leaveScreen = "\x1b[?25h\x1b[?1049l";
 const ctrlC = "\x03";
 
@@ -68,7 +68,7 @@ function draw(load: EnsembleLoad): void {
   writeOut(`\x1b[H${lines.map((line) => `${line}\x1b[K\r\n`).join("")}\x1b[J`);
 }
 
-/** Takes the terminal's screen and keys. @returns Gives them back. */
+/** Takes over the terminal's screen and keys. @returns A function that gives them back. */
 function takeScreen(stop: () => void): () => void {
   writeOut(enterScreen);
   const hasKeys = isatty(0);

@@ -13,15 +13,15 @@ export interface UpgradePlan {
   readonly data?: string;
   /** What has to be corrected first. */
   readonly obstacles: readonly Finding[];
-  /** A step before the first server is replaced. No word shows whether it is done. */
+  /** A step to take before the first server is replaced. No four-letter word shows whether it is done. */
   readonly first?: string;
   /** Servers to replace, in this order; those that run this version already are left out. */
   readonly order: readonly { readonly server: string; readonly state: string; readonly version: string }[];
-  /** What will differ. */
+  /** The differences after the upgrade. */
   readonly changes: readonly string[];
 }
 
-/** Version as `srvr` tells it, without the build date. */
+/** This version as `srvr` reports it, without the build date. */
 const thisVersion = `${zookeeperVersion}-zoon-${zoonVersion}`;
 
 /** True if the server runs this very build. */
@@ -55,7 +55,7 @@ function minorOf(version = ""): number {
   return major > 3 ? Infinity : minor;
 }
 
-/** @param versions Of the Apache servers that are replaced. */
+/** @param versions The versions of the Apache servers that are replaced. */
 function changesFrom(versions: readonly string[]): string[] {
   const minors = versions.map(minorOf);
   const untested = versions.find((version) => minorOf(version) > tested.newest);

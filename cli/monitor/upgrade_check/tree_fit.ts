@@ -32,18 +32,18 @@ export function checkTreeFit(where: string, treeBytes: number, memoryBytes: numb
   }];
 }
 
-/** Zoon 0.3 does not tell its memory, but that follows from its default: 95 % of (memory - 150 MiB). */
+/** Zoon 0.3 does not report its memory, but that follows from its default: 95 % of (memory - 150 MiB). */
 export function checkRunningTreeFit({ server, report, figures }: ServerEvidence): Finding[] {
   const size = figures && treeSizeOf(figures);
   if (size === undefined || size.bytesMax === 0 || !report?.version.includes("-zoon-0.3.")) return [];
   const memoryBytes = Math.min(size.bytesMax / 0.95 + 150 * mebibyte, 4 * size.bytesMax);
-  // People write round numbers, and memory comes in whole KiB.
+  // A configured limit is usually a round number. The default derives from memory, which is in whole KiB.
   const isRound = size.bytesMax % 1024 === 0 || size.bytesMax % 1000 === 0;
   const isConfigured = isRound && (size.bytesMax / 0.95 + 2) % 1024 > 4;
   return isConfigured ? [] : checkTreeFit(server, size.bytes, memoryBytes);
 }
 
-/** @returns What to say about a large tree on servers that tell neither a limit nor their memory. */
+/** @returns A note about a large tree on servers that report neither a limit nor their memory. */
 export function treeLimitChanges(servers: readonly ServerEvidence[]): string[] {
   const figures = servers.find(({ figures }) => figures?.has("znode_count") && !figures.has("tree_bytes"))
     ?.figures;
