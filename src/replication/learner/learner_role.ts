@@ -44,7 +44,7 @@ export interface LearnerRoleParts extends RoleParts, Pick<PeerParts, "makePrepar
   readonly requestNumbers: RequestNumbers;
 }
 
-/** Bytes before the request in a REQUEST packet: session id, xid and type. */
+/** Bytes before the request in a REQUEST packet: session id, request number and type. */
 const requestHeadBytes = 16;
 /** Interval at which the leader is told that a large proposal is still arriving, ms. */
 const partAckMs = 50;
