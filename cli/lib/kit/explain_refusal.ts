@@ -64,7 +64,7 @@ async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string |
   }
 }
 
-/** The limits of a znode's quota are in the znode `limitsOf(path)` (Quotas). */
+/** The limits of a znode's quota are in the znode `quotaLimitsPath(path)` (Quotas). */
 export const quotaRoot = "/zookeeper/quota";
 export const limitsName = "zookeeper_limits";
 export const noRootQuota = "/ cannot have a quota; set one on each znode below it";
