@@ -59,7 +59,7 @@ export interface Rules {
   areAllNew(votes: ReadonlyMap<ServerId, Notification>): boolean;
 }
 
-/** A part of `eligibilityOf`. */
+/** Computes the advice for `decideEligibility`. */
 export function advise(input: ElectionInput, rules: Rules): Advice {
   const { data, membership, nowMs } = input;
   const id = membership.self;
