@@ -91,7 +91,7 @@ export function optionsProblem(
 /** Says what is wrong with the value of an option, or returns null. */
 export type Check = (value: unknown, name: string) => string | null;
 
-/** As {@link optionsProblem}, and checks the values. @param checks By the names of the options. */
+/** Like {@link optionsProblem}, but also checks the values. @param checks A check for each option name. */
 export function valuesProblem(
   options: unknown,
   checks: Readonly<Record<string, Check>>,
@@ -127,7 +127,7 @@ export const isOneOf = (...choices: readonly string[]): Check => (value, name) =
 export const isList: Check = (value, name) =>
   Array.isArray(value) ? null : `${name} is a list, not ${kindOf(value)}`;
 
-/** PEM text of certificates and keys. Programs often write the name of the file. */
+/** Checks for PEM text of certificates and keys. Programs often pass a file name by mistake. */
 const isPem: Check = (value, name) => {
   const all = Array.isArray(value) ? value : [value];
   const isWrong = all.some((each) => typeof each === "string" && !each.includes("-----BEGIN "));
@@ -150,7 +150,7 @@ const isTls: Check = (value) =>
 const isAnything: Check = () => null;
 
 const connectChecks: Readonly<Record<string, Check>> = {
-  // Client and login say what is wrong with these.
+  // The client and the login code check these two options themselves.
   sessionTimeoutMs: isAnything,
   sasl: isAnything,
   connectTimeoutMs: isNumber,
@@ -231,7 +231,7 @@ export function listenerProblem(listener: unknown): string | null {
   return `a watch is a function that takes the event, not ${kindOf(listener)}`;
 }
 
-/** @param options Those of a read, which may set a watch. */
+/** @param options Options of a read, which may set a watch. */
 export function watchProblem(options: { readonly watch?: unknown } | undefined): string | null {
   if (options === undefined) return null;
   return optionsProblem(options, watchOptionNames) ?? listenerProblem(options.watch);

@@ -121,7 +121,7 @@ export class Client extends ClientSession implements ZooKeeper {
     if (acl === undefined) return;
     for (const entry of acl) {
       const problem = impossibleId(entry);
-      // Once is enough: a restored tree may have thousands of such entries.
+      // Warn once per problem: a restored tree may have thousands of such entries.
       if (problem === undefined || this.#idWarnings.has(problem)) continue;
       this.#idWarnings.add(problem);
       this[environmentKey].warn?.(`An ACL entry lets nobody in: ${problem}`);
@@ -158,7 +158,7 @@ export class Client extends ClientSession implements ZooKeeper {
       if (error instanceof MarshallingError && perPart > 1) {
         return this.#getChildrenInParts(tooLong, request, perPart / 8);
       }
-      // An earlier version of the server.
+      // An older server cannot list children in parts.
       throw error instanceof UnimplementedError ? tooLong : error;
     }
   }

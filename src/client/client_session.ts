@@ -187,7 +187,7 @@ export class ClientSession {
     return answer;
   }
 
-  /** @returns The error for a request that cannot be made now, or that has a problem; else null. */
+  /** @returns The error for a request that is invalid or cannot be made now; otherwise null. */
   protected refusal(op: string, path: string | null, problem: Problem): ZkError | null {
     return this.#death(op, path) ?? this.#link.pipe.overload(op, path) ?? argumentError(op, path, problem);
   }

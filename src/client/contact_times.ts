@@ -17,7 +17,7 @@ export class ContactTimes {
   #timedSentAtMs = 0;
   /** When the pings without a reply were sent. */
   readonly #pingsSentAtMs = new Deque<number>(4);
-  /** How many of them the network has taken. */
+  /** Number of those pings that were handed to the network. */
   #pingsTaken = 0;
 
   /** Requests that the network took and that have no reply. */
@@ -35,7 +35,7 @@ export class ContactTimes {
     this.#submitted++;
   }
 
-  /** The network takes all that was submitted. */
+  /** All submitted requests and pings were handed to the network. */
   onTaken(nowMs: number): void {
     if (this.#timed === Infinity && this.#submitted > this.#taken) {
       this.#timed = this.#taken + 1;

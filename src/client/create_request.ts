@@ -28,7 +28,7 @@ export function argumentError(op: string, path: string | null, problem: Problem)
   return typeof problem === "string" ? badArguments(op, path, problem) : problem;
 }
 
-/** @returns What is wrong with an ACL to be set. The server checks the entries. */
+/** @returns What is wrong with a new ACL. The server checks its entries. */
 export function newAclProblem(op: string, path: string, acl: readonly Acl[]): Problem {
   const problem = aclProblem(acl);
   if (problem !== null || acl.length > 0) return problem;

@@ -39,7 +39,7 @@ export function describeEachAddress(error: Error, describe: (error: Error) => st
   return errors.map(({ address }, index) => `at ${address}: ${texts[index]}`).join("; ");
 }
 
-/** @returns True if each address that this machine can use refuses the connection, and there is one. */
+/** @returns True if this machine can use at least one address, and all usable ones refuse the connection. */
 export function isRefused(error: Error): boolean {
   const codes = splitByAddress(error).map(codeOf);
   return codes.includes("ECONNREFUSED") &&

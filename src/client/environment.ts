@@ -39,12 +39,12 @@ export interface ClientNetwork {
   resolveSrv?(name: string, signal?: AbortSignal): Promise<readonly ServerAddress[]>;
 }
 
-/** What a client needs from the world. */
+/** What a client needs from its runtime. */
 export interface ClientEnvironment {
   readonly network: ClientNetwork;
   readonly clock: Clock;
   readonly random: Random;
-  /** For logins by SASL. */
+  /** Hash functions for SASL logins. */
   readonly hasher?: Hasher;
   /** Prints a warning for the operator of the program. Absent: no warnings. */
   warn?(message: string): void;

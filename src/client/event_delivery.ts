@@ -12,7 +12,7 @@ const eventNames: Record<number, WatchEventType | undefined> = {
   [EventType.nodeChildrenChanged]: "NodeChildrenChanged",
 };
 
-/** Callbacks on it run as promise jobs. */
+/** A resolved promise, used to run callbacks as microtasks. */
 const settled = Promise.resolve();
 
 /**

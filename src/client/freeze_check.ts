@@ -36,7 +36,7 @@ export interface FreezeHost {
  * of a lock time to confirm its session elsewhere.
  */
 const silence = { share: 1 / 8, min: 750, max: 2_500 };
-/** The time that each server gets to answer a probe, as a fraction of that silence. */
+/** Time that each server gets to answer a probe, as a fraction of the silence above. */
 const answer = { share: 0.4, min: 500 };
 
 /** Watches one connection. Times are monotonic ms. */

@@ -79,7 +79,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
 
   drop(): void {
     if (this.#hasAskedForNewSession && !this.#hasConnectResponse && !this.#dropped) {
-      // The server may still open the session. Without this, it would stay there until it expires.
+      // The server may still open the session. Close it, or it would stay there until it expires.
       this.#writeFrame((writer) => {
         writer.int(1);
         writer.int(OpCode.closeSession);
@@ -98,7 +98,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
     this.write(writer.view());
   }
 
-  // What the login reports.
+  // Callbacks of the SASL login.
 
   send(frame: Uint8Array): void {
     if (!this.#dropped) this.write(frame);
@@ -130,7 +130,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
     this.end(reason);
   }
 
-  // What the socket reports.
+  // Callbacks of the socket.
 
   onData(bytes: Uint8Array): void {
     if (this.#dropped) return;
@@ -147,7 +147,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
     this.end(error === null ? "the server closed it" : error.message);
   }
 
-  // What the splitter finds.
+  // Callbacks of the frame splitter.
 
   /** @returns False to take no more frames. */
   onFrame(bytes: Uint8Array, start: number, end: number): boolean {
@@ -168,7 +168,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
       return this.end(`the server does not speak ZooKeeper's protocol: a frame of ${length} bytes`);
     }
     const reason = `a reply of ${length} bytes is larger than replyBytesMax allows`;
-    // A recipe takes this for a lost connection, and would repeat its request in silence.
+    // A recipe sees only a lost connection, and would keep retrying without a warning.
     if (!warnedOwners.has(this.#owner)) {
       this.#owner.environment.warn?.(`The client disconnects each time ${reason}. Raise that option`);
     }

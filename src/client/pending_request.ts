@@ -28,9 +28,9 @@ export interface RequestKind<T> {
 /** A request without a reply. */
 export class PendingRequest<T = unknown> {
   readonly kind: RequestKind<T>;
-  /** As the caller gave it; null for operations without one. */
+  /** The path as the caller gave it; null for operations without one. */
   readonly path: string | null;
-  /** With the chroot. */
+  /** The path including the chroot. */
   readonly serverPath: string;
   /** Removed from paths in the reply. */
   readonly chroot: string;
@@ -38,7 +38,7 @@ export class PendingRequest<T = unknown> {
   xid = 0;
   /** Length of its frame. */
   bytes = 0;
-  /** Of the reply. */
+  /** The zxid of the reply. */
   zxid: Zxid = 0;
   #resolve: ((value: unknown) => void) | undefined;
   #reject: ((error: ZkError) => void) | undefined;

@@ -74,7 +74,7 @@ export const getEphemerals: RequestKind<string[]> = {
 };
 
 export function addWatch(watch: "persistent" | "recursive"): RequestKind<void> {
-  // Java registers the watch after NONODE, too; no server is known to answer so.
+  // The Java client also registers the watch after NONODE, though no server is known to send that here.
   return { ...read("addWatch", OpCode.addWatch, nothing), watch, ifMissing: { value: undefined, watch } };
 }
 
@@ -169,7 +169,7 @@ function decodeRaw(reader: JuteReader, { zxid }: { readonly zxid: number }): Raw
 function decodeContent(reader: JuteReader, { path }: { readonly path: string | null }): NodeContent {
   const length = reader.fieldLength();
   if (length === -1) return new ReadContent(null, decodeStat(reader), path);
-  // A copy: a view would keep the whole chunk it came in.
+  // Copy the data: a view would keep the whole received chunk in memory.
   const data = reader.bytes.slice(reader.position, reader.position + length);
   reader.skip(length);
   return new ReadContent(data, decodeStat(reader), path);

@@ -54,7 +54,7 @@ export function xidAfter(xid: number): number {
 export class RequestPipe {
   readonly #requestBytesMax: number;
   readonly #requestsMax: number;
-  /** Is told what the replies say about the session. */
+  /** The pipe tells this machine what the replies say about the session. */
   readonly #machine: SessionMachine;
   readonly #watches: WatchRegistry;
   readonly #notify: NotificationHandler;
@@ -345,7 +345,7 @@ export class RequestPipe {
   }
 }
 
-/** Of a reply: xid, zxid, error code. */
+/** Size of a reply header: xid, zxid, error code. */
 const headerBytes = 16;
 
 function tooLarge(request: PendingRequest, bytes: number, bytesMax: number): ZkError {

@@ -41,10 +41,10 @@ export class ServerRotation {
   readonly #addressCounts = new WeakMap<ServerAddress, number>();
   /** Attempts since the last wait between rounds. */
   #attempts = 0;
-  /** Rounds since a connection last served well. */
+  /** Rounds over all servers since the last stable connection. */
   #rounds = 0;
   #probeIndex = 0;
-  /** Why each server tried since the session was last served did not serve it; the newest last. */
+  /** Why each server failed since the session was last served, the newest failure last. */
   readonly #failures = new Map<string, string>();
 
   /** @param servers In the order in which they are tried. None until SRV records are found. */

@@ -48,22 +48,22 @@ export class SessionLink implements SessionEffects {
   readonly #login: SaslMechanism | undefined;
   readonly #delivery: EventDelivery;
   readonly #onStateChange: (change: StateChange) => void;
-  /** Sent on each new connection. */
+  /** Credentials that are sent on each new connection. */
   readonly #credentials: Credential[] = [];
   /** Undefined if the network resolves names by itself. */
   readonly #names: HostNames | undefined;
   #servers: readonly ServerAddress[];
-  /** Set for `dns-srv://NAME`. */
+  /** The name of the SRV records, for `dns-srv://NAME`. */
   readonly #records: ServerAddress | undefined;
   #srv: SrvServers | undefined;
   readonly #addresses = new AddressChoice();
   #state: ClientState = "connecting";
-  /** One for each attempt of the machine. */
+  /** One connection for each attempt of the session machine. */
   readonly #connections = new Map<Attempt, LinkConnection>();
-  /** The one of them that serves the session. */
+  /** The connection that serves the session. */
   #connection: LinkConnection | null = null;
   #probe: ServerProbe | null = null;
-  /** Of that connection, if there is another server to go to. */
+  /** Freeze check of the serving connection; null if that is read-only, or there is no other server. */
   #freezeCheck: FreezeCheck | null = null;
   #lookupTimer: Timer | null = null;
   #timer: Timer | null = null;

@@ -28,11 +28,11 @@ import type { FailedAttempt, SessionHandle } from "./types.ts";
 
 /** What a session machine starts with. */
 export interface SessionConfig {
-  /** In the order in which they are tried, already shuffled. None until `onServersFound`. */
+  /** The servers, already shuffled, in the order in which they are tried. Empty until `onServersFound`. */
   readonly servers: readonly ServerAddress[];
   /** Timeout to ask for, in ms. */
   readonly sessionTimeoutMs: number;
-  /** How long somebody waits for the first connection, in ms. Default: the session timeout. */
+  /** How long the caller waits for the first connection, in ms. Default: the session timeout. */
   readonly connectTimeoutMs?: number | undefined;
   readonly readOnlyAllowed: boolean;
   /** A session to continue. */
@@ -267,7 +267,7 @@ export class SessionMachine {
     else if (this.#phase === "closing" && nowMs >= this.#closeEndMs) this.#die("closed", null);
   }
 
-  /** The SRV records list these servers now. They are shuffled, and at least one. */
+  /** The SRV records now list these servers. The list is shuffled and not empty. */
   onServersFound(servers: readonly ServerAddress[], nowMs: number): void {
     this.#servers.replace(servers);
     // There was no further server to try.

@@ -68,7 +68,7 @@ export class WatchRegistry {
     this.#awaited.set(path, (this.#awaited.get(path) ?? 0) + 1);
   }
 
-  /** Such a request was answered or has failed. */
+  /** A request that sets a watch at this path was answered or has failed. */
   onAnswered(path: string): void {
     const count = this.#awaited.get(path)!;
     if (count === 1) this.#awaited.delete(path);
