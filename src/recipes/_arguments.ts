@@ -4,14 +4,14 @@ import { badArguments } from "../client/errors.ts";
 import { pathProblem } from "../protocol/path.ts";
 import { Sessions } from "./sessions.ts";
 
-/** What the options of a recipe take, by their names. */
+/** The checks of a recipe's options, by option name. */
 export interface OptionChecks {
   readonly checks: Readonly<Record<string, Check>>;
   /** Names that programs confuse with ours, and what to write. */
   readonly foreign?: Readonly<Record<string, string>>;
 }
 
-/** For recipes whose only option is an ACL. */
+/** Option checks for recipes whose only option is an ACL. */
 export const aclOption: OptionChecks = { checks: { acl: aclProblem } };
 
 /** @throws {BadArgumentsError} There is a problem. */
@@ -24,7 +24,7 @@ export interface RecipeArguments<Source = unknown, Options = unknown> {
   readonly source: Source;
   readonly path: string;
   readonly options?: Options;
-  /** The recipe takes `Sessions`, too. */
+  /** True if the recipe also accepts `Sessions`. */
   readonly isLasting?: boolean;
 }
 

@@ -60,7 +60,7 @@ export function labelOf(layout: Layout, role: LineRole): NodeLabel {
 
 /** Numbers are padded to ten characters, a minus sign included. */
 const placeName = /(lock-|latch-|__lock__|__WRIT__|__READ__|__rlock__)(\d{10}|-\d{9,10})$/;
-/** The length of its longest match. The search is several times faster if it does not begin with the UUID. */
+/** Length of the longest match of `placeName`. Skipping the UUID makes the search several times faster. */
 const placeNameMax = 20;
 
 /** @returns The participant with this znode name; null if the name is not a participant's. */
@@ -84,12 +84,12 @@ function isMutex(name: string): boolean {
   return placeOf(name)?.claim === "exclusive" && writerNumber(name) === null;
 }
 
-/** The participants that one waits for. */
+/** The participants ahead in the line that a participant must wait for. */
 export interface Before {
   readonly count: number;
-  /** The name of the last one; null if there is none. */
+  /** Name of the nearest participant ahead; null if there is none. */
   readonly last: string | null;
-  /** The name of the last but one; null if there is none. */
+  /** Name of the second nearest participant ahead; null if there is none. */
   readonly secondLast: string | null;
 }
 
@@ -146,7 +146,7 @@ const holderMsMax = 200;
 /** The deadline of a client that waits for a lock. Its error says who is ahead in the line. */
 export class LockDeadline extends Deadline {
   readonly #session: RecipeSession;
-  /** Number of participants before this one at the last look; 0 before the first. */
+  /** Number of participants ahead of this one when the line was last read; 0 before the first read. */
   ahead = 0;
 
   constructor(session: RecipeSession, path: string, options: WaitOptions) {

@@ -21,7 +21,7 @@ export interface WatchedRead<T> {
   readonly endsIfRefused?: boolean;
 }
 
-/** What was read, and its watch. To dispose of it removes the watch, unless it has fired. */
+/** The result of a read, and its watch. Disposing of it removes the watch, unless that has fired. */
 export interface Watched<T> extends Disposable {
   readonly value: T;
   /**

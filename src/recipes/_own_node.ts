@@ -20,15 +20,15 @@ import { isLostReply } from "./_session_lease.ts";
 
 /** Name of a sequential znode, without its number. */
 export interface NodeLabel {
-  /** Before the UUID. */
+  /** Text before the UUID. */
   readonly prefix: string;
-  /** Between the UUID and the number. */
+  /** Text between the UUID and the number. */
   readonly suffix: string;
   /** True if the UUID is written with hyphens. */
   readonly hyphens: boolean;
 }
 
-/** What an {@linkcode OwnNode} looks like. */
+/** Options of an {@linkcode OwnNode}. */
 export interface OwnNodeOptions {
   /** The whole name; or the parts around a UUID, for a sequential znode. */
   readonly label: NodeLabel | string;
@@ -36,7 +36,7 @@ export interface OwnNodeOptions {
   readonly sequential?: boolean;
   /** Default: empty. Null would break members of other libraries that read it. */
   readonly data?: DataInput | undefined;
-  /** Also for missing parents. */
+  /** ACL of the znode, and of missing parents that are created for it. */
   readonly acl?: readonly Acl[] | undefined;
   /** Default: `container`. */
   readonly parentMode?: ParentMode;
@@ -172,7 +172,7 @@ export class OwnNode implements EndingNode, Disposable {
         acl,
       });
       const listed = lists ? zk.getChildren(this.#parent) : Promise.resolve({ children: [] });
-      // Its result matters only if the create succeeds.
+      // The listing matters only if the create succeeds.
       listed.catch(() => {});
       try {
         const { path, stat } = await created;

@@ -22,9 +22,9 @@ import { hasNext, inAnySession, type SessionSource } from "./sessions.ts";
 /** The kind of znode. A sequential one is ephemeral, and has a number after its name. */
 export type PresenceMode = "ephemeral" | "sequential" | "persistent";
 
-/** What a {@linkcode Presence} looks like. */
+/** Options of a {@linkcode Presence}. */
 export interface PresenceOptions {
-  /** For events. */
+  /** Name of the recipe in events. */
   readonly recipe: RecipeEvent["recipe"];
   readonly mode: PresenceMode;
   readonly data: DataInput;
@@ -42,7 +42,7 @@ const restoreMs = 500;
  * session expires.
  */
 export class Presence {
-  /** Without the number of a sequential znode. */
+  /** The znode's path, without a sequence number. */
   readonly path: string;
   readonly #source: SessionSource;
   readonly #parent: string;
@@ -196,7 +196,7 @@ export class Presence {
       if (outcome === "again") continue;
       if (outcome === "created" || this.#hasJoined) return;
       try {
-        // In one transaction, so that a refused create leaves the old znode in place.
+        // Delete and create in one transaction, so that a refused create leaves the old znode in place.
         await session.insist(() =>
           session.zk.multi().delete(path).create(path, this.#data, { acl }).commit()
         );
@@ -240,7 +240,7 @@ export class Presence {
     if (!this.#isOver && !session.isOver && this.#status.problem !== null) this.#status.reportReady();
   }
 
-  /** Ends for a reason other than the program's wish. */
+  /** Ends the presence although the program did not ask for that. */
   #stop(why: LossReason, error: ZkError): void {
     if (this.#isOver) return;
     this.#end(why);

@@ -49,7 +49,7 @@ export class RecipeSession {
   readonly clock: Clock;
   readonly random: Random;
   readonly lease: SessionLease;
-  /** The znodes of this client's recipes, by path. Without those that it is deleting. */
+  /** The znodes of this client's recipes, by path, except those that it is deleting. */
   readonly ownNodes = new Map<string, EndingNode>();
   /** Prints a warning for the operator of the program. */
   readonly warn: (message: string) => void;

@@ -29,7 +29,7 @@ import type { LossReason } from "./errors.ts";
  * its timeout.
  */
 const leaseShare = 0.4;
-/** The same, after a contact that the leader has heard of. */
+/** Like `leaseShare`, but after a contact that the leader has heard of. */
 const knownShare = 0.95;
 /** Longest time until the leader hears of a contact. */
 const reportShare = 1 / 4;
@@ -136,7 +136,7 @@ export class SessionLease {
     while (contacts.length > 0 && contacts[0] <= sentMs - reportShare * sessionTimeoutMs) {
       this.#knownMs = Math.max(this.#knownMs, contacts.shift()!);
     }
-    // A few of them are enough.
+    // Record at most one contact per twentieth of the timeout. That is precise enough.
     if (contacts.length === 0 || sentMs >= contacts[contacts.length - 1] + sessionTimeoutMs / 20) {
       contacts.push(sentMs);
     }

@@ -231,7 +231,7 @@ export class Cache implements AsyncDisposable {
     }
   }
 
-  /** The connection is lost. When a server serves the session again, all is read again. */
+  /** Called when the connection is lost. Everything is read again once a server serves the session. */
   #pause(): void {
     this.#isFollowing = this.#isReady = false;
     this.#toRead.clear();
@@ -246,7 +246,7 @@ export class Cache implements AsyncDisposable {
     this.#isFollowing = true;
     if (!this.#isWatching) this.#watch();
     this.#read(this.path, true);
-    // No listing leads to the znodes below one that is left out.
+    // Znodes below one that was left out are not reached by any listing, so read them directly.
     for (const parent of this.#children.keys()) {
       if (!this.#nodes.has(parent)) this.#readCachedChildren(parent);
     }

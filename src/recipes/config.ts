@@ -217,7 +217,7 @@ export class Config<T> implements AsyncDisposable {
   }
 }
 
-/** What a read of a missing znode gives. */
+/** The result of reading a missing znode. */
 const missing = { data: null, stat: null };
 
 function parseJson(text: string): unknown {

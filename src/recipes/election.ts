@@ -156,7 +156,7 @@ export class Election {
     }
   }
 
-  /** Yields the leader at each look. */
+  /** Yields the leader each time the candidates are read. */
   async *#leadersIn(
     session: RecipeSession,
     options: WaitOptions,

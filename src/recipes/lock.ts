@@ -160,7 +160,7 @@ export abstract class Lockable {
         "called within run() of the read lock, the write lock would wait for itself; take it first";
       throw new SelfDeadlockError("lock", this.path, reason);
     }
-    // The outer call releases it.
+    // Only the outer call releases the lock.
     return viewOf(lock, { release: () => Promise.resolve() });
   }
 }

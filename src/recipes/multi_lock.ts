@@ -34,7 +34,7 @@ export class MultiLock extends Lockable {
     return "exclusive";
   }
 
-  /** Not needed: each mutex checks this by itself. */
+  /** A multi-lock never joins an outer lock: each of its mutexes checks that itself. */
   protected override joinOuter(): null {
     return null;
   }
@@ -65,7 +65,7 @@ export class MultiLock extends Lockable {
   }
 }
 
-/** Several locks as one. */
+/** Several held locks that act as one lock. */
 class LockSet implements Lock {
   readonly #zk: ZooKeeper;
   readonly #locks: readonly Lock[];

@@ -162,7 +162,7 @@ export class Queue extends Recipe {
       try {
         const item = await this.#claim(session, deadline);
         if (item !== null) return item;
-        // Until an item is added or returned.
+        // Wait until an item is added or returned.
         await Promise.race(watches.map((watched) => watched?.next()));
       } finally {
         for (const watched of watches) watched?.[Symbol.dispose]();
@@ -187,7 +187,7 @@ export class Queue extends Recipe {
       if (await claim.create().catch(ifExists) === null) continue;
       const path = childPath(this.#entries, name);
       const entry = await session.read(path);
-      // Without it, another consumer has finished the item meanwhile.
+      // If the item is missing, another consumer has finished it meanwhile.
       if (entry === null) continue;
       await session.lease.ensure();
       deadline.check();

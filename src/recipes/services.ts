@@ -275,7 +275,7 @@ export class Service implements AsyncDisposable {
   }
 }
 
-/** @returns What tells an instance from the others. Sequential ones may share their id. */
+/** @returns A key that identifies an instance. Sequential instances may share their id. */
 function makeKey({ id, serviceType, address, port, sslPort }: ServiceInstance): string {
   return serviceType === "DYNAMIC_SEQUENTIAL" ? `${id} ${address} ${port} ${sslPort}` : id;
 }
