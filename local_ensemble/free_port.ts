@@ -7,7 +7,7 @@ import { answersOnLoopback } from "../src/io/network/loopback_probe.ts";
  * first port, so tests that run at the same time never get the same port.
  */
 const blockSize = 100;
-/** Most blocks of a process. After the last one it uses the ports of the first again. */
+/** Most port blocks per process. After the last block, the ports of the first are used again. */
 const blocksMax = 10;
 /** All blocks are below the ports that systems use for outgoing connections. */
 const firstPort = 8_000;

@@ -39,7 +39,7 @@ export async function freePorts(): Promise<ServerPorts> {
 }
 
 export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
-  /** In the order of their ids, which start at 1. */
+  /** The servers in the order of their ids, which start at 1. */
   readonly members: S[];
   readonly #options: LocalEnsembleOptions;
   readonly #dir: string;
@@ -184,7 +184,7 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
    * @param graceMs As for one server.
    */
   async stop(graceMs: number): Promise<void> {
-    // Asks first: once its followers have stopped, the leader steps down.
+    // Find the leader first: it steps down once its followers have stopped.
     const leader = await this.leader();
     const waves: S[][] = [[], [], []];
     for (const member of this.members) waves[member === leader ? 2 : member.isObserver ? 0 : 1].push(member);

@@ -209,7 +209,7 @@ export class LocalServer {
     this.#isPaused = false;
   }
 
-  /** What each fsync takes beyond its real time; 0 if the disk is not slow. */
+  /** Delay that is added to each fsync; 0 if the disk is not slow. */
   get fsyncDelayMs(): number {
     return this.#fsyncDelayMs;
   }

@@ -128,7 +128,7 @@ export class ProxyNetwork {
     this.#ports = ports;
   }
 
-  /** Opens the proxies. @param ports Those of servers 1, 2 and so on. */
+  /** Opens the proxies. @param ports The ports of servers 1, 2 and so on. */
   static async open(ports: readonly ServerPorts[]): Promise<ProxyNetwork> {
     const network = new ProxyNetwork(ports);
     const ids = ports.map((_, index) => index + 1);

@@ -84,7 +84,7 @@ async function carryOut({ action, server: id, delayMs = 0 }: SupervisorOrder): P
   const server = ensemble.member(id);
   switch (action) {
     case "kill":
-      // The test's clients must see this before the answer.
+      // The test's clients must see their connections break before the test gets the answer.
       ensemble.network.reset(clients, id);
       await server.end();
       return {};

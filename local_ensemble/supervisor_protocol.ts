@@ -13,9 +13,9 @@ export interface SupervisorOptions {
 /** Every further message. */
 export interface SupervisorOrder {
   readonly action: "kill" | "start" | "pause" | "resume" | "cut" | "heal" | "delayFsyncs" | "leader";
-  /** Its id; 0 for `leader`. */
+  /** The server's id; 0 for the action `leader`. */
   readonly server: number;
-  /** For `delayFsyncs`. */
+  /** The delay for the action `delayFsyncs`. */
   readonly delayMs?: number;
 }
 
