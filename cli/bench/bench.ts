@@ -48,7 +48,7 @@ export class Bench {
   readonly target: Target;
   /** What the servers said before the first load. */
   facts: ServerFacts[] = [];
-  /** All that exist, and by {@link describeShape} those that loads may use. */
+  /** All existing trees. `#treesByShape` has those that loads may use, keyed by {@link describeShape}. */
   readonly #trees = new Set<BenchTree>();
   readonly #treesByShape = new Map<string, BenchTree>();
   readonly #written = new Written();

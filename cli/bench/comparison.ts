@@ -27,7 +27,7 @@ export interface Method {
 /** The rounds that each variant gets. */
 export interface Rounds {
   readonly count: number;
-  /** True if they share the duration of the load. */
+  /** True if the duration of the load is divided among the rounds. */
   readonly isDivided: boolean;
   /** True if {@link chooseNextStep} may add more. */
   readonly mayGrow: boolean;
@@ -35,11 +35,11 @@ export interface Rounds {
 
 /** What a variant has measured. Its `results` are its rounds. */
 export interface Side extends SavedRun {
-  /** For sentences, such as `3 servers`. */
+  /** Name in sentences, such as `3 servers`. */
   readonly name: string;
-  /** For the table, such as `3`. */
+  /** Label in the table, such as `3`. */
   readonly label: string;
-  /** Of all rounds together. Tables, charts and sentences all show these figures. */
+  /** The result of all rounds together. Tables, charts and sentences all show these figures. */
   readonly total: SavedResult;
   /** The first rounds, which are left out of `results` and `total`. */
   readonly warmUps?: readonly SavedResult[];
@@ -73,7 +73,7 @@ interface FigureEstimate extends Estimate {
 
 /** The estimate that the answer names. */
 export interface Verdict extends FigureEstimate {
-  /** Of all requests and then, with `--rate` or saved runs, the median latency of each operation. */
+  /** The estimate for all requests; then, with `--rate` or saved runs, each operation's median latency. */
   readonly estimates: readonly FigureEstimate[];
   /** True if the interval does not contain 1. */
   readonly isDifferent: boolean;
@@ -342,7 +342,7 @@ function isSettled(verdict: Verdict, slowerMax?: number): boolean {
     (slowerMax === undefined || isSlowerBy(verdict, slowerMax) !== null || isAtLimit(verdict, slowerMax));
 }
 
-/** @returns The speed of a side in each third of its time; none if the figure has no course over time. */
+/** @returns The speed of a side in each third of its run; empty if the figure has no time series. */
 function measureThirds({ total }: Side, figure: Method["figure"]): number[] {
   if (figure === "highestRate" || figure === "pauseMs") return [];
   return partsOf(readSeries(total, figure), 3).map((part) =>

@@ -90,7 +90,7 @@ function fitTrend(ratios: readonly number[], stepMs: number, allowance: number):
 /** If there is a trend, the interval reaches as far as the trend would take the ratio. */
 function estimate(ratio: number, logNoise: number, allowance: number, trend: Trend, runMs: number): Estimate {
   const factor = Math.exp(logNoise + allowance);
-  // The ratio is that of the middle of the run.
+  // The measured ratio applies to the middle of the run.
   const reach = hasTrend({ trend }) ? Math.exp(trend.slope * (runMs / 2000 + trendSeconds)) : 1;
   const [low, high] = [ratio * Math.min(1, reach) / factor, ratio * Math.max(1, reach) * factor];
   return { ratio, low, high, allowance, trend };
@@ -99,7 +99,7 @@ function estimate(ratio: number, logNoise: number, allowance: number, trend: Tre
 interface PairedRun {
   /** The ratios of the rounds that were left out as warm-up. */
   readonly warmUps: readonly number[];
-  /** The ratios of each variant. One may be steady by luck, so it counts as at least half as noisy as all. */
+  /** Ratios of each variant. One may be steady by luck, so its noise counts as at least half of the mean. */
   readonly all: readonly (readonly number[])[];
   /** Number of estimates in the run. They share the risk. */
   readonly count: number;
@@ -134,7 +134,7 @@ export function estimateOfPairs(
 }
 
 const partCount = 5;
-/** Assumed for a run that is too short to be cut into parts, or has no figures over time. */
+/** Noise assumed for a run that is too short to be cut into parts, or has no figures over time. */
 const unknownNoise = 0.1;
 
 /**

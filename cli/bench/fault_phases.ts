@@ -22,7 +22,7 @@ export class FaultPhases {
     this.#durationMs = durationMs;
   }
 
-  /** Adds the next interval. @param faults Those that have begun. */
+  /** Adds the next interval. @param faults The faults that have begun. */
   add({ atMs, tally }: Interval, faults: readonly FaultSpan[]): void {
     let phase = this.#phases.at(-1);
     const fromMs = phase?.toMs ?? 0;

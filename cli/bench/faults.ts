@@ -55,7 +55,7 @@ export interface FaultEvent {
 export interface FaultReport {
   /** The figures of a fault cover the time until the next one. */
   readonly events: (FaultEvent & {
-    /** Of a single request. */
+    /** Longest wait of a single request. */
     readonly longestWaitMs: number;
     /** The longest time in which a request waited and none succeeded, and the same for writes. */
     readonly silenceMs: number;
@@ -65,7 +65,7 @@ export interface FaultReport {
   readonly phases: readonly PhaseFigures[];
   /** The highest latency of the run. */
   readonly longestWaitMs: number;
-  /** Longest time between two successes, of each connection. */
+  /** Median and maximum, over all connections, of a connection's longest time between two successes. */
   readonly connectionsMs: { readonly median: number; readonly max: number };
   readonly lostConnections: number;
   readonly lostSessions: number;

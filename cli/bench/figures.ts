@@ -49,11 +49,11 @@ export const requestFigures = [rateFigure, ...latencyFigures];
 
 /** Figures of a whole round. A round has only those that apply to it. */
 export const roundFigures = [
-  // Of a search; 0 if no rate met the goal.
+  // The highest rate that a search found; 0 if no rate met the goal.
   { name: "highestRate", csv: "highest_rate", title: "highest rate", format: countText },
   // From the first fault on: the longest time in which no client had a successful write.
   { name: "writesStoppedMs", csv: "writes_stopped_ms", title: "writes stopped ms", format: countText },
-  // The same for a load without writes.
+  // Like `writesStoppedMs`, for a load without writes.
   { name: "readsStoppedMs", csv: "reads_stopped_ms", title: "reads stopped ms", format: countText },
   // From the first fault on: the longest wait of one request.
   { name: "pauseMs", csv: "slowest_request_ms", title: "slowest request ms", format: countText },

@@ -142,7 +142,7 @@ export interface Fault {
   readonly delayMs?: number;
   /** `leader`, `follower`, `observer` or the id of a node; for `run` the command. */
   readonly subject: string;
-  /** From the start of the measurement. */
+  /** When the fault begins, counted from the start of the measurement. */
   readonly atMs: number;
   /** Infinity if it lasts until the end of the run. */
   readonly lengthMs: number;

@@ -20,7 +20,7 @@ export interface Goal {
 
 export interface Judgement {
   readonly passed: boolean;
-  /** Each has the measured value and its limit. */
+  /** Each line gives a measured value and its limit. */
   readonly lines: readonly { readonly passed: boolean; readonly text: string }[];
 }
 

@@ -24,11 +24,11 @@ export function thisMachine() {
 /** CPU time per elapsed time: 1 is one core. */
 export interface CpuUse {
   readonly cores: number;
-  /** Of all cores, with the time that the host of a virtual machine gave to others. */
+  /** Total use of all cores, including time that the host of a virtual machine gave to others. */
   readonly busy: number;
-  /** Of the servers on this machine. Null if the system does not tell which processes they are. */
+  /** CPU use of the servers on this machine. Null if the system does not tell which processes they are. */
   readonly servers: number | null;
-  /** The part of that in the kernel. */
+  /** The part of the servers' CPU use that is spent in the kernel. */
   readonly serversKernel: number;
 }
 
@@ -73,7 +73,7 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
     return {
       cores,
       busy: Math.max(0, cores - (idleMs() - before.idleMs) / elapsedMs),
-      // NaN if one of them had ended before.
+      // The time is NaN if one of the processes has already ended.
       servers: pids === null || Number.isNaN(used("all")) ? null : used("all"),
       serversKernel: used("kernel") || 0,
     };

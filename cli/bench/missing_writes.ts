@@ -17,11 +17,11 @@ const recoveryMs = 15_000;
 export interface Writes {
   /** A multi counts as its two sets. */
   readonly acknowledged: number;
-  /** Sent, but without a reply. */
+  /** Writes that were sent but got no reply. */
   readonly unknown: number;
-  /** Acknowledged and not there, on the server that lacks the most. Null if no server could be asked. */
+  /** Acknowledged writes missing on the server that lacks the most. Null if no server could be asked. */
   readonly missing: number | null;
-  /** The same for each server. */
+  /** Missing writes of each server. */
   readonly servers: { readonly server: string; readonly missing: number | null }[];
 }
 

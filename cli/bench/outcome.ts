@@ -8,7 +8,7 @@ import { maxOf, meanOf, sumOf } from "./statistics.ts";
 
 /** What all workers measured in the time of one tick. */
 export interface Interval {
-  /** Its end, from the start of the measurement. */
+  /** End of the interval, counted from the start of the measurement. */
   readonly atMs: number;
   readonly tally: Tally;
 }
@@ -131,12 +131,12 @@ export class Outcome {
    */
   longestSilence(fromMs?: number, toMs?: number): Silence {
     const all = this.ends.map(({ silences }) => silences);
-    // A closed loop never rests.
+    // In a closed loop some request is always waiting.
     const waits = this.load.rate === null ? all : this.ends.map(({ waits }) => waits);
     return findLongestSilence(all, waits, fromMs, toMs);
   }
 
-  /** The same for writes; null if the mix has none. */
+  /** The longest time without a successful write; null if the mix has no writes. */
   longestWriteSilence(fromMs?: number, toMs?: number): Silence | null {
     const all = this.ends.flatMap(({ writeSilences }) => writeSilences === null ? [] : [writeSilences]);
     if (all.length === 0) return null;

@@ -38,7 +38,7 @@ export const notComplete = "The run is not complete";
 
 export type Result = ReturnType<typeof buildResult> & RoundFigures;
 
-/** @param facts Of the servers, in the order of the plan. */
+/** @param facts Facts of each server, in the order of the plan. */
 export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const all = outcome.tally();
   const generatorCpu = outcome.most(({ cpuShare }) => cpuShare);
@@ -91,7 +91,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   return { ...figures, remarks };
 }
 
-/** Who used the cores; 1 is one core. `others` includes servers on this machine if `servers` is null. */
+/** CPU use by consumer; 1 is one core. `others` includes servers on this machine if `servers` is null. */
 function cpuOf(outcome: Outcome, all: Tally) {
   if (outcome.cpu === null || outcome.measuredMs < cpuMinMs) return null;
   const { cores, busy, servers, serversKernel } = outcome.cpu;

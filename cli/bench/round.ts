@@ -11,7 +11,7 @@ export interface RoundOptions {
   readonly signal: AbortSignal;
   /** Processes of the servers on this machine; null if they are not known. */
   readonly pids: readonly number[] | null;
-  /** All sessions are open and the warm-up starts. */
+  /** Called when all sessions are open and the warm-up starts. */
   onStart?(): void;
   onInterval(interval: Interval): void;
 }

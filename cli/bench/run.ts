@@ -33,7 +33,7 @@ import { inTurn, maxOf } from "./statistics.ts";
 import { targetOf } from "./target.ts";
 import { findSearchMaxMs, RunClock } from "./time_left.ts";
 
-/** What a preset of `zoon bench` does in its own way. */
+/** A preset of `zoon bench`, with its own question and output formats. */
 export interface Preset {
   readonly question: Question;
   formats(report: Report, presentation: Presentation): Parameters<typeof output>[2];
@@ -142,7 +142,7 @@ class Run {
         throw list !== undefined && error instanceof CliError ? blame(name, error) : error;
       }
     }
-    // Only now, so that the preparation is quick.
+    // Slow the disks down only now, so that the preparation is quick.
     for (const local of new Set(this.entries.map(({ local }) => local))) {
       if (local.fsyncDelayMs > 0) await new Faults([], local).delayFsyncs();
     }

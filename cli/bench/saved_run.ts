@@ -16,7 +16,7 @@ const figures = z.object({
   ...mapFigures(latencyFigures, () => latency.default(null)),
 });
 
-/** What earlier releases lack is optional. */
+/** Fields that earlier releases did not save are optional. */
 const result = z.object({
   measuredMs: amount,
   operations: z.array(

@@ -36,7 +36,7 @@ export function geometricMeanOf(values: readonly number[]): number {
   return Math.exp(meanOf(values.map(Math.log)));
 }
 
-/** @returns The greatest value, and 0 without any. Unlike `Math.max` it takes a million of them. */
+/** @returns The greatest value; 0 if there is none. Unlike `Math.max`, it handles a million values. */
 export function maxOf(values: readonly number[]): number {
   return values.reduce((most, value) => Math.max(most, value), 0);
 }

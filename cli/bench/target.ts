@@ -10,7 +10,7 @@ export interface Target {
   readonly hosts: string;
   /** One entry for each server, even if the connection string has one name for several. */
   readonly servers: readonly ServerAddress[];
-  /** "" for none. */
+  /** The chroot; "" for none. */
   readonly chroot: string;
   /** If the bench has started these servers: the directory below which it keeps their files. */
   readonly temporary?: { readonly directory: string; readonly isInMemory: boolean };

@@ -68,13 +68,13 @@ type Raw = Bun.Socket<undefined>;
 type State = "down" | "dialling" | "opening" | "loggingIn" | "open" | "closing" | "closed";
 
 const connectResponseBytes = 36;
-/** Length, xid and type. */
+/** Size of a request header: length, xid and type. */
 const requestHeaderBytes = 12;
 const replyHeaderBytes = 16;
 /** Larger than any reply to the requests of a load. */
 const replyBytesMax = 64 * 1024 * 1024;
 const xidMask = 0x7fffffff;
-/** Of the first sync and of closeSession. Their replies come while no other request is awaited. */
+/** The xid of the first sync and of closeSession. No other request is in flight when their replies come. */
 const ownXid = 0;
 /**
  * Longest pause between two attempts to connect, in ms. The pause is about 1 ms times the number of all
@@ -91,7 +91,7 @@ const openMs = { min: 200, max: 4_000, growth: 1.25 };
 const multiErrorBytes = 13;
 
 export class BenchConnection {
-  /** Its number among the connections of all workers. */
+  /** This connection's number among the connections of all workers. */
   readonly number: number;
   readonly #options: ConnectionOptions;
   readonly #host: ConnectionHost;
@@ -100,7 +100,7 @@ export class BenchConnection {
   #splitter = new FrameSplitter(replyBytesMax);
   /** Index of the current or next server. */
   serverIndex: number;
-  /** True from a loss until the next reply. */
+  /** True from the loss of the connection until the next reply. */
   #isRetrying = false;
   #retry: ReturnType<typeof setTimeout> | undefined;
   #dialledMs = 0;
@@ -110,7 +110,7 @@ export class BenchConnection {
   #login: SaslLogin | null = null;
   /** Credentials and sync that the server has not answered yet. */
   #repliesLeft = 0;
-  /** Of the last reply. */
+  /** The zxid of the last reply. */
   #zxid = 0;
   #heardMs = 0;
   #spokeMs = 0;
@@ -317,7 +317,7 @@ export class BenchConnection {
     return out;
   }
 
-  /** Sends a request that the host does not hear of. */
+  /** Sends a request that is not reported to the host. */
   #send(xid: number, opCode: number, writeRecord?: (out: JuteWriter) => void): void {
     const out = this.#beginFrame(xid, opCode);
     writeRecord?.(out);

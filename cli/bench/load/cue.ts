@@ -5,7 +5,7 @@
 export type Cue =
   /** From the first worker: set the watches. */
   | { readonly kind: "watch"; readonly round: number }
-  /** To the first worker: all connections watch. */
+  /** To the first worker: all connections have set their watch. */
   | { readonly kind: "watching"; readonly round: number }
   /**
    * To the first worker: all connections have their event, the last one at this time of {@link machineMs}.

@@ -1,7 +1,7 @@
 import { type Random, randomBelow } from "../../../src/base/random.ts";
 import type { Distribution } from "./plan.ts";
 
-/** Exponent of the Zipf distribution, as load tests usually have it. */
+/** Exponent of the Zipf distribution: the usual value in load tests. */
 const zipfExponent = 0.99;
 
 export function keyPicker(distribution: Distribution, count: number, random: Random): () => number {

@@ -26,7 +26,7 @@ export interface LedgerShare {
   readonly unknown: number;
 }
 
-/** It must hear of every request of its connections, in order. */
+/** The ledger must be told of every request of its connections, in order. */
 export class Ledger {
   /** Two counters for each request in flight, as a multi sets two keys. */
   readonly #inFlight = new Map<BenchConnection, Deque<number>>();

@@ -33,7 +33,7 @@ export interface Worker {
 const timerMs = 100;
 /** Draining ends after this time without a reply. */
 const drainQuietMs = 2_000;
-/** It also ends after this time in all. */
+/** Longest total time for draining. */
 const drainMaxMs = 15_000;
 /** A run with `--ops` ends after this time without a reply. */
 const quietMaxMs = 30_000;

@@ -26,9 +26,9 @@ import type { WorkerEnd } from "./tick.ts";
 /** A connection, and how far it is on its way to the lock. */
 interface Contender {
   readonly connection: BenchConnection;
-  /** Its last request, or "wait" for a watch event. */
+  /** The contender's last request, or "wait" while it waits for a watch event. */
   step: "sync" | "create" | "list" | "watch" | "wait" | "hold" | "release";
-  /** When it asked for the lock; Infinity if it does not wait for it. */
+  /** When the contender asked for the lock; Infinity if it is not waiting. */
   askedMs: number;
   /** The znode that it deletes to release the lock. */
   path: string;
@@ -71,7 +71,7 @@ export class LockLoad extends Load implements ConnectionHost {
     else if (code !== ErrorCode.ok || step === "release") this.#ask(contender, nowMs);
     else if (step === "list") this.#onList(contender, nowMs);
     else if (step === "sync" || (step === "create" && this.#isFair)) this.#tryAgain(contender);
-    // After a lost connection, the znode that it watches may be its own.
+    // After a lost connection, the znode that the contender watches may be its own.
     else if (step === "create" || (!this.#isFair && int32At(this.#record, 4) === number)) {
       this.#hold(contender, nowMs);
     } else contender.step = "wait";
@@ -156,13 +156,13 @@ export class LockLoad extends Load implements ConnectionHost {
     }
     this.#holder = contender;
     this.#handedOverMs = nowMs;
-    // It has not asked if it found its znode again after a lost connection.
+    // No request is open if the contender found its znode again after a lost connection.
     if (contender.askedMs !== Infinity) {
       if (this.done(this.#tag, contender.askedMs, nowMs)) this.served[contender.connection.serverIndex]++;
       contender.askedMs = Infinity;
       this.inFlight--;
     }
-    // Serving all who wait could take the herd minutes.
+    // With the herd lock, serving all waiting contenders could take minutes.
     if (this.phase === "draining") return this.stop();
     this.#send(contender, "hold", OpCode.getData, contender.path, (writer) => writer.bool(false));
   }
@@ -180,7 +180,7 @@ export class LockLoad extends Load implements ConnectionHost {
     writeRest?: (writer: JuteWriter) => void,
   ): void {
     const { connection } = contender;
-    // It goes on when it has a connection again, and the reply to its sync.
+    // The contender continues once it has reconnected and its sync is answered.
     if (!connection.isOpen || connection.inFlight > 0) return;
     contender.step = step;
     const writer = connection.beginRequest(opCode, this.#tag, 0);

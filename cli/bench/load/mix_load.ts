@@ -28,11 +28,11 @@ const writesPerTurn = 2;
 /** A connection, and what it has done so far. */
 interface Client {
   readonly connection: BenchConnection;
-  /** Its place among the connections of this worker, and among the lanes of the schedule. */
+  /** Index among the connections of this worker, and among the lanes of the schedule. */
   readonly index: number;
-  /** Without auxiliary requests. */
+  /** Requests in flight, not counting auxiliary ones. */
   inFlight: number;
-  /** Closed loop: since when it has waited, if its connection was lost; else Infinity. */
+  /** In a closed loop: when the wait began, if the connection was lost. Otherwise Infinity. */
   waitsSinceMs: number;
   /** Time of the last success, and the longest time between two. */
   doneMs: number;
@@ -46,7 +46,7 @@ export class MixLoad extends Load implements ConnectionHost {
   /** Null in a closed loop. */
   readonly #schedule: Schedule | null;
   #timer: ReturnType<typeof setInterval> | undefined;
-  /** True while the next event-loop turn is to go on with the schedule. */
+  /** True if the schedule continues in the next event-loop turn. */
   #goesOn = false;
 
   constructor(plan: BenchPlan, share: Share) {

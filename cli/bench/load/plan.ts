@@ -6,9 +6,9 @@ export type Distribution = "uniform" | "zipf";
 
 /** The servers that the bench starts for a load. */
 export interface EnsemblePlan {
-  /** Those that vote. */
+  /** Number of voters. */
   readonly servers: number;
-  /** Only with `--observers`. */
+  /** Number of observers. Set only with `--observers`. */
   readonly observers?: number;
   readonly fsyncDelayMs: number;
   /** `key=value` for their zoo.cfg. */
@@ -24,7 +24,7 @@ export interface LoadPlan {
   readonly distribution: Distribution;
   /** Levels of directories above the keys; at least 1. */
   readonly depth: number;
-  /** Over all workers. */
+  /** Total number of connections of all workers. */
   readonly connections: number;
   /** Most requests in flight on each connection. */
   readonly inFlight: number;
@@ -38,7 +38,7 @@ export interface LoadPlan {
   readonly sessionTimeoutMs: number;
   readonly seed: number;
   readonly workers: number;
-  /** Only with `--servers`. */
+  /** The servers to start. Set only with `--servers`. */
   readonly ensemble?: EnsemblePlan;
 }
 

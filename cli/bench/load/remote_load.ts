@@ -9,7 +9,7 @@ import type { Worker } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import type { Tick, WorkerEnd } from "./tick.ts";
 
-/** To a worker. It connects when it has its task. The end of its stdin counts as "close". */
+/** A message to a worker, which connects when it has its task. The end of its stdin counts as "close". */
 type Order = { readonly plan: BenchPlan; readonly share: Share } | "run" | "stop" | "close" | Cue;
 
 /** From a worker. `result` or `problem` is the reply to its task, and then to "run". */
@@ -18,7 +18,7 @@ type Message = { tick: Tick } | { cue: Cue } | { result: WorkerEnd | null } | { 
 /** How long a worker may take to exit before it is killed. */
 const exitMaxMs = 8_000;
 
-/** The side of the parent process. */
+/** The parent process's handle on a worker process. */
 export class RemoteLoad implements Worker {
   /** Receives this worker's messages to the others. */
   onCue: (cue: Cue) => void = () => {};
@@ -74,7 +74,7 @@ export class RemoteLoad implements Worker {
   }
 }
 
-/** The side of the worker process. */
+/** Main function of a worker process. */
 export async function runWorker(): Promise<void> {
   // Ctrl-C reaches all processes of a terminal. The parent process decides when the workers end.
   process.on("SIGINT", () => {});

@@ -19,7 +19,7 @@ export class Lane {
   /** Number of its next request. */
   next = 0;
   lagMs = 0;
-  /** True if it had no room after it was served last. A wait since then is the server's, not the timer's. */
+  /** True if the lane was full after its last turn. Then the server, not the timer, causes the next wait. */
   wasFull = false;
 }
 

@@ -8,7 +8,7 @@ export type TallyShare = Pick<Tally, "done" | "errors"> & { readonly latenciesUs
 export class Tally {
   /** Successful requests. */
   done = 0;
-  /** Of successful requests, and the waits of requests that got no reply. */
+  /** Latencies of successful requests, and waits of requests that got no reply. */
   readonly latenciesUs = new Histogram();
   /** Count by name of the error. */
   readonly errors: Record<string, number> = {};

@@ -27,14 +27,14 @@ export interface WorkerEnd {
   readonly stallMs: number;
   /** Times without a success on any of its connections. */
   readonly silences: PeriodTimes;
-  /** The same for writes; null if the mix has none. */
+  /** Periods without a successful write; null if the mix has no writes. */
   readonly writeSilences: PeriodTimes | null;
-  /** Times in which any of its requests waited, and any of its writes. */
+  /** Periods in which any request of this worker waited. `writeWaits` is the same for writes. */
   readonly waits: PeriodTimes;
   readonly writeWaits: PeriodTimes;
   /** Time from the last success to the end of the measurement. */
   readonly lastSilenceMs: number;
-  /** The longest time without a success, of each connection. */
+  /** Each connection's longest time without a success. */
   readonly silencesMs: readonly number[];
   /** Successes by index of the server. */
   readonly served: readonly number[];
@@ -46,7 +46,7 @@ export interface WorkerEnd {
   readonly nextNumber: number;
   /** Null unless the plan asks for it. */
   readonly ledger: LedgerShare | null;
-  /** With the warm-up. */
+  /** What the worker added to the txn log, including the warm-up. */
   readonly written: { readonly txns: number; readonly bytes: number };
   /** Why the run ended early; null if it did not. */
   readonly problem: string | null;

@@ -17,7 +17,7 @@ export class WatchLoad extends Load implements ConnectionHost {
   protected readonly say: (cue: Cue) => void;
   protected round = 0;
   readonly #watchers: readonly BenchConnection[] = this.addConnections(this);
-  /** Connections that do not watch yet, or have no event yet. */
+  /** Connections that have not set their watch yet, or have not had their event yet. */
   readonly #missing = new Set<BenchConnection>();
   #step: "resting" | "asked" | "asking" | "watching" = "resting";
 

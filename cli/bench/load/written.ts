@@ -8,7 +8,7 @@ export const bareBytes = { session: 14, create: 52 };
  */
 export class Written {
   txns = 0;
-  /** An estimate, from the sizes of the requests. */
+  /** Bytes added to the log, estimated from the sizes of the requests. */
   bytes = 0;
 
   add(requestBytes: number): void {

@@ -30,7 +30,7 @@ const hidingFactor = 1.2;
 const precedence = ["stopped", "fail", "cannot tell", "pass"] as const;
 
 type Ruling = readonly [Decision, string];
-/** For each side after the first; undefined if it cannot be compared. */
+/** A verdict for each side after the first; undefined if that side cannot be compared. */
 type Verdicts = readonly (Verdict | undefined)[];
 
 function formatRuling([decision, text]: Ruling): Line {
@@ -134,7 +134,7 @@ function describeDoubts(sides: readonly Side[], verdicts: Verdicts, method: Meth
     const subject = cold.length === sides.length ? "The servers" : joinWords(cold);
     doubts.push(`${subject} still got faster during the run, as cold servers do. ${warmUpAdvice}`);
   }
-  // With a limit, the ruling says the rest.
+  // With `--fail-if-slower`, the ruling covers the remaining doubts.
   if (method.slowerMax !== undefined) return doubts;
   const ties = verdicts.flatMap((each) => each && !each.isDifferent && !hasTrend(each) ? each : []);
   if (ties.some(({ low, high }) => high / low > hidingFactor ** 2)) {

@@ -10,7 +10,7 @@ import { milliseconds } from "./numbers.ts";
 const fsyncsPerWriteMax = 3;
 
 interface Bottleneck {
-  /** Equal for all variants with this bottleneck. */
+  /** The statement, which is the same for all variants with this bottleneck. */
   readonly claim: string;
   readonly evidence: string;
   readonly advice: string;

@@ -11,7 +11,7 @@ import { countText, timeText } from "./numbers.ts";
 
 interface Axis {
   readonly isLog?: boolean;
-  /** Values with a label (default: round ones). */
+  /** Values that get a label (default: round numbers). */
   readonly ticks?: readonly number[];
   text(value: number): string;
 }

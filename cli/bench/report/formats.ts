@@ -73,7 +73,7 @@ export function formatText(
   ]);
 }
 
-/** @param rows Their cells are Markdown already. */
+/** @param rows Rows whose cells are already Markdown. */
 export function markdownTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string[] {
   const lines = [
     columns.map(({ title }) => title),
@@ -130,7 +130,7 @@ export function formatCsv({ results, series, stopped, variants }: Report): strin
         errors: errorsText([each]),
         ...series && { [series.flag.replace("-", "_")]: readListValue(series.flag, result.parameters!) },
         ...stopped && { stopped: result.stopped },
-        // This column was released at this place.
+        // This column keeps the position that it had in earlier releases.
         ...readRound(ofRounds.filter(({ name }) => name === "watchEventsPerHandOver")),
         ...results[0].isWarmUp && { warm_up: result.isWarmUp === true },
         ...isList &&

@@ -101,7 +101,7 @@ function describePair(sides: readonly Side[], { files, figure }: Sources, report
   };
 }
 
-/** A list, `--against`, or two saved runs. */
+/** Presents a list, a run with `--against`, or two saved runs. */
 function presentComparison(
   sides: readonly Side[],
   verdicts: readonly Verdict[],

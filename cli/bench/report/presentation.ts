@@ -14,7 +14,7 @@ import type { Table } from "./tables.ts";
 /** A sentence of the answer. */
 export interface Line {
   readonly text: string;
-  /** Given if it is good news, bad news, or a warning. */
+  /** Set for good news, bad news, or a warning. */
   readonly style?: "green" | "red" | "yellow";
 }
 
@@ -24,7 +24,7 @@ export interface Presentation {
   /** The servers and the load. */
   readonly head: readonly string[];
   readonly tables: readonly Table[];
-  /** For a terminal of this width. */
+  /** Draws the plots for a terminal of this width. */
   plot?(width: number): string[];
   readonly charts: readonly Chart[];
   /** Servers, machine and date. */
@@ -111,7 +111,7 @@ export function diskRemarks({ clusters: [{ temporary }] }: SavedRun): string[] {
   ];
 }
 
-/** Of a run with several results, the table has the fsync times. */
+/** If a run has several results, the fsync times are in the table instead. */
 export function fsyncFacts({ results, clusters, parameters }: Report): Fact[] {
   const isReported = clusters.some(({ servers }) => servers.some(({ syncMs }) => syncMs));
   if (results.length === 1 && results[0].fsyncMs !== undefined) {

@@ -32,11 +32,11 @@ export interface Measured extends Pick<Side, "name" | "label"> {
 
 export type ReportedResult = Round["result"] & {
   readonly cluster: string;
-  /** Its place in `clusters`. Two may have the same name. */
+  /** Index of its cluster in `clusters`. Two clusters may have the same name. */
   readonly clusterIndex: number;
   /** 1 for the first result of its cluster. */
   readonly round: number;
-  /** In a list: its place in `variants`. */
+  /** In a list: the index of this result's variant in `variants`. */
   readonly variant?: number;
   /** True if the figures of the run leave this round out. */
   readonly isWarmUp?: true;
@@ -49,7 +49,7 @@ export interface Report extends Partial<Comparison> {
   readonly event: "report";
   readonly date: string;
   readonly machine: ReturnType<typeof thisMachine>;
-  /** Of the first result. */
+  /** Parameters of the first result. */
   readonly parameters: LoadParameters;
   readonly clusters: Cluster[];
   /** True if the user stopped the run before its end. */
@@ -64,15 +64,15 @@ export interface Report extends Partial<Comparison> {
     /** The figure of all rounds together, and of each. */
     readonly value: number;
     readonly rounds: readonly number[];
-    /** Its comparison with the first variant. */
+    /** Comparison of this variant with the first. */
     readonly verdict?: Verdict;
   }[];
   readonly goal?:
     & { readonly text: string; readonly passed: boolean; readonly conditions: readonly Condition[] }
     & Partial<Found>;
-  /** Of the worst round. */
+  /** Fault report of the worst round. */
   readonly faults?: FaultReport;
-  /** For `--kill-leader`. */
+  /** The outcome of `--kill-leader`. */
   readonly failover?: Pick<FaultReport["events"][number], "node" | "silenceMs" | "writeSilenceMs"> & {
     readonly killedAtMs: number;
     readonly connectionsMs: FaultReport["connectionsMs"];
@@ -106,7 +106,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
   return sides.map((side, at) => ({ ...side, name: names[at] }));
 }
 
-/** @returns All rounds as one. Of searches that is the median one. */
+/** @returns All rounds joined into one. For searches, it returns the median round. */
 function joinRounds(
   load: LoadPlan,
   rounds: readonly Round[],

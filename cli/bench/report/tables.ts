@@ -22,7 +22,7 @@ export interface Table {
 
 type Result = SavedResult & { readonly goal?: Judgement };
 
-/** A row of one table, and a column of another: a title, and a cell for each item. */
+/** A title, and a cell for each item. One table shows a field as a row, another as a column. */
 interface Field<Item> extends Column {
   cell(item: Item): Cell;
 }
@@ -106,14 +106,14 @@ export function tabulateVariants(
   };
 }
 
-/** Some requests, and the first cells of their row. */
+/** The table row of a group of requests, with its first cells. */
 export interface RequestRow {
   readonly cells: readonly Cell[];
   readonly figures: RequestFigures;
   readonly operations: Parameters<typeof errorsText>[0];
 }
 
-/** A row for each operation, or for each phase of a fault. @param columns Those before the figures. */
+/** A row for each operation, or each phase of a fault. @param columns The columns before the figures. */
 export function tabulateRequests(columns: readonly Column[], rows: readonly RequestRow[]): Table {
   const showErrors = ({ operations }: RequestRow): Cell => {
     const text = errorsText(operations);
@@ -129,7 +129,7 @@ export function tabulateRequests(columns: readonly Column[], rows: readonly Requ
   };
 }
 
-/** A row for each round of one variant, or for each step of a search. @param title Of the labels. */
+/** A row for each round of one variant, or each step of a search. @param title Heading of the labels. */
 export function tabulateRounds(
   title: string,
   rounds: readonly { readonly label: string; readonly result: Result }[],
