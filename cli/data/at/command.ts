@@ -24,7 +24,7 @@ export function defineAtCommand() {
     .argument("<time>", "a time or zxid")
     .argument("[command...]", "a command of the shell with its path and flags")
     .addOption(dataDirOption())
-    // They belong to the shell's command.
+    // Unknown options belong to the shell's command.
     .allowUnknownOption()
     .addHelpText("after", more)
     .action(async (time, command, flags) => {

@@ -85,7 +85,7 @@ class PastClient implements Reads {
     return unimplemented("multiRead");
   }
 
-  /** Only tells the kinds of znodes, as a server does. */
+  /** Answers only the request for a znode's kind, as a server would. */
   async rawRequest(opCode: number, body: Uint8Array): Promise<RawReply> {
     const path = opCode === OpCode.getData ? new JuteReader(body).string() ?? "" : "";
     if (!path.startsWith(kindFolder)) return await unimplemented("rawRequest");

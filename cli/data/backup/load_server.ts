@@ -24,7 +24,7 @@ const triesMax = 3;
 export interface LoadedServer {
   /** All znodes; or if there is a cursor, those that the txn log has changed since the newest snapshot. */
   readonly tree: DataTree;
-  /** Makes a snapshot of all data. Null: the tree has them all. */
+  /** Makes a snapshot of all data. Null if `tree` has all znodes. */
   readonly cursor: MergedCursor | null;
 }
 

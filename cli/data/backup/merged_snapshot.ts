@@ -40,9 +40,9 @@ import { SnapshotInput } from "../../../src/storage/snapshots/snapshot_input.ts"
 /** What {@link mergeSnapshot} needs. */
 export interface MergeOptions {
   readonly disk: Disk;
-  /** They may belong to a running server. */
+  /** The data directories. They may belong to a running server. */
   readonly dirs: DataDirs;
-  /** Is emptied, and gets the znodes that the log changes. */
+  /** This tree is emptied, and then gets the znodes that the log changes. */
   readonly tree: DataTree;
   /** See `RecoveryOptions.fieldBytesMax`. */
   readonly fieldBytesMax: number;
@@ -83,7 +83,7 @@ export function mergeSnapshot({ disk, dirs, tree, fieldBytesMax }: MergeOptions)
 class LoggedPaths implements ZnodeChoice {
   /** The newest txn of the log. */
   readonly lastZxid: Zxid;
-  /** From ACL keys in the snapshot to those in the tree. */
+  /** Maps the snapshot's ACL keys to those of the tree. */
   readonly aclKeys = new Map([[openAclKey, openAclKey]]);
   readonly #paths: ReadonlySet<string>;
   /** A bit for each value of {@link hashOf}, as it would take long to decode all paths of the snapshot. */
@@ -203,7 +203,7 @@ export class MergedCursor extends TreeSnapshotCursor {
     }
     this.znodes++;
     const aclKey = data + dataLength;
-    // With the lengths before path and data.
+    // Copy path and data, including their length prefixes.
     writer.rawRange(bytes, path - 4, aclKey - path + 4);
     const keyInFile = int32At(bytes, aclKey) * 0x100000000 + (int32At(bytes, aclKey + 4) >>> 0);
     writer.longNumber(this.#paths.aclKeys.get(keyInFile) ?? unknownAclKey);

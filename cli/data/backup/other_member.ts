@@ -40,7 +40,7 @@ function configOf(dataDir: string, installed: string): ServerConfig | undefined 
       const { config } = storageOf(path);
       if (resolve(config.storage.dataDir) === dataDir) return config;
     } catch (error) {
-      // Another server's file, perhaps. The message about the damage matters more.
+      // The file may belong to another server. The message about the damage matters more than this error.
       if (!(error instanceof CliError)) throw error;
     }
   }

@@ -12,7 +12,7 @@ import { compareTrees, type Difference } from "./compare_trees.ts";
 import { isEnsemble, loadSide, placeExport, readExport, type Side, type SideFlags } from "./load_side.ts";
 
 export interface FoundDifference extends Difference {
-  /** Of a znode that is on both sides. */
+  /** True if the znode is on both sides and its data differs. */
   readonly hasOtherData: boolean;
   readonly hasOtherAcl: boolean;
   /** True if not everybody may read the znode, on either side. */
@@ -27,7 +27,7 @@ export async function findDifferences(
   flags: SideFlags,
 ): Promise<Iterable<FoundDifference>> {
   const { path: root, exports, sides } = await loadSides([beforeText, afterText], givenPath, flags);
-  // Of a running ensemble, /zookeeper is read and exported only if the path names it.
+  // From a running ensemble, /zookeeper is read and exported only if the path names it.
   const skipsOwn = root === "/" && (exports.length > 0 || isEnsemble(beforeText) || isEnsemble(afterText));
   const hasDirectory = exports.some((each) => each.path === null);
   const logins = sides[0].logins ?? sides[1].logins ?? null;

@@ -48,7 +48,7 @@ export interface Export {
 
 export interface Side {
   readonly tree: DataTree;
-  /** Those of the session that read a running ensemble, if they were asked for. */
+  /** Logins of the session that read a running ensemble, if they were asked for. */
   readonly logins?: Logins;
 }
 
@@ -177,7 +177,7 @@ async function readAclAbove(client: ZooKeeper, path: string): Promise<readonly A
   }
 }
 
-/** @param aclAbove For the znodes above the path. */
+/** @param aclAbove ACL for the znodes above the path. */
 function buildTree(
   path: string,
   znodes: readonly (ZnodeContent & Partial<ZnodeCopy>)[],

@@ -20,7 +20,7 @@ export interface MirrorOptions {
 
 const settings: Readonly<Record<string, string>> = {
   tickTime: "2000",
-  // A large snapshot takes its time, and the source may have a longer tickTime.
+  // A large snapshot takes a long time, and the source may have a longer tickTime.
   initLimit: "60",
   syncLimit: "10",
   standaloneEnabled: "false",

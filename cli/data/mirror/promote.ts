@@ -91,7 +91,7 @@ function zooCfgText(
     { key: "tickTime", value: "2000" },
     { key: "initLimit", value: "10" },
     { key: "syncLimit", value: "5" },
-    // Without it, Apache's servers delete these znodes at their start.
+    // Without this key, Apache's servers delete TTL znodes when they start.
     ...(hasTtlZnodes ? [{ key: "extendedTypesEnabled", value: "true" }] : []),
     ...servers,
   ];

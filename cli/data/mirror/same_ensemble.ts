@@ -8,7 +8,7 @@ import type { Zxid } from "../../../src/protocol/zxid.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 
-/** What is compared. */
+/** The fields of a Stat that are compared. */
 export type History = Pick<Stat, "czxid" | "ctime" | "mzxid" | "pzxid">;
 
 /** A znode of the copy. */

@@ -13,7 +13,7 @@ export interface OtherMember {
   readonly host: string;
   /** True if one of its ports takes connections. */
   readonly answers: boolean;
-  /** On which ports it answers and what it says, or why it does not answer. */
+  /** The ports on which the member answers and what it says, or why it does not answer. */
   readonly seen: string;
 }
 

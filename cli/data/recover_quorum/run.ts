@@ -42,7 +42,7 @@ export async function recoverQuorum(
   const target = storageOf(zooCfg);
   const { own, membership } = ownMember(zooCfg, target);
   const old = findOldData(nodeDisk, target.dirs);
-  // Its disk may be new, and the data come from that of another one.
+  // This server's disk may be new, and the data may come from another server's disk.
   const words = old.files.length === 0 && data.length > 0 ? data : [zooCfg, ...data];
   const sources = words.map(readSource);
   refuseUsed([target, ...sources.map(({ storage }) => storage)]);
@@ -118,7 +118,7 @@ function refuseLiving(others: readonly OtherMember[], lost: ReadonlySet<ServerId
   ].join("\n"));
 }
 
-/** @throws {CliError} If enough whole servers are left. */
+/** @throws {CliError} If enough servers with whole data are left to form a quorum. */
 function refuseQuorum(membership: Membership, sources: readonly Source[]): void {
   const whole = sources.filter(({ survivor }) => survivor.data.state === "whole").map(({ id }) => id ?? -1);
   if (!quorumOf(membership).contains(new Set(whole))) return;
@@ -133,7 +133,7 @@ function refuseQuorum(membership: Membership, sources: readonly Source[]): void 
 /** @throws {CliError} If the data is of several ensembles. */
 function refuseForeign([first, ...rest]: readonly Source[]): void {
   const own = first.survivor.data;
-  // Of one history, one is behind the other.
+  // If two servers share one history, one of them is simply behind the other.
   const at = rest.findIndex(({ survivor: { data } }) =>
     lacksCommitted(data, { ...own, committed: 0 }) && lacksCommitted(own, { ...data, committed: 0 })
   );

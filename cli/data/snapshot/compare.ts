@@ -53,7 +53,7 @@ function timed<T>(output: LineOutput, what: string, work: () => T): T {
   return result;
 }
 
-/** A znode, and what it takes with all below it. */
+/** A znode with the size of its subtree. */
 interface MeasuredZnode {
   /** "" for the root. */
   readonly path: string;
@@ -64,7 +64,7 @@ interface MeasuredZnode {
 }
 
 class MeasuredTree {
-  /** By distance from the root, each by path. */
+  /** The znodes by their depth below the root. A comparison sorts each layer by path. */
   readonly layers: MeasuredZnode[][] = [];
 
   constructor({ store }: DataTree) {

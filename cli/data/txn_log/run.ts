@@ -97,7 +97,7 @@ function recover(
     } else if (verbose) {
       writeOut(`${lineOf(reader)}\n`);
     }
-    // The digests of the txns from a damaged one on would contradict the data, and no server would load it.
+    // Drop digests from the first damaged txn on: no server loads data that contradicts its digests.
     copy.add(reader, fixed + damages.length > 0 ? bodyEndOf(reader) : reader.end);
   }
   copy.finish();

@@ -50,7 +50,7 @@ function valueText(
 ): string {
   if (typeof value === "string") return isRecord ? recordText(value) : showText(value);
   if (typeof value === "number" || typeof value === "boolean") return String(value);
-  // Null is data, or the list of a closeSession without one.
+  // A null value is null data, or the missing path list of a closeSession.
   if (value === null) return isRecord ? "v{}" : "";
   if (value instanceof Uint8Array) return showData(value);
   if (!isRecord) return aclText(value as readonly Acl[]);
