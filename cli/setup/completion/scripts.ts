@@ -8,7 +8,7 @@
  * The library's scripts do not quote what they insert, and anybody may choose a znode's name.
  */
 
-/** It needs no package bash-completion, and keeps to Bash 3.2, which macOS has. */
+/** The script for Bash. It needs no bash-completion package, and runs on the Bash 3.2 of macOS. */
 const bash = `# Completion of zoon's commands, flags and paths for Bash.
 _zoon_complete() {
   local word program=\${1:-zoon}

@@ -57,7 +57,7 @@ const keys: Readonly<Record<string, readonly string[]>> = {
   "admin.serverPort": ["ZOO_ADMIN_SERVER_PORT_NUMBER"],
 };
 
-/** The same for keys whose variables are yes or no. */
+/** Keys of zoo.cfg that are set by yes-or-no variables. The first variable with a value counts. */
 const flags: Readonly<Record<string, readonly string[]>> = {
   standaloneEnabled: ["ZOO_STANDALONE_ENABLED"],
   reconfigEnabled: ["ZOO_RECONFIG_ENABLED"],
@@ -65,7 +65,7 @@ const flags: Readonly<Record<string, readonly string[]>> = {
   "admin.enableServer": ["ZOO_ADMINSERVER_ENABLED", "ZOO_ENABLE_ADMIN_SERVER"],
 };
 
-/** Each is used unless the user has set its key, by a variable or a flag. */
+/** Default lines of zoo.cfg. Each is used unless the user has set its key, by a variable or a flag. */
 const defaults = [
   "tickTime=2000",
   "initLimit=10",

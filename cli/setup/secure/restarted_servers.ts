@@ -9,7 +9,7 @@ import { findingOf } from "../../lib/servers/server_report.ts";
 /** One change of all servers. */
 export interface Step {
   readonly title: string;
-  /** What to do with zoo.cfg. @param file The server's own certificate. */
+  /** @returns Instructions for editing zoo.cfg. @param file The server's own certificate. */
   advice(file: string): readonly string[];
   /**
    * @returns What the server still lacks; null if nothing. Undefined if that cannot be seen: then a restart

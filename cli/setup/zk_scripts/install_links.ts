@@ -41,7 +41,7 @@ export function installLinks(directory: string): void {
   writeOut(`${installSample(directory)}\n`);
 }
 
-/** Their `bin` is shared by many programs, so a `conf` beside it would not be ZooKeeper's. */
+/** Many programs share the `bin` of these prefixes, so a `conf` beside it would not be ZooKeeper's. */
 const systemPrefixes = ["/", "/usr", "/usr/local"];
 
 /**

@@ -2,7 +2,7 @@ import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { scriptFlag, sourcesEnvFiles } from "./names.ts";
 import body from "./script.sh" with { type: "text" };
 
-/** The first lines of each script. They tell it from Apache's. */
+/** The first lines of each script. They distinguish it from Apache's scripts. */
 export const scriptHead = '#!/bin/sh\n# Written by "zoon install-links".\n';
 
 /**

@@ -230,7 +230,7 @@ async function status(zooCfg: string): Promise<ExitCode> {
   return ExitCode.failed;
 }
 
-/** For a zoo.cfg without a port. A JVM flag may have one. */
+/** Fallback for a zoo.cfg without a client port: a JVM flag may set one. */
 function portOf({ client, tls }: ServerConfig) {
   return { listening: client ?? tls?.port, isSecure: client === undefined };
 }
