@@ -43,7 +43,7 @@ export interface ServiceParts {
   readonly target: ConnectionTarget;
   readonly hello: PageEvents["hello"];
   readonly session: ConsoleSession;
-  /** With which the session is opened. */
+  /** Options for opening the session. */
   readonly client: ClientOptions;
   readonly ensemble: EnsembleWatch;
   /** State of all servers, for a new page. */

@@ -162,7 +162,7 @@ export class ConsoleSite {
     if (view.state === before.state) return;
     if (view.state === "disconnected") this.#ensemble.watchClosely();
     if (view.state === "connected") void this.#findMembers();
-    // Its first connection is no news.
+    // The first connection is not reported as an event.
     if (view.state === "connecting" || view.state === "connected" && !this.#wasLost) return;
     this.#wasLost = view.state !== "connected";
     this.#ensemble.tell(

@@ -30,7 +30,7 @@ export interface ServerView {
   readonly disk: DiskView | null;
   readonly uptimeMs: number | null;
   readonly version: string | null;
-  /** Those that the page does not have yet. */
+  /** Samples that the page does not have yet. */
   readonly samples: readonly Sample[];
 }
 
@@ -45,13 +45,13 @@ export interface Sample extends Figures {
   /** Milliseconds since 1970. */
   readonly atMs: number;
   readonly state: string;
-  /** Of the server's newest zxid; null if it does not serve. */
+  /** Epoch of the server's newest zxid; null if the server does not serve. */
   readonly epoch: number | null;
 }
 
 /** Figures that are drawn over time; null where they are not known. */
 export interface Figures {
-  /** Packets received from clients a second. */
+  /** Packets received from clients per second. */
   readonly requestsPerSecond: number | null;
   /** Mean latency of the requests since the sample before. */
   readonly latencyMs: number | null;
@@ -73,7 +73,7 @@ export interface Probe {
   readonly result: "answered" | "failed" | "waiting";
 }
 
-/** Something that happened. */
+/** An entry in the page's list of events. */
 export interface Happening {
   readonly atMs: number;
   /** A server, the console for its own session, or the epoch of an election. */

@@ -26,7 +26,7 @@ const samplesMax = 180;
 
 interface Watched extends Member {
   view: ServerView;
-  /** The reading before, for rates; undefined if the server did not serve then. */
+  /** The previous reading, for computing rates; undefined if the server did not serve then. */
   last: { readonly atMs: number; readonly evidence: ServerEvidence } | undefined;
   /** Its last answer, which may correct the advice of the others. */
   answered: ServerEvidence;
@@ -83,7 +83,7 @@ export class EnsembleWatch {
     return this.#servers.map(({ address }) => address);
   }
 
-  /** Those of them that are Zoon's. They know words that Apache's do not. */
+  /** The polled servers that run Zoon. They know four-letter words that Apache's servers do not. */
   get zoonAddresses(): readonly ServerAddress[] {
     return this.#servers.filter(({ view }) => view.version?.includes("zoon")).map(({ address }) => address);
   }

@@ -10,7 +10,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 export interface GuardSettings {
   /** Names that the Host header may have, beside those of loopback. */
   readonly hostNames: readonly string[];
-  /** Sent by the page with each POST. */
+  /** The token that the page sends with each POST. */
   readonly token: string;
   /** Null lets everybody in. */
   readonly password: string | null;

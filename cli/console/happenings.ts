@@ -11,7 +11,7 @@ import type { Happening } from "./ensemble_messages.ts";
 export const Stage = {
   /** The election before the console began to watch. */
   earlier: 0,
-  /** An order of the user. Nothing that is found later goes before it. */
+  /** A command of the user. An event that is found later is never sorted before it. */
   order: 1,
   serverLost: 2,
   leadershipEnded: 3,
@@ -37,7 +37,7 @@ const happeningsMax = 60;
 export class Happenings {
   readonly #entries: { readonly happening: Happening; readonly stage: Stage }[] = [];
 
-  /** The oldest first. */
+  /** All events, the oldest first. */
   get all(): Happening[] {
     return this.#entries.map(({ happening }) => happening);
   }

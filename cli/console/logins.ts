@@ -28,7 +28,7 @@ interface Visitor {
 export class Logins {
   readonly #mayEnter: (login: Login) => Promise<boolean>;
   readonly #open: (login: Login) => ConsoleSite;
-  /** By a hash of the login; the one checked last is at the end. */
+  /** Visitors by a hash of their login. The most recently checked one is last. */
   readonly #visitors = new Map<string, Visitor>();
   readonly #validMs: number;
   readonly #timer: ReturnType<typeof setInterval>;

@@ -100,7 +100,7 @@ export interface WatchersReply {
 
 export interface Watcher {
   readonly session: string;
-  /** What it watches. */
+  /** The parts of the znode that the session watches. */
   readonly parts: readonly ("data" | "children")[];
   /** True for the console's own session, which watches the znode that the page shows. */
   readonly isConsole: boolean;
@@ -157,16 +157,16 @@ export type SearchLine =
 export interface RecipeView {
   readonly path: string;
   readonly kind: RecipeKind;
-  /** Who takes part, in the order of the line. */
+  /** The participants, in the order of the line. */
   readonly members: readonly RecipeMember[];
-  /** Members that are not listed here. */
+  /** Number of further members that are not listed. */
   readonly more: number;
 }
 
 export type RecipeKind =
   | "lock"
   | "election"
-  /** Its znodes do not tell which. */
+  /** The znodes of a lock and of an election look the same. */
   | "lock or election"
   | "read-write lock"
   | "semaphore"
@@ -202,7 +202,7 @@ export interface RecipesReply {
 /** A change that the page asks for. Data is base64. */
 export type WriteRequest =
   | { readonly op: "create"; readonly path: string; readonly data: string }
-  /** Only if the version is still this one. */
+  /** Sets the data only if the znode still has this version. */
   | { readonly op: "set"; readonly path: string; readonly data: string; readonly version: number }
   | { readonly op: "delete"; readonly path: string; readonly version: number }
   /** Entries such as `digest:user:hash:cdrwa`. They are set only if the ACL still has this version. */
@@ -212,14 +212,14 @@ export type WriteRequest =
     readonly acl: readonly string[];
     readonly version: number;
   }
-  /** Includes all below them. Refused if there are more znodes than this. */
+  /** Deletes whole subtrees. Refused if they have more than `znodes` znodes. */
   | { readonly op: "deleteAll"; readonly paths: readonly string[]; readonly znodes: number }
-  /** With all below it. */
+  /** Copies or moves the whole subtree. */
   | { readonly op: "copy" | "move"; readonly path: string; readonly to: string }
   /** Includes all that was below it. Refused unless exactly this many znodes are missing. */
   | { readonly op: "undelete"; readonly path: string; readonly znodes: number };
 
-/** How much a change of whole subtrees would change. */
+/** Size of the subtrees that a change would affect. */
 export interface SubtreeSize {
   readonly znodes: number;
 }

@@ -11,7 +11,7 @@ const addresses = new IpAuth();
 /** Decides whether an earlier ACL would let a session read. A server can check only present ACLs. */
 export type PastRights = (acl: readonly Acl[]) => boolean;
 
-/** @param options With which the session was opened. */
+/** @param options The options with which the session was opened. */
 export async function pastRightsOf(client: ZooKeeper, { auth = [] }: ClientOptions): Promise<PastRights> {
   // A server tells only the user's name of a digest, and ACLs have its hash, too.
   const digests = auth.filter(({ scheme }) => scheme === "digest").flatMap(({ auth: login }) => {

@@ -3,7 +3,7 @@
  */
 import type { RecipeKind } from "./messages.ts";
 
-/** What a name says about who created it. */
+/** What a znode's name says about the recipe that created it. */
 export interface RecipeName {
   readonly name: string;
   readonly kind: RecipeKind;
@@ -37,7 +37,7 @@ export function recipeNameOf(name: string): RecipeName | null {
 /** A line of participants below one znode. */
 export interface RecipeLine {
   readonly kind: RecipeKind;
-  /** In the order of the line. */
+  /** The participants, in the order of the line. */
   readonly members: readonly (RecipeName & { readonly state: "holds" | "waits" | "member" })[];
 }
 

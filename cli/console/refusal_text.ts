@@ -5,7 +5,7 @@ import { CliError } from "../lib/kit/errors.ts";
 import { explainRefusal, forbiddenText } from "../lib/kit/explain_refusal.ts";
 import { parentPath } from "../../src/protocol/path.ts";
 
-/** Codes whose sentence names the path and says all. */
+/** Error codes whose message names the path and needs no further explanation. */
 const plain: ReadonlySet<number> = new Set([
   ErrorCode.noNode,
   ErrorCode.nodeExists,
@@ -13,7 +13,7 @@ const plain: ReadonlySet<number> = new Set([
   ErrorCode.noChildrenForEphemerals,
 ]);
 
-/** Codes whose reason, from the client, is the whole story. */
+/** Error codes that the client's own reason explains fully. */
 const aboutConnection: ReadonlySet<number> = new Set([
   ErrorCode.connectionLoss,
   ErrorCode.sessionExpired,

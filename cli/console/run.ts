@@ -21,7 +21,7 @@ import { filesOf, findServers } from "./server_places.ts";
 import { sitesOf } from "./sites.ts";
 import { limits } from "../../src/base/limits.ts";
 
-/** Before the answer to a wrong password, so that guessing is slow. */
+/** Delay before answering a wrong password, so that guessing is slow. */
 const wrongPasswordMs = 500;
 /** Room for the largest znode that a client reads, in base64. */
 const bodyBytesMax = 1.5 * limits.clientReplyBytesMax;
@@ -77,7 +77,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   try {
     server = listen(flags, tls, answer);
   } catch (error) {
-    // Its client would keep the process alive.
+    // An open client would keep the process alive.
     await sites.close();
     throw error;
   }

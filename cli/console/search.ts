@@ -63,7 +63,7 @@ export async function search(
   send({ kind: "end", ...end, unread: end.unread + unreadData });
 }
 
-/** @returns Null if it may not be read. */
+/** @returns The znode's data as text; null if it may not be read. */
 async function dataOf(client: ZooKeeper, path: string): Promise<string | null> {
   try {
     return (await client.getData(path)).text;

@@ -3,7 +3,7 @@ import { NoNodeError, ZkError, type ZooKeeper } from "../../mod.ts";
 import { type Visited, walk } from "../lib/subtrees/walk.ts";
 
 export interface WalkEnd {
-  /** How many names it saw. */
+  /** Number of znode names that the walk saw. */
   readonly znodes: number;
   /** Znodes that may not be read. */
   readonly unread: number;
@@ -46,7 +46,7 @@ export async function walkWithin(
   } catch (error) {
     if (signal.aborted) return { znodes, unread, limit: String(signal.reason) };
     if (visits > 0) throw error;
-    // It is the root that could not be listed.
+    // Nothing was visited, so it is the root that could not be listed.
     onError(error);
   }
   return { znodes, unread, limit: null };

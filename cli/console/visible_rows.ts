@@ -3,7 +3,7 @@
 export interface OpenZnode {
   /** Names of its children, sorted. */
   readonly names: readonly string[];
-  /** The open ones among them, by their place in `names`, ascending. */
+  /** The open children, each with its index in `names`, in ascending order. */
   readonly open: readonly (readonly [place: number, znode: OpenZnode])[];
 }
 

@@ -112,7 +112,7 @@ export async function readDeleted(client: ZooKeeper, place: LogPlace, path: stri
 class NameRights {
   readonly #top: string;
   readonly #mayRead: PastRights;
-  /** By path, as far as the logs tell. */
+  /** Whether each path is readable, as far as the logs tell. */
   readonly #isReadable = new Map<string, boolean>();
   /** Znodes above a deleted one whose ACL was not known then. */
   readonly #unknown = new Map<string, readonly string[]>();
