@@ -18,7 +18,7 @@ export interface Pause {
   readonly ms: number;
 }
 
-/** @returns From a request that was not answered at once to the next answer. */
+/** @returns The pauses. Each lasts from a request that was not answered at once to the next answer. */
 export function pausesOf(probes: readonly Probe[]): Pause[] {
   const pauses: Pause[] = [];
   let atMs: number | null = null;

@@ -22,7 +22,7 @@ export interface ReadableData {
   readonly isCut: boolean;
 }
 
-/** Most that is shown as hex. */
+/** Most bytes that are shown as hex. */
 const hexBytesMax = 16 * 1024;
 
 export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {

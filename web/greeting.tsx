@@ -10,7 +10,7 @@ import { useRecipes } from "./use_recipes.ts";
 import { counted } from "../cli/lib/kit/text/quantities.ts";
 
 const refreshMs = 10_000;
-/** The tree comes first. */
+/** Delay that lets the tree load first. */
 const delayMs = 300;
 const hourMs = 60 * 60_000;
 const listed = 8;

@@ -1,6 +1,6 @@
 /** Packs and unpacks data with gzip. */
 
-/** Most that is unpacked, in bytes. A small gzip can unpack to gigabytes. */
+/** Most bytes that are unpacked. A small gzip can unpack to gigabytes. */
 const bytesMax = 1024 * 1024;
 
 export interface Unpacked {

@@ -32,7 +32,7 @@ export function History({ path, isOpen = false, onPutBack }: {
     try {
       const next = await get<HistoryReply>("history", { path });
       setReply(next);
-      // Of a deleted znode the last version with data.
+      // For a deleted znode, select the last version that has data.
       setSelected(isOpen ? next.changes.findIndex(({ data }) => data !== null) : 0);
       setProblem(null);
     } catch (error) {

@@ -3,13 +3,13 @@ import { hasLogin, logIn } from "./login.ts";
 
 /** Asks for user and password. */
 export function LoginPage({ reason, onLogin }: {
-  /** What the console said to the request before. */
+  /** The console's reason for refusing the previous request. */
   readonly reason: string;
   readonly onLogin: () => void;
 }) {
   const [wasTried] = useState(hasLogin());
   const field = useRef<HTMLInputElement>(null);
-  // At once: a moment later, somebody may already be typing the password.
+  // Focus at once: a moment later, somebody may already be typing the password.
   useLayoutEffect(() => field.current?.focus(), []);
   const send = (event: SubmitEvent) => {
     event.preventDefault();

@@ -4,7 +4,7 @@ import { amount } from "./text.ts";
 /** Browsers need seconds to lay out a megabyte of text. */
 const shownMax = 100_000;
 
-/** Text of any length. Of a very long one only the beginning is shown until somebody asks for the rest. */
+/** Text of any length. A very long text is cut until the user asks for the rest. */
 export function LongText({ text }: { readonly text: string }) {
   const [isWhole, setIsWhole] = useState(false);
   const isCut = !isWhole && text.length > shownMax;

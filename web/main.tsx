@@ -33,7 +33,7 @@ function App() {
   /** Counts changes of the tree, and of the znode that is looked at. */
   const [treeChanges, setTreeChanges] = useState(0);
   const [znodeChange, setZnodeChange] = useState({ path: "", count: 0 });
-  /** Counts the ends of interruptions: what changed meanwhile was not told. */
+  /** Counts reconnects. Changes during an interruption were not reported. */
   const [returns, setReturns] = useState(0);
 
   useEffect(() => {
@@ -57,14 +57,14 @@ function App() {
           const before = last;
           last = next;
           if (before !== null && before.started !== next.started) {
-            // Another version has another page.
+            // A different version of the console needs its own page.
             if (before.version !== next.version && !hasDrafts()) return location.reload();
             await renewToken().catch(() => {});
           }
           if (before !== null || wasRefused) comeBack();
           wasRefused = false;
           setHello(next);
-          // Tells tabs apart.
+          // The title tells browser tabs apart.
           document.title = `Zoon console · ${ensembleName(next)}`;
         },
         session(next) {
@@ -114,7 +114,7 @@ function App() {
             type="button"
             class="small"
             onClick={() => {
-              // Not before the page ends: the browser asks first if something was typed.
+              // Log out only when the page unloads: if something was typed, the browser first asks the user.
               addEventListener("pagehide", logOut, { once: true });
               location.reload();
             }}

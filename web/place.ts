@@ -6,7 +6,7 @@ export type View = "tree" | "servers" | "locks";
 
 export interface Place {
   readonly view: View;
-  /** Of the selected znode. */
+  /** Path of the selected znode. */
   readonly path: string;
 }
 

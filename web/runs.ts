@@ -10,7 +10,7 @@ export interface Run {
 /** Runs further apart than this have a gap between them. */
 const gapMs = 3_000;
 
-/** @param parts In their order in time. */
+/** @param parts The parts in chronological order. */
 export function runsOf(parts: readonly Run[]): Run[] {
   const runs: Run[] = [];
   for (const part of parts) {

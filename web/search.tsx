@@ -20,7 +20,7 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
       const isTyping = (event.target as Element).closest?.("input, textarea, select") !== null;
       if (event.key === "Escape" && box.current?.contains(event.target as Element) === true) {
         close();
-        // The tree is hidden until the next picture.
+        // The tree is hidden until the next frame.
         requestAnimationFrame(() => document.querySelector<HTMLElement>(".tree")?.focus());
       }
       if (event.key !== "/" || isTyping || event.ctrlKey || event.metaKey) return;

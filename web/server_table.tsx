@@ -13,7 +13,7 @@ const sicknessNames = { disk: "slow disk", standstill: "stood still", port: "quo
 export function ServerTable({ servers, span, control }: {
   readonly servers: readonly ServerView[];
   readonly span: TimeSpan;
-  /** Null if the page only looks. */
+  /** Null if the page cannot control the servers. */
   readonly control: Control | null;
 }) {
   return (

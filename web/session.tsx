@@ -29,7 +29,7 @@ export function Session({ id }: { readonly id: string }) {
   );
 }
 
-/** @returns Whose a session is and how long it will live. */
+/** @returns Which client owns a session, and how long the session will live. */
 export function sessionText(
   { client, server, timeoutMs, expiresInMs, ephemerals, problem }: SessionView,
 ): string {

@@ -7,7 +7,7 @@ import { amount, size, visible } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 
 const rowHeight = 25;
-/** Lines that are loaded beyond the visible ones, each way. */
+/** Number of lines that are loaded above and below the visible ones. */
 const margin = 60;
 /** Browsers limit the height of an element. A longer list scrolls by more than a line for each pixel. */
 const heightMax = 8_000_000;
@@ -130,7 +130,7 @@ export function Tree({ selected, isShown, changes, marks }: {
     element.scrollTop = start / (total - count) * (heightOf(total) - viewHeight());
   }
 
-  // Layout effects do not wait for the first picture: the lines come sooner.
+  // Layout effects do not wait for the first paint, so the lines come sooner.
   useLayoutEffect(() => {
     if (isShown) loadVisible();
   }, [changes, isShown]);
@@ -187,7 +187,7 @@ export function Tree({ selected, isShown, changes, marks }: {
       name.toLowerCase().startsWith(start)
     );
     if (row !== undefined) return goTo(row.path);
-    // It may stand among those that are not loaded.
+    // The name may be among the lines that are not loaded.
     const folder = parentOf(current);
     const text = `${folder === "/" ? "" : folder}/${start}`;
     const [found] = await get<string[]>("paths", { text }).catch(() => []);

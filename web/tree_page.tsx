@@ -28,7 +28,7 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
   const [marked, setMarked] = useState(nothing);
   /** A change of all marked znodes. */
   const [change, setChange] = useState<Change | null>(null);
-  /** What was deleted last; null if it came back, or the user has seen enough of it. */
+  /** The paths that were deleted last; null once they are restored or the user has dismissed the offer. */
   const [deleted, setDeleted] = useState<readonly string[] | null>(null);
   const onDeleted = (paths: readonly string[]) => setDeleted(abilities.hasHistory ? paths : null);
   const marks: Marks = {

@@ -34,7 +34,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
   /** Rises when the znode changes. */
   readonly changes: number;
   readonly onDeleted: (paths: readonly string[]) => void;
-  /** Above the data. */
+  /** Content shown above the data. */
   readonly children?: ComponentChildren;
 }) {
   const [shown, setShown] = useState<Shown | null>(null);

@@ -13,7 +13,7 @@ interface Base {
 
 export function AclForm({ change: { path, before, version }, now, onDone, onRefused }: FormProps<"setAcl">) {
   const form = `setAcl ${path}`;
-  /** What the entries were made from. */
+  /** The ACL and version that the edit started from. */
   const [base, setBase] = useState(draftOf<Base>(form, "base") ?? { acl: before, version });
   const [entries, setDraft] = useDraft<readonly AclEntry[]>(form, "entries", base.acl.map(readAclText));
   const [note, setNote] = useState("");

@@ -13,9 +13,9 @@ export type Change =
     readonly version: number;
   }
   | { readonly op: "copy" | "move"; readonly path: string }
-  /** With all below them. */
+  /** Deletes these znodes and their subtrees. */
   | { readonly op: "deleteAll"; readonly paths: readonly string[] }
-  /** An old version comes back. */
+  /** Restores an old version. */
   | {
     readonly op: "putBack";
     readonly path: string;
@@ -34,7 +34,7 @@ export interface Present {
 
 export interface FormProps<Op extends Change["op"]> {
   readonly change: Extract<Change, { op: Op }>;
-  /** Null if the znode does not exist, or the change is of several. */
+  /** The znode's current state; null if it does not exist, or if the change affects several znodes. */
   readonly now: Present | null;
   readonly onDone: () => void;
   /** These znodes were deleted, with all below them. */
@@ -45,7 +45,7 @@ export interface FormProps<Op extends Change["op"]> {
 
 export interface ReadyChange {
   readonly request: WriteRequest;
-  /** On the button. */
+  /** Label of the button. */
   readonly verb: string;
   readonly isDangerous?: boolean;
   /** The znode to show afterwards; null stays where it is. */

@@ -40,7 +40,7 @@ export function DataField({ form: owner, before, onChange }: {
   const [problem, setProblem] = useState("");
   const field = useRef<HTMLTextAreaElement>(null);
   useEffect(() => {
-    // It comes a moment after the form. Another field of the form may have the focus.
+    // The field appears a moment after the form. Another field of the form may have the focus by then.
     const [form, active] = [field.current?.form, document.activeElement];
     if (form === active || form?.contains(active) === false) field.current?.focus();
   }, [draft === null]);
@@ -122,7 +122,7 @@ export function DataField({ form: owner, before, onChange }: {
   );
 }
 
-/** Data in the form that is best to edit. */
+/** @returns The data in the form that is easiest to edit. */
 function draftOf(bytes: Uint8Array, isPacked: boolean): Draft {
   const text = textOf(bytes);
   if (text !== null && isReadable(text)) return { form: "text", text, isPacked, counterBytes: 0 };

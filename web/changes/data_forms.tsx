@@ -21,12 +21,12 @@ interface Version {
 
 export function EditForm({ change: { path, before, version }, now, onDone, onRefused }: FormProps<"set">) {
   const form = `set ${path}`;
-  /** What the text was made from. */
+  /** The data and version that the edit started from. */
   const [base, setBase] = useState(draftOf<Version>(form, "base") ?? { data: before, version });
   const [data, setData] = useState<Bytes | null>(base.data);
   const [note, setNote] = useState("");
   const isNew = now !== null && (now.version !== base.version || !isSame(now.data, base.data));
-  // After a write the newest version is one's own, until the form closes.
+  // After a write, the newest version is the user's own until the form closes.
   const isForeign = isNew && isTyped(form) && (data === null || !isSame(now.data, data));
   const startFrom = (next: Version, text: string) => {
     if (isTyped(form)) keepDraft(form, "base", next);

@@ -4,7 +4,7 @@
  */
 import { useState } from "preact/hooks";
 
-/** By form, such as `set /path`, then by field. */
+/** Drafts by form, such as `set /path`, then by field. */
 const drafts = new Map<string, Record<string, unknown>>();
 
 addEventListener("beforeunload", (event) => {

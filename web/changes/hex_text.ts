@@ -21,7 +21,7 @@ export function bytesOfHex(text: string): Uint8Array<ArrayBuffer> {
   );
 }
 
-/** @returns A counter of 4 or 8 bytes, the highest first; null if the bytes are none. */
+/** @returns A big-endian counter of 4 or 8 bytes as text; null if the bytes are not a counter. */
 export function counterText(bytes: Uint8Array): string | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (bytes.length === 4) return String(view.getInt32(0));

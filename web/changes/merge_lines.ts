@@ -6,7 +6,7 @@ const linesMax = 10_000;
 
 export interface Merged {
   readonly lines: readonly string[];
-  /** Places that both changed in different ways. They have the lines of `mine`. */
+  /** Number of places that both sides changed in different ways. There, the lines of `mine` are kept. */
   readonly clashes: number;
 }
 

@@ -10,11 +10,11 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
   /** Key of the form's drafts; none if there is nothing to type. */
   readonly form?: string;
   readonly title: ComponentChildren;
-  /** Shown in both steps. */
+  /** A notice that is shown in both steps. */
   readonly notice?: ComponentChildren;
   /** Null while something is missing. */
   readonly ready: ReadyChange | null;
-  /** What will happen. */
+  /** Content of the second step: what the change will do. */
   readonly review: ComponentChildren;
   /** Fields of the first step; none if there is nothing to choose. */
   readonly children?: ComponentChildren;
@@ -27,7 +27,7 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
   const [isLeaving, setIsLeaving] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
   const form = useRef<HTMLFormElement>(null);
-  // Before a field takes the focus.
+  // Remember the focused element before a field takes the focus.
   const [focusBefore] = useState(document.activeElement as HTMLElement | null);
   useEffect(() => () => focusBefore?.focus({ preventScroll: true }), []);
   useLayoutEffect(() => {

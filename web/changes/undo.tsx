@@ -9,7 +9,7 @@ import { amount } from "../text.ts";
 export function Undo({ paths, onDone }: { readonly paths: readonly string[]; readonly onDone: () => void }) {
   const [isBusy, setIsBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
-  // What was below another one comes back with it.
+  // A znode below another deleted one is restored with that one.
   const outer = paths.filter((path) => !paths.some((other) => path.startsWith(`${other}/`)));
   const putBack = async () => {
     setIsBusy(true);
