@@ -87,7 +87,7 @@ async function sourcesOf(entry: string): Promise<readonly string[]> {
 /** @returns The folders of the packages whose files are in the bundle, by the paths of its source map. */
 export async function bundledPackages(): Promise<string[]> {
   const folders = new Set<string>();
-  for (const entry of [mainFile, join(root, "web", "main.tsx")]) {
+  for (const entry of [mainFile, join(root, "cli", "console", "web", "main.tsx")]) {
     for (const source of await sourcesOf(entry)) {
       const folder = /node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(source);
       if (folder !== null) folders.add(folder[0]);

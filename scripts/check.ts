@@ -10,7 +10,7 @@ export function listChecks(): Suite[] {
     makeScriptSuite("lint", "scripts/lint.ts"),
     makeTypeCheck("types", "."),
     // The console's page runs in a browser.
-    makeTypeCheck("web", "web"),
+    makeTypeCheck("web", "cli/console/web"),
     // A put-back bug that no longer fits the sources would silently prove nothing.
     makeScriptSuite("mutations", "test/mutations/main.ts --check"),
     makeScriptSuite("layers", "scripts/layers.ts"),

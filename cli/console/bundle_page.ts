@@ -20,7 +20,7 @@ function bundle(name: string): string {
   const { success, stdout, stderr } = Bun.spawnSync([
     process.execPath,
     ...["build", "--minify", "--target=browser", "--define", 'process.env.NODE_ENV="production"'],
-    join(import.meta.dir, "..", "..", "web", name),
+    join(import.meta.dir, "web", name),
   ]);
   if (!success) throw new Error(`the console's page cannot be built:\n${stderr.toString()}`);
   return stdout.toString();

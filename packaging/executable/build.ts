@@ -72,7 +72,6 @@ const sources = [
   "recipes.ts",
   "src",
   "tsconfig.json",
-  "web",
 ];
 
 /**

@@ -2,9 +2,19 @@
 import { expect, test } from "bun:test";
 import { withoutBelow } from "../../../../cli/console/znode_history.ts";
 import { withoutNested, writeRequest } from "../../../../cli/console/write_requests.ts";
-import { aclText, mergeAcl, permissionsText, readAclText } from "../../../../web/changes/acl_entries.ts";
-import { bytesOfCounter, bytesOfHex, counterText, hexText } from "../../../../web/changes/hex_text.ts";
-import { pack, unpack } from "../../../../web/gzip.ts";
+import {
+  aclText,
+  mergeAcl,
+  permissionsText,
+  readAclText,
+} from "../../../../cli/console/web/changes/acl_entries.ts";
+import {
+  bytesOfCounter,
+  bytesOfHex,
+  counterText,
+  hexText,
+} from "../../../../cli/console/web/changes/hex_text.ts";
+import { pack, unpack } from "../../../../cli/console/web/gzip.ts";
 
 test("bytes can be edited as hex, with or without blanks", () => {
   const bytes = Uint8Array.from({ length: 20 }, (_, i) => i * 13 % 256);

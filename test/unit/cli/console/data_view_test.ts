@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { base64Of, bytesOf, readData } from "../../../../web/data_view.ts";
+import { base64Of, bytesOf, readData } from "../../../../cli/console/web/data_view.ts";
 
 const read = (data: string | number[]) =>
   readData(typeof data === "string" ? new TextEncoder().encode(data) : Uint8Array.from(data));

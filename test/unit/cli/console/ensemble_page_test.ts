@@ -2,8 +2,8 @@
 import { describe, expect, test } from "bun:test";
 import type { Probe, Sample, ServerView } from "../../../../cli/console/ensemble_messages.ts";
 import { linePath, niceMax, timeSpanOf, valueAt } from "../../../../cli/lib/kit/text/chart_lines.ts";
-import { longestOf, pausesOf } from "../../../../web/client_pauses.ts";
-import { runsOf } from "../../../../web/runs.ts";
+import { longestOf, pausesOf } from "../../../../cli/console/web/client_pauses.ts";
+import { runsOf } from "../../../../cli/console/web/runs.ts";
 import {
   actionsOf,
   leadershipsOf,
@@ -11,7 +11,7 @@ import {
   quorumText,
   summaryOf,
   withNews,
-} from "../../../../web/ensemble_state.ts";
+} from "../../../../cli/console/web/ensemble_state.ts";
 
 const server = (node: number, state: string, more: Partial<ServerView> = {}) =>
   ({

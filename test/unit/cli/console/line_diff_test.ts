@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { allLines, changedLines, linePairs } from "../../../../web/line_diff.ts";
+import { allLines, changedLines, linePairs } from "../../../../cli/console/web/line_diff.ts";
 import { slowTest } from "../../../kit/quick_run.ts";
 
 const diff = (before: string, after: string) =>

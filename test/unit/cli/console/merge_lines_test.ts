@@ -1,6 +1,6 @@
 /** How an edit is joined with what somebody else wrote meanwhile. */
 import { expect, test } from "bun:test";
-import { mergeLines } from "../../../../web/changes/merge_lines.ts";
+import { mergeLines } from "../../../../cli/console/web/changes/merge_lines.ts";
 
 const merged = (before: string, mine: string, theirs: string) => {
   const { lines, clashes } = mergeLines([...before], [...mine], [...theirs])!;

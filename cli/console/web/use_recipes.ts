@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import type { RecipesReply } from "../cli/console/messages.ts";
+import type { RecipesReply } from "../messages.ts";
 import { get } from "./api.ts";
 
 /**

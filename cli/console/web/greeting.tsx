@@ -1,13 +1,13 @@
 /** What a visitor sees first: who leads, what changed in the last hour, who waits for a lock. */
 import { useEffect, useState } from "preact/hooks";
-import type { EnsembleView } from "../cli/console/ensemble_messages.ts";
-import type { DeletedReply, RecentChange, RecipeView } from "../cli/console/messages.ts";
+import type { EnsembleView } from "../ensemble_messages.ts";
+import type { DeletedReply, RecentChange, RecipeView } from "../messages.ts";
 import { get } from "./api.ts";
 import { quorumText, summaryOf } from "./ensemble_state.ts";
 import { hrefOf } from "./place.ts";
 import { ago, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
-import { counted } from "../cli/lib/kit/text/quantities.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 const refreshMs = 10_000;
 /** Delay that lets the tree load first. */

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { DeletedReply } from "../cli/console/messages.ts";
+import type { DeletedReply } from "../messages.ts";
 import { get } from "./api.ts";
 import { hrefOf } from "./place.ts";
 import { ago, amount, dateTime, visible } from "./text.ts";

@@ -1,6 +1,6 @@
 /** The tree: a list of which only the visible lines exist. The server knows the others. */
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { RowsReply, RowsRequest, TreeRow } from "../cli/console/messages.ts";
+import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
 import { get, post } from "./api.ts";
 import { goTo, parentOf, placeOf } from "./place.ts";
 import { amount, size, visible } from "./text.ts";

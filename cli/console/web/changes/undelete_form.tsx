@@ -1,12 +1,12 @@
 /** Puts a deleted znode back, with all that was below it. */
 import { useEffect, useState } from "preact/hooks";
-import type { UndeletePlan } from "../../cli/console/messages.ts";
+import type { UndeletePlan } from "../../messages.ts";
 import { get } from "../api.ts";
 import { amount } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../cli/lib/kit/text/quantities.ts";
+import { counted } from "../../../lib/kit/text/quantities.ts";
 
 export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<"undelete">) {
   const [refusals, setRefusals] = useState(0);

@@ -9,7 +9,7 @@ import { dataDraft, DataField, type Draft } from "./data_field.tsx";
 import { draftOf, forgetDrafts, isTyped, keepDraft, useDraft } from "./drafts.ts";
 import { mergeDraft } from "./merge_draft.ts";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../cli/lib/kit/text/quantities.ts";
+import { counted } from "../../../lib/kit/text/quantities.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 const nothing: Bytes = new Uint8Array();

@@ -1,4 +1,4 @@
-import { placeIn, type TimeSpan } from "../cli/lib/kit/text/chart_lines.ts";
+import { placeIn, type TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import type { Run } from "./runs.ts";
 
 const width = 300;

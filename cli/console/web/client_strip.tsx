@@ -1,6 +1,6 @@
 /** What a client sees: whether requests that need a quorum are answered. */
-import type { Probe } from "../cli/console/ensemble_messages.ts";
-import type { TimeSpan } from "../cli/lib/kit/text/chart_lines.ts";
+import type { Probe } from "../ensemble_messages.ts";
+import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { longestOf, pausesOf, probeMs, toneOfProbe } from "./client_pauses.ts";
 import { runsOf } from "./runs.ts";
 import { Strip } from "./strip.tsx";

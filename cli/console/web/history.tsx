@@ -1,6 +1,6 @@
 /** Who changed a znode, when, and what it was before. */
 import { useEffect, useState } from "preact/hooks";
-import type { HistoryEntry, HistoryReply } from "../cli/console/messages.ts";
+import type { HistoryEntry, HistoryReply } from "../messages.ts";
 import { get } from "./api.ts";
 import { bytesOf, readData } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";

@@ -1,5 +1,5 @@
 /** Changes that a user has begun, and what is sent for them. */
-import type { WriteRequest } from "../../cli/console/messages.ts";
+import type { WriteRequest } from "../../messages.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

@@ -1,7 +1,7 @@
 /** Everything about a znode but its data. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ZnodeDetails } from "../cli/console/messages.ts";
+import type { ZnodeDetails } from "../messages.ts";
 import { permissionsText } from "./changes/acl_entries.ts";
 import { Session } from "./session.tsx";
 import { ago, amount, dateTime, duration, visible } from "./text.ts";

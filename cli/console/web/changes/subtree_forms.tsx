@@ -1,6 +1,6 @@
 /** Copies, moves and deletes znodes with all below them. */
 import { useEffect, useState } from "preact/hooks";
-import type { SubtreeSize } from "../../cli/console/messages.ts";
+import type { SubtreeSize } from "../../messages.ts";
 import { post } from "../api.ts";
 import { Path } from "../path.tsx";
 import { parentOf } from "../place.ts";
@@ -9,7 +9,7 @@ import type { FormProps } from "./change.ts";
 import { useDraft } from "./drafts.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../cli/lib/kit/text/quantities.ts";
+import { counted } from "../../../lib/kit/text/quantities.ts";
 
 const listed = 12;
 

@@ -1,15 +1,9 @@
 /** The page of the servers: states, pauses for clients, figures and events. */
 import { useState } from "preact/hooks";
-import type {
-  EnsembleView,
-  Figures,
-  Happening,
-  ServerAction,
-  ServerView,
-} from "../cli/console/ensemble_messages.ts";
+import type { EnsembleView, Figures, Happening, ServerAction, ServerView } from "../ensemble_messages.ts";
 import { post } from "./api.ts";
 import { Chart, type ChartFrame } from "./chart.tsx";
-import { timeSpanOf } from "../cli/lib/kit/text/chart_lines.ts";
+import { timeSpanOf } from "../../lib/kit/text/chart_lines.ts";
 import { ClientStrip } from "./client_strip.tsx";
 import {
   inQuorum,

@@ -1,8 +1,8 @@
 /** The console's page. */
 import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { EnsembleView } from "../cli/console/ensemble_messages.ts";
-import type { ConnectionView, PageEvents } from "../cli/console/messages.ts";
+import type { EnsembleView } from "../ensemble_messages.ts";
+import type { ConnectionView, PageEvents } from "../messages.ts";
 import { type Contact, listen, renewToken } from "./api.ts";
 import { hasDrafts } from "./changes/drafts.ts";
 import { Keys } from "./keys.tsx";

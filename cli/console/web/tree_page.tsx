@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { EnsembleView } from "../cli/console/ensemble_messages.ts";
+import type { EnsembleView } from "../ensemble_messages.ts";
 import type { Change } from "./changes/change.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
 import { Greeting } from "./greeting.tsx";

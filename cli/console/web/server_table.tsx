@@ -1,6 +1,6 @@
 /** A line for each server. */
-import type { DiskView, ServerAction, ServerView } from "../cli/console/ensemble_messages.ts";
-import type { TimeSpan } from "../cli/lib/kit/text/chart_lines.ts";
+import type { DiskView, ServerAction, ServerView } from "../ensemble_messages.ts";
+import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { actionHelp, actionsOf, isServing, nameOf, toneOf } from "./ensemble_state.ts";
 import { type Run, runsOf } from "./runs.ts";
 import { Strip } from "./strip.tsx";

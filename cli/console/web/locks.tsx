@@ -1,10 +1,10 @@
 /** Locks, elections and services: who holds, who waits, who is there, for how long. */
-import type { RecipeKind, RecipeMember, RecipeView } from "../cli/console/messages.ts";
+import type { RecipeKind, RecipeMember, RecipeView } from "../messages.ts";
 import { hrefOf } from "./place.ts";
 import { Session } from "./session.tsx";
 import { amount, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
-import { counted } from "../cli/lib/kit/text/quantities.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 const refreshMs = 2_000;
 

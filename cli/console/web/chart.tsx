@@ -6,7 +6,7 @@ import {
   type Point,
   type TimeSpan,
   valueAt,
-} from "../cli/lib/kit/text/chart_lines.ts";
+} from "../../lib/kit/text/chart_lines.ts";
 import { amount, clock } from "./text.ts";
 
 const box = { width: 300, height: 56 };

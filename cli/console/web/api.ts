@@ -1,5 +1,5 @@
 /** Talks to the console's server. */
-import type { PageEvents, SearchLine } from "../cli/console/messages.ts";
+import type { PageEvents, SearchLine } from "../messages.ts";
 import { loginHeaders } from "./login.ts";
 
 let token = document.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? "";

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { SearchLine } from "../cli/console/messages.ts";
+import type { SearchLine } from "../messages.ts";
 import { get, search } from "./api.ts";
 import { goTo } from "./place.ts";
 import { amount, visible } from "./text.ts";

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { UndeletePlan } from "../../cli/console/messages.ts";
+import type { UndeletePlan } from "../../messages.ts";
 import { get, post } from "../api.ts";
 import { Path } from "../path.tsx";
 import { goTo } from "../place.ts";

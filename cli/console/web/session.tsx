@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import type { SessionView } from "../cli/console/messages.ts";
+import type { SessionView } from "../messages.ts";
 import { get } from "./api.ts";
 import { duration } from "./text.ts";
-import { counted } from "../cli/lib/kit/text/quantities.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 /** A session, and on request the client behind it. */
 export function Session({ id }: { readonly id: string }) {

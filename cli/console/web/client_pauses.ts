@@ -1,5 +1,5 @@
 /** Finds out from the console's requests when clients were not served. */
-import type { Probe } from "../cli/console/ensemble_messages.ts";
+import type { Probe } from "../ensemble_messages.ts";
 
 /** Time between two requests. */
 export const probeMs = 250;

@@ -1,7 +1,7 @@
 /** The selected znode. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ZnodeDetails } from "../cli/console/messages.ts";
+import type { ZnodeDetails } from "../messages.ts";
 import { get, isUnanswered, Refused } from "./api.ts";
 import { aclText } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { WatchersReply } from "../cli/console/messages.ts";
+import type { WatchersReply } from "../messages.ts";
 import { get } from "./api.ts";
 import { amount } from "./text.ts";
 

@@ -1,5 +1,5 @@
 /** The servers' state on the page, and its description in words. */
-import type { EnsembleView, ServerAction, ServerView } from "../cli/console/ensemble_messages.ts";
+import type { EnsembleView, ServerAction, ServerView } from "../ensemble_messages.ts";
 
 const samplesMax = 180;
 const probesMax = 720;
