@@ -128,7 +128,7 @@ export async function moveSubtree(
       remedy: `If ${from} still exists, move it again`,
       aclRemedy: "setAcl removes the extra entries, which are the last ones",
     }
-    : { remedy: `${from} is unchanged. ${describeCompletion(move)}; deleteall ${shellWord(from)}` };
+    : { remedy: `${from} is unchanged. ${describeCompletion(move, `deleteall ${shellWord(from)}`)}` };
   // The copy gets its counters and final ACLs before anything is deleted.
   const first = isAtomic ? whole : await planCreation(client, to, nodes);
   await write(client, first, options, advice).catch((error: unknown) => {
@@ -143,9 +143,15 @@ export async function moveSubtree(
 }
 
 /** A second `cp` or `mv` would refuse the target, which exists now. */
-function describeCompletion({ from, to }: Copy): string {
-  return `To complete the copy, run in zoon shell: export ${shellWord(from)} FILE; ` +
-    `import -f --if-different ${shellWord(to)} FILE`;
+function describeCompletion({ from, to }: Copy, ...more: string[]): string {
+  const commands = [
+    `export ${shellWord(from)} FILE`,
+    `import -f --if-different ${shellWord(to)} FILE`,
+    ...more,
+  ];
+  return `To complete the copy, run in zoon shell: ${
+    commands.map((command) => `"${command}"`).join(", then ")
+  }`;
 }
 
 async function write(

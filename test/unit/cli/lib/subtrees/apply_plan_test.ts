@@ -275,7 +275,10 @@ describe.each(["cp", "mv"])("%s of a large protected tree", (command) => {
         const advice = /run in zoon shell: (.*?)(?:\. That|\n)|(deleteall \/app) deletes/.exec(err)?.slice(1)
           .join("");
         if (code !== 0 && "/app" in server.read()) {
-          const lines = advice!.replaceAll("; ", "\n").replaceAll("FILE", makeTempPath("copy.json"));
+          const lines = advice!.replaceAll(", then ", "\n").replaceAll('"', "").replaceAll(
+            "FILE",
+            makeTempPath("copy.json"),
+          );
           expect(await server.run(lines, { logins }), where).toMatchObject({ code: 0 });
         }
         expect(server.read(), where).toEqual(wanted);
