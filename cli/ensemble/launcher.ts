@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readElection } from "../../src/admin/election_text.ts";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { LocalEnsemble } from "../../local_ensemble/local_ensemble.ts";
@@ -181,12 +182,15 @@ export class Launcher {
           ? refusalOf(action, node, this.#viewOf(id))
           : "the ensemble is being stopped";
         if (late !== undefined) return { node: id, done: false, message: late };
+        const isEmpty = !existsSync(nodePaths(this.#options.dataDir, id).data);
         this.#start(node);
         await this.#until(
           () => isServing(this.#viewOf(id).state) || node.pid === undefined,
           startWatchMs,
         );
-        return startResult(this.#viewOf(id));
+        const result = startResult(this.#viewOf(id));
+        if (!isEmpty || !result.done) return result;
+        return { ...result, message: `${result.message}. Its data directory was missing, so it began empty` };
       }
     }
   }

@@ -177,7 +177,7 @@ const ways: [title: string, way: Way, session: string, directory: string, both: 
   ["--data-dir of a stopped ensemble", { dataDir: dirStopped }, "", "", "refused"],
   ["ZOON_ENSEMBLE_DIR=B", { env: { ZOON_ENSEMBLE_DIR: dirB } }, "B", "B", "B"],
   ["ZOON_ENSEMBLE_DIR=B, -s A", { env: { ZOON_ENSEMBLE_DIR: dirB }, server: A }, "A", "", "A"],
-  ["nothing, beside a stopped ensemble", { cwd: besideStopped }, "A", "", "A"],
+  ["nothing, beside a stopped ensemble", { cwd: besideStopped }, "A", "", ""],
 ];
 
 describe.if(hasOwnNetwork)("with two ensembles", () => {
@@ -198,6 +198,8 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
       `zoon: the ensemble in ./zoon-ensemble is not running; using the ensemble in ${dirA}\n`,
     );
     expect(await run("at now get /name")(way)).toBe("B");
+    expect(await commands.both.undelete(way)).toBe("A");
+    expect(await commands.both["ensemble in the shell"](way)).toBe("refused");
     expect((await zoon("ensemble kill 1", way)).err).toMatch(
       /^zoon: the ensemble in .\/zoon-ensemble is not running: "\S*zoon ensemble" starts it\n$/,
     );
@@ -205,7 +207,7 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
 
   test("the variable for a stopped ensemble does not lead to another one on its ports", async () => {
     const { code, err } = await zoon("shell get /name", { env: { ZOON_ENSEMBLE_DIR: dirStopped } });
-    expect([code, err]).toEqual([1, expect.stringContaining("another ensemble has the address")]);
+    expect([code, err]).toEqual([1, expect.stringContaining("another server has the address")]);
   });
 
   test("servers and a directory that do not belong together are used with a warning", async () => {
@@ -218,11 +220,15 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
 
   test("the data of a single server goes only to that server", async () => {
     const { undelete } = commands.both;
+    const copy = makeTempDir();
+    cpSync(join(besideSingle, "zoon-data", "version-2"), join(copy, "version-2"), { recursive: true });
     const expected: [Way, Name | "refused"][] = [
       [{ cwd: besideSingle, server: "localhost:4181" }, "single"],
       [{ cwd: besideSingle, server: B }, "refused"],
       [{ cwd: besideSingle }, "A"],
       [{ dataDir: join(besideSingle, "zoon-data") }, "refused"],
+      [{ dataDir: copy, env: { ZOON_SERVER: addresses.single } }, "refused"],
+      [{ dataDir: copy, server: addresses.single }, "single"],
     ];
     for (const [way, outcome] of expected) expect([way, await undelete(way)]).toEqual([way, outcome]);
   });

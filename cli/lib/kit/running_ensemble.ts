@@ -19,6 +19,7 @@ export interface FoundEnsemble {
   readonly dataDir: string;
   /** `host:port,host:port…`; empty if this user may not read them. */
   readonly servers: string;
+  readonly ports: readonly number[];
   readonly isRunning: boolean;
   /** Why the ensemble cannot be used, if it does not count as running. */
   readonly problem: string;
@@ -31,9 +32,10 @@ export async function readEnsemble(dataDir: string): Promise<FoundEnsemble | und
   const ports = readClientPorts(dataDir);
   if (ports === undefined) return undefined;
   const isOwn = ({ host, port }: ServerAddress) =>
-    [nodeHost, "localhost"].includes(host.toLowerCase()) && ports.includes(port);
+    [nodeHost, "localhost", "0.0.0.0"].includes(host.toLowerCase()) && ports.includes(port);
   return {
     dataDir,
+    ports,
     servers: ports.map((port) => `${nodeHost}:${port}`).join(","),
     isRunning: ports.length > 0 && await isLauncherRunning(dataDir),
     problem: `the ensemble in ${dataDir} ${ports.length > 0 ? "is not running" : "belongs to another user"}`,

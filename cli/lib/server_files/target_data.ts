@@ -74,12 +74,10 @@ async function chooseServers(dataDir: string, server: string | undefined): Promi
   const keepsVariable = variable !== undefined && await isServedFrom(variable, dataDir) === true;
   const target = await chooseTarget({ server: server ?? (keepsVariable ? variable : listed) });
   const { servers } = target;
-  const isServed = await isServedFrom(servers, dataDir);
-  if (isServed === false && server === undefined) {
-    throw wrongUsage(`${servers} is not the server of ${dataDir}: name that server with -s`);
-  }
-  if (isServed === false || await target.findEnsemble() !== undefined) {
-    writeErr(`zoon: warning: ${servers} is not the server of ${dataDir}\n`);
+  if (await isServedFrom(servers, dataDir) === false || await target.findEnsemble() !== undefined) {
+    const problem = `${servers} is not the server of ${dataDir}`;
+    if (server === undefined) throw wrongUsage(`${problem}: name the servers to write to with -s`);
+    writeErr(`zoon: warning: ${problem}\n`);
   }
   return { servers, dataDir };
 }
@@ -105,28 +103,26 @@ async function findSingleServer(servers: string): Promise<string> {
 
 /**
  * Tells by the zoo.cfg, or else by the process that has the port, whether servers use some data.
- * @returns Undefined if that cannot be seen: the data may be a copy, or the address a proxy's.
+ * @returns Undefined if that cannot be seen: the servers are elsewhere, or are another user's.
  */
 async function isServedFrom(servers: string, path: string): Promise<boolean | undefined> {
   const addresses = await resolveAll(servers);
   const files = storageOf(path);
   const { configFile, storage } = files.config;
   const pid = runningServer(storage.dataDir);
-  if (configFile !== undefined) {
-    // If a standalone server is stopped, another one may have its port.
-    if (!isMember(files) && (pid ?? findDataUser({ ...files, isConfigured: false })) === undefined) {
-      return undefined;
-    }
+  const isInUse = (pid ?? findDataUser({ ...files, isConfigured: false })) !== undefined;
+  // If a standalone server is stopped, another one may have its port.
+  if (configFile !== undefined && (isInUse || isMember(files))) {
     const lists = [false, true].flatMap((isTls) => installedAddresses(configFile, isTls)?.all ?? []);
     const listed = (await Promise.all(lists.map(resolveAll))).flat();
-    const isListed = ({ host, port }: ServerAddress) =>
-      listed.some((it) => it.host === host && it.port === port);
-    return addresses.some(isListed) || undefined;
+    if (addresses.some((one) => listed.some(({ host, port }) => host === one.host && port === one.port))) {
+      return true;
+    }
   }
   const owners = addresses.flatMap(({ host, port }) =>
     host === thisMachine ? findPortOwner(port)?.pid ?? [] : []
   );
-  if (pid === undefined || owners.length === 0) return undefined;
+  if (owners.length === 0 || (isInUse && pid === undefined)) return undefined;
   // With --workers, children of the server have the port.
   return owners.some((owner) => owner === pid || Number(readProcessStat(owner)[1]) === pid);
 }

@@ -1,6 +1,8 @@
 /** What `status` and `ensemble` do in the shell. */
 import { chooseTarget, tellEnsemble } from "../../lib/kit/connect/target.ts";
 import { failure } from "../../lib/kit/errors.ts";
+import { defaultDataDir } from "../../lib/kit/local_ensemble.ts";
+import { readEnsemble } from "../../lib/kit/running_ensemble.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
 import { askState, orderNodes, showEnsemble, takeDown } from "../../lib/servers/ensemble_orders.ts";
@@ -52,6 +54,8 @@ export async function runOrder(order: Order, isJson: boolean, shell: Shell): Pro
  * @throws {CliError} The shell talks to other servers, so a test of a failover would pass without one.
  */
 async function findOwnEnsemble(server: string, named: string | undefined): Promise<string> {
+  // A stopped ensemble in this directory is the one that the user means, as for `zoon ensemble kill`.
+  if (named === undefined && (await readEnsemble(defaultDataDir))?.isRunning === false) return defaultDataDir;
   const dataDir = await (await chooseTarget({ server, dataDir: named })).findEnsemble();
   if (dataDir === undefined) {
     throw failure(

@@ -41,8 +41,6 @@ export interface TargetOptions {
 export interface Target {
   /** A connection string. */
   readonly servers: string;
-  /** True if `-s` or `ZOON_SERVER` gave the servers. */
-  readonly isNamed: boolean;
   /**
    * Looks only when it is called, since most commands need no ensemble.
    * @returns The directory of the local ensemble; undefined if none owns the servers.
@@ -57,7 +55,6 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
   if (server !== undefined) {
     return {
       servers: server,
-      isNamed: true,
       findEnsemble: () => dataDir === undefined ? findOwner(server) : checkOwner(server, dataDir),
     };
   }
@@ -65,8 +62,8 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
   if (here?.isRunning) {
     // The variable may add a chroot, or choose one server.
     const variable = namedServers();
-    const isNamed = variable !== undefined && here.owns(variable);
-    return { ...toTarget(here), isNamed, ...isNamed && { servers: variable } };
+    const servers = variable !== undefined && here.owns(variable) ? variable : here.servers;
+    return toTarget({ ...here, servers });
   }
   const problem = here === undefined ? `there is no ensemble in ${dataDir}` : here.problem;
   if (flags.dataDir !== undefined) throw failure(`${problem}: start it, or name the servers with -s`);
@@ -77,12 +74,13 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
     return toTarget(other);
   }
   const servers = (dataDir && here?.servers) || await (options.findOthers ?? findInstalledServer)();
-  if (typeof other === "object" && other.owns(servers)) {
-    throw failure(`ZOON_ENSEMBLE_DIR: ${problem}, and another ensemble has the address ${servers}`);
+  // The named ensemble may be about to start. But a server that listens already is not one of its own.
+  if (dataDir !== undefined && (here === undefined ? typeof other === "object" : await isPortUsed(here))) {
+    throw failure(`ZOON_ENSEMBLE_DIR: ${problem}, and another server has the address ${servers}`);
   }
   if (dataDir !== undefined || here !== undefined) writeErr(`zoon: ${problem}; using ${servers}\n`);
   if (other === "silent") writeErr(`zoon: warning: ${silentDefaultText}\n`);
-  return { servers, isNamed: false, findEnsemble: () => Promise.resolve(undefined) };
+  return { servers, findEnsemble: () => Promise.resolve(undefined) };
 }
 
 /**
@@ -131,7 +129,7 @@ export async function findInstalledServer(localHost = "127.0.0.1"): Promise<stri
 }
 
 function toTarget({ servers, dataDir }: FoundEnsemble): Target {
-  return { servers, isNamed: false, findEnsemble: () => Promise.resolve(dataDir) };
+  return { servers, findEnsemble: () => Promise.resolve(dataDir) };
 }
 
 /** @returns The directory of the running ensemble that has these addresses; undefined if none has. */
@@ -162,6 +160,11 @@ async function readEnsemble(dataDir: string): Promise<FoundEnsemble | undefined>
   return existsSync(dataDir)
     ? await (await import("../running_ensemble.ts")).readEnsemble(dataDir)
     : undefined;
+}
+
+async function isPortUsed({ ports }: FoundEnsemble): Promise<boolean> {
+  const { isPortFree } = await import("../../../../local_ensemble/free_port.ts");
+  return (await Promise.all(ports.map((port) => isPortFree(port)))).includes(false);
 }
 
 async function findDefaultEnsemble(): Promise<FoundEnsemble | "silent" | undefined> {

@@ -189,7 +189,9 @@ describe("commands", () => {
     const { data, config } = nodePaths(directory, 1);
     const planned = readFileSync(config, "utf8");
     for (const path of [data, config]) rmSync(path, { recursive: true });
-    expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
+    expect(await ensemble.order("start", "1")).toEqual([
+      "node 1 is started: follower. Its data directory was missing, so it began empty",
+    ]);
     expect([join(data, "myid"), config].map((path) => readFileSync(path, "utf8"))).toEqual(["1\n", planned]);
   }, 30_000);
 
