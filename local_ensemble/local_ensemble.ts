@@ -28,6 +28,8 @@ export interface LocalEnsembleOptions {
    */
   readonly dir?: string;
   readonly hasProxies?: boolean;
+  /** How long `start` and `settled` wait for the servers, in ms (default: 60,000). */
+  readonly settleMaxMs?: number;
 }
 
 const host = "127.0.0.1";
@@ -152,7 +154,10 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
    * @returns The leader.
    * @throws {Error} One of them has ended, or the time is over. The message has the ends of all logs.
    */
-  async settled(timeoutMs = 60_000, among: readonly S[] = this.running): Promise<S> {
+  async settled(
+    timeoutMs = this.#options.settleMaxMs ?? 60_000,
+    among: readonly S[] = this.running,
+  ): Promise<S> {
     const endMs = performance.now() + timeoutMs;
     for (;;) {
       const modes = await Promise.all(among.map((member) => member.mode()));

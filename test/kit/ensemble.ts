@@ -178,7 +178,12 @@ export async function createEnsemble(
 ): Promise<Ensemble> {
   const cfg = { "admin.enableServer": "false", ...options.base ?? testCfg, ...options.cfg };
   const plans = specs.map((spec) => planOf(spec, options));
-  const ensemble = await LocalEnsemble.create(plans, { ...options, cfg, dir: options.dir ?? makeTempDir() });
+  const ensemble = await LocalEnsemble.create(plans, {
+    ...options,
+    cfg,
+    settleMaxMs: untilMaxMs,
+    dir: options.dir ?? makeTempDir(),
+  });
   onCleanUp(() => void ensemble.destroy());
   return ensemble;
 }

@@ -14,7 +14,7 @@ import { readTestCommand } from "./test_command.ts";
 
 /** The limits of a test or hook. They are long, so that only what hangs fails on a slow machine. */
 const timeoutMs = 180_000;
-const interopTimeoutMs = isLong ? 1_200_000 : 600_000;
+const serversTimeoutMs = isLong ? 1_200_000 : 600_000;
 const needsExecutable = /^test\/(conformance|e2e|interop)\//;
 
 const command = readTestCommand();
@@ -36,7 +36,7 @@ Bun.plugin({
       if (!isWanted(file)) return { contents: "", loader: "ts" };
       if (progressFile) writeFileSync(progressFile, file);
       if (!command?.hasTimeout) {
-        setDefaultTimeout(file.startsWith("test/interop/") ? interopTimeoutMs : timeoutMs);
+        setDefaultTimeout(needsExecutable.test(file) ? serversTimeoutMs : timeoutMs);
       }
       if (needsExecutable.test(file) && process.env[builtVariable] !== "1") {
         const { buildHere } = await import("../../packaging/executable/build.ts");

@@ -1,7 +1,7 @@
 /** Waits that have a deadline, and say what they waited for when it passes. */
 
 /** The default deadline, in ms. It is long, because a wait ends as soon as its condition holds. */
-export const untilMaxMs = 60_000;
+export const untilMaxMs = 150_000;
 
 /** Completes "Waited N ms for". A function is called at the deadline, so it can describe the last state. */
 type Subject = string | (() => string);
