@@ -54,6 +54,7 @@ export class CommandWithHints extends Command {
       : this.name() === "bench" && against === undefined
       ? "--against"
       : undefined;
-    return flag && `servers follow ${flag}. Use: ${line(words.toSpliced(words.indexOf(excess[0]), 0, flag))}`;
+    return flag &&
+      `name the servers after ${flag}. Use: ${line(words.toSpliced(words.indexOf(excess[0]), 0, flag))}`;
   }
 }

@@ -64,7 +64,7 @@ export function list<T>(read: (text: string) => T): (text: string) => List<T> {
 
 export function serverCount(text: string): number {
   if (/^\d*$/.test(text)) return whole(1, votersMax)(text);
-  throw new InvalidArgumentError("It is the number of servers to start. Servers that run already follow -s.");
+  throw new InvalidArgumentError("It is the number of servers to start. Name running servers with -s.");
 }
 
 /** Reads `0` or `2ms`. The servers' timers count whole milliseconds. */

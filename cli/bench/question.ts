@@ -163,7 +163,7 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   ];
   const [timed] = [...faultFlags, ...isSearch ? ["--goal without --rate"] : []];
   for (const [one, other] of [sources, [...faultFlags, ...againstFlags]]) {
-    if (other !== undefined) throw wrongUsage(`${one} and ${other} do not go together: make two runs`);
+    if (other !== undefined) throw wrongUsage(`${one} and ${other} cannot be combined: make two runs`);
   }
   if (isSearch && faultFlags.length > 0) {
     throw wrongUsage(`--goal with ${timed} needs a rate, such as --rate 1k`);
@@ -179,7 +179,7 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   }
   if ([vary?.key, ...flags.set ?? []].some((setting) => /^ *peerType *(=|$)/.test(setting ?? ""))) {
     throw wrongUsage(
-      "peerType makes no observers here. Use --servers 3 --observers 2, or a list such as 0,2",
+      "peerType does not create observers here. Use --servers 3 --observers 2, or a list such as 0,2",
     );
   }
   const forOwn = {
@@ -205,7 +205,7 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags
   const [{ operation }] = mix;
   const other = rate ? "rate" : goal ? "goal" : fault ? "fault" : killLeader && "kill-leader";
   if (isLone(operation) && other !== undefined) {
-    throw wrongUsage(`--mix ${operation} does not go with --${other}`);
+    throw wrongUsage(`--mix ${operation} cannot be combined with --${other}`);
   }
   if (isLock(operation) && (workers > 1 || load.inFlight > 1)) {
     throw wrongUsage(

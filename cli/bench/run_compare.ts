@@ -15,7 +15,9 @@ export function runCompare(
   const runs = files.map(readSavedRun);
   const differences = findDifferences(runs[0], runs[1]).join("; ");
   if (differences !== "") {
-    throw wrongUsage(`${files.join(" and ")} ran different loads: ${differences}. Measure both alike`);
+    throw wrongUsage(
+      `${files.join(" and ")} ran different loads: ${differences}. Measure both with the same load`,
+    );
   }
   const names = namePair(runs, files);
   const sides = runs.map((run, at) => ({

@@ -182,7 +182,7 @@ export class ConsoleService {
     const { target: { chroot }, findFiles, session, client } = this.#parts;
     const files = await findFiles();
     if (files !== null) return { files, chroot, mayRead: await pastRightsOf(session.use().client, client) };
-    throw new RequestError(409, "The console knows no txn logs. Name them with --log-dir.");
+    throw new RequestError(409, "The console was not given any txn logs. Name them with --log-dir.");
   }
 
   #search(query: URLSearchParams, signal: AbortSignal): Response {
@@ -224,11 +224,11 @@ export class ConsoleService {
   /** @returns What was done, in words. */
   async #control({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
     const { ensembleDir, ensemble } = this.#parts;
-    if (ensembleDir === null) throw new RequestError(409, "These servers belong to no local ensemble.");
+    if (ensembleDir === null) throw new RequestError(409, "These servers are not part of a local ensemble.");
     ensemble.watchClosely();
     ensemble.tell("You", `asked to ${action} server ${node}`, Stage.order);
     const reply = await askLauncher(ensembleDir, { command: action, nodes: [String(node)] });
-    if (reply === undefined) throw new RequestError(409, "The local ensemble does not run any more.");
+    if (reply === undefined) throw new RequestError(409, "The local ensemble is no longer running.");
     if (reply.kind === "refused") throw new RequestError(409, reply.message);
     const failed = reply.kind === "results" ? reply.results.find(({ done }) => !done) : undefined;
     if (failed !== undefined) throw new RequestError(409, failed.message);

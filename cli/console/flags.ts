@@ -41,7 +41,7 @@ export function readAccess(flags: ConsoleFlags): string | null {
     throw wrongUsage(`--log-dir ${logDir}: there is no such file or directory`);
   }
   if (login !== undefined && passwordFile !== undefined) {
-    throw wrongUsage("--login and --password-file exclude each other");
+    throw wrongUsage("--login and --password-file cannot be combined");
   }
   if (login !== undefined && (auth ?? authFile ?? jaas) !== undefined) {
     throw wrongUsage("with --login each user enters credentials: leave out --auth, --auth-file and --jaas");

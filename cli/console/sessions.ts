@@ -80,7 +80,7 @@ function missingWordsText(answers: Readonly<Record<string, readonly Answer[]>>):
   const words = Object.keys(answers).filter((word) => answers[word].some(({ text }) => isForbidden(text)));
   return words.length === 0
     ? null
-    : `Not every server tells: add ${words.join(", ")} to their 4lw.commands.whitelist.`;
+    : `Some servers do not report this: add ${words.join(", ")} to their 4lw.commands.whitelist.`;
 }
 
 async function askAll(
@@ -102,7 +102,7 @@ function missingText(answers: readonly Answer[], word: string, isUnknown: boolea
   if (answers.some(({ text }) => isForbidden(text))) {
     return `add ${word} to the servers' 4lw.commands.whitelist to see its address`;
   }
-  return isUnknown ? "it has ended, or no server tells of it" : "its client is not connected";
+  return isUnknown ? "it has ended, or no server reports it" : "its client is not connected";
 }
 
 function placeOf(answers: readonly Answer[], session: string) {

@@ -55,7 +55,7 @@ async function subtreeOf(
   const znodes = await readDeletedSubtree(withChroot(chroot, path), files, signal);
   if (znodes.every(({ acl }) => mayRead(acl))) return znodes;
   throw failure(
-    "You may not read all that was there. Somebody who may can put it back, or zoon undelete on a server's machine.",
+    "You lack permission to read some of the deleted znodes. Ask somebody who has it, or run zoon undelete on a server's machine.",
   );
 }
 

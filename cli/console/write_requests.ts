@@ -20,7 +20,7 @@ export const znodePath = z.string().max(10_000).refine((text) => {
   } catch {
     return false;
   }
-}, "is no path of a znode");
+}, "is not a znode path");
 
 const data = z.base64();
 const version = z.int().min(0);

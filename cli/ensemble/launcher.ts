@@ -302,13 +302,13 @@ function refusalOf(
     case "start":
       return isPaused
         ? `node ${id} is paused: resume lets it continue`
-        : `node ${id} runs already (${state}, process ${pid})`;
+        : `node ${id} is already running (${state}, process ${pid})`;
     case "pause":
-      return isPaused ? `node ${id} is paused already` : undefined;
+      return isPaused ? `node ${id} is already paused` : undefined;
     case "resume":
       return isPaused ? undefined : `node ${id} is not paused`;
     case "cut":
-      return isCut ? `node ${id} is cut off already` : undefined;
+      return isCut ? `node ${id} is already cut off` : undefined;
     case "heal":
       return isCut
         ? undefined
@@ -318,7 +318,7 @@ function refusalOf(
         ? undefined
         : `node ${id} has forceSync=no, so its writes do not wait for the disk: start the ensemble with --set forceSync=yes`;
     case "fast":
-      return isSlow ? undefined : `node ${id} has no slow disk`;
+      return isSlow ? undefined : `node ${id} does not have a slow disk`;
     default:
       return undefined;
   }

@@ -25,7 +25,7 @@ export function nextSteps(
     `  ${zoon} shell${server} get /hello`,
     "",
     // Fewer servers could not elect another leader.
-    ...(voters < 3 ? ["and see how it is:", "", `  ${zoon} status${server}`] : [
+    ...(voters < 3 ? ["and check the servers:", "", `  ${zoon} status${server}`] : [
       "then kill the leader, see who leads instead, and bring it back:",
       "",
       `  ${zoon} ensemble kill ${leader}${flag}`,

@@ -56,5 +56,5 @@ function valueProblem({ text, isFirst }: Use, path: string, place: string | null
   if (path === "/") return "is /, so the path names the root";
   const leavesPlace = isFirst && text.startsWith("/") && place !== null &&
     !`${path}/`.startsWith(childPath(place, ""));
-  return leavesPlace ? "begins with a slash, so the path does not begin at the place of cd" : null;
+  return leavesPlace ? "begins with a slash, so the path is not relative to the znode set by cd" : null;
 }

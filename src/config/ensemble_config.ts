@@ -44,7 +44,7 @@ export function buildEnsemble(
 
   if (voters === 2) notices.push(notice("Two servers tolerate no failure: use at least three"));
   else if (voters > 2 && voters % 2 === 0) {
-    notices.push(notice("An even number of servers tolerates no more failures than one server less"));
+    notices.push(notice("An even number of servers tolerates no more failures than one server fewer"));
   }
   if ((values.initLimit ?? 0) === 0) problems.push(missing(parts, "initLimit", "10"));
   if ((values.syncLimit ?? 0) === 0) problems.push(missing(parts, "syncLimit", "5"));
@@ -176,7 +176,7 @@ function checkServerId(parts: ConfigParts, membership: Membership): void {
     const wrong = `my id ${serverId} is not among the servers ${ids}`;
     const right = membership.version > 0
       // A list with a version was written by a reconfiguration.
-      ? `to take a removed server in again, add its server.${serverId} line here, start it, and "reconfig -add" it`
+      ? `to bring a removed server back, add its server.${serverId} line here, start it, and "reconfig -add" it`
       : `add its server.${serverId} line, or give it another id`;
     refuseList(parts, `${wrong}: ${right}`);
   } else if (values.peerType !== undefined && (values.peerType === "observer") !== own.observer) {

@@ -87,7 +87,7 @@ export function parseJaas(text: string, propertyOf: JavaProperties = () => undef
   while (!tokens.isAtEnd) {
     const { line } = tokens;
     const name = tokens.word("a section's name");
-    if (sections.has(name)) throw new LineError(line, `section ${name} is there twice`);
+    if (sections.has(name)) throw new LineError(line, `section ${name} appears twice`);
     tokens.symbol("{");
     const modules: LoginModule[] = [];
     while (!tokens.take("}")) modules.push(readModule(tokens));
@@ -103,7 +103,7 @@ function readModule(tokens: Tokens): LoginModule {
   const { line } = tokens;
   const flag = tokens.word("required, requisite, sufficient or optional");
   if (!flags.has(flag.toLowerCase())) {
-    throw new LineError(line, "expected required, requisite, sufficient or optional behind the login module");
+    throw new LineError(line, "expected required, requisite, sufficient or optional after the login module");
   }
   const options = new Map<string, string>();
   while (!tokens.take(";")) {
@@ -175,7 +175,7 @@ class Tokens {
     }
     const line = this.#line;
     if (this.#at >= this.#text.length) return { kind: "end", text: "", line };
-    if (this.#text.startsWith("/*", this.#at)) throw new LineError(line, "a comment has no end");
+    if (this.#text.startsWith("/*", this.#at)) throw new LineError(line, "a comment is not closed");
     const word = this.#text[this.#at] === '"' ? this.#string() : this.#match(wordPattern);
     if (word !== undefined) return { kind: "word", text: word, line };
     return { kind: "symbol", text: this.#text[this.#at++], line };
@@ -183,7 +183,7 @@ class Tokens {
 
   #string(): string {
     const quoted = this.#match(stringPattern);
-    if (quoted === undefined) throw new LineError(this.#line, "a string has no end on its line");
+    if (quoted === undefined) throw new LineError(this.#line, "a string is not closed on its line");
     return unescape(quoted.slice(1, -1)).replace(propertyPattern, (_all, name: string) => {
       const value = name === "/" ? "/" : this.#propertyOf(name);
       if (value !== undefined) return value;

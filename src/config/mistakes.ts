@@ -25,7 +25,7 @@ export function mistakeIn(
   { isPath, isWindows }: { isPath: boolean; isWindows: boolean | undefined },
 ): string | undefined {
   if (/\s#/.test(raw)) return "has a comment after its value: give the comment a line of its own";
-  if (/^(["']).*\1$/.test(raw)) return "must be without quotes, which would be part of the value";
+  if (/^(["']).*\1$/.test(raw)) return "must not have quotes, which would be part of the value";
   const [word] = placeholder.exec(isPath ? raw : raw.replace(dollarInName, "")) ?? [];
   if (word !== undefined) return `must have the value itself: nothing replaces ${word} in this file`;
   if (!isPath) return undefined;
@@ -36,7 +36,7 @@ export function mistakeIn(
     }`;
   }
   if (isWindows === false && /^[A-Za-z]:[\\/]/.test(value)) {
-    return "is a path of Windows, which this system is not";
+    return "is a Windows path, but this system is not Windows";
   }
   if (/(?:^|[\\/])version-2[\\/]*$/.test(value)) {
     return "must name the directory above version-2, where the server makes its own version-2";

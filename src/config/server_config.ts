@@ -52,7 +52,7 @@ export function buildServerConfig(parts: ConfigParts) {
   const ensemble = buildEnsemble(parts, membership, tickMs);
   const http = buildHttp(parts);
   if (ensemble?.tls === undefined && http.admin?.tls === undefined) {
-    const message = "This server speaks no TLS to other servers, so these keys have no effect";
+    const message = "This server does not use TLS with other servers, so these keys have no effect";
     noteUnused(parts, (key) => key.startsWith("ssl.quorum."), message);
   }
   const client = clientAddress(parts, membership, "client");

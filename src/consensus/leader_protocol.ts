@@ -378,7 +378,7 @@ export class LeaderProtocol {
     );
     if (this.#isQuorum(present)) return;
     const left = [this.#options.self, ...present].join(", ");
-    this.#stepDown(`only the servers ${left} are left, which is no quorum`);
+    this.#stepDown(`only the servers ${left} are left, which is not a quorum`);
   }
 
   /**

@@ -300,7 +300,8 @@ export class LearnerProtocol {
     if (isKind && this.#leader.data === undefined && packet.zxid < committed) {
       if (packet.type !== PacketType.trunc) return this.#leaveDiverged();
       const [from, to] = [packet.zxid, committed].map(zxidToHex);
-      const reason = `it ordered to truncate the log to 0x${from}, but the txns up to 0x${to} are committed`;
+      const reason =
+        `it ordered this server to truncate the log to 0x${from}, but the txns up to 0x${to} are committed`;
       return this.#leave(`${reason}. The files here are kept`, "refused truncation");
     }
     if (isKind && packet.type !== PacketType.diff && packet.zxid < 0) {
@@ -331,7 +332,9 @@ export class LearnerProtocol {
   #truncate(zxid: Zxid): void {
     this.#sync.truncate(zxid, this.#leader, (isCut) => {
       if (!isCut) {
-        const reason = `it ordered to truncate the log to 0x${zxidToHex(zxid)}, which is not on this disk`;
+        const reason = `it ordered this server to truncate the log to 0x${
+          zxidToHex(zxid)
+        }, which is not on this disk`;
         return this.#leave(reason, "needs snapshot");
       }
       this.#lastProposed = zxid;

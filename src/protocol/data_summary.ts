@@ -135,6 +135,6 @@ function readEntry(reader: JuteReader): HistoryEntry {
 
 function readZxid(reader: JuteReader): Zxid {
   const zxid = reader.longNumber();
-  if (zxid < 0 || !Number.isSafeInteger(zxid)) throw new JuteError(`${zxid} is no zxid`);
+  if (zxid < 0 || !Number.isSafeInteger(zxid)) throw new JuteError(`${zxid} is not a zxid`);
   return zxid;
 }

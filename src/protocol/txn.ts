@@ -137,7 +137,7 @@ function decodeParts(reader: JuteReader): TxnBody[] {
   const txns: TxnBody[] = [];
   for (let index = 0; index < count; index++) {
     const subType = reader.int();
-    if (subType === OpCode.multi) throw new UnknownTxnError("a multi txn lies inside another");
+    if (subType === OpCode.multi) throw new UnknownTxnError("a multi txn is nested in another");
     const length = reader.fieldLength();
     const end = reader.position + Math.max(length, 0);
     const outerEnd = reader.end;

@@ -66,7 +66,7 @@ export function parseMemberLines<Line extends MemberLine>(
       for (const member of splitDroppingEnd(value, ":")) {
         const id = parseId(member);
         if (id === undefined) {
-          problems.push({ line, rule: "must be server ids between colons, such as 1:2:3" });
+          problems.push({ line, rule: "must be server ids separated by colons, such as 1:2:3" });
         } else if (groups.has(id)) problems.push({ line, rule: `puts server ${id} into a second group` });
         else groups.set(id, number);
       }

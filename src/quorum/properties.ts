@@ -121,7 +121,7 @@ function unescape(text: string, line: number): string {
     (_all, digits: string | undefined, letter: string) => {
       if (digits !== undefined) return String.fromCharCode(parseInt(digits, 16));
       if (letter !== "u") return controlEscapes[letter] ?? letter;
-      const rule = "\\u must be followed by four hexadecimal digits; write a backslash that is meant as \\\\";
+      const rule = "\\u must be followed by four hexadecimal digits; write a literal backslash as \\\\";
       throw new LineError(line, rule);
     },
   );

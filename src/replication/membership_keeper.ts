@@ -80,7 +80,8 @@ export class MembershipKeeper {
     if (this.isChangeable && this.listensOnAllAddresses) {
       logger.warn("This server lists itself by an address that no other server can connect to", {
         line: `server.${self}=${serverText(this.#ownLast!)}`,
-        effect: "with reconfigEnabled=true a leader tells its own list to all, so they may not find it again",
+        effect:
+          "with reconfigEnabled=true a leader sends its own list to all servers, so they may not find it again",
         remedy:
           "write this machine's name or address, and quorumListenOnAllIPs=true to listen on all of them",
       });
@@ -281,7 +282,7 @@ export class MembershipKeeper {
     );
     this.#committed = this.#lastSeen = { ...this.#committed, servers };
     this.#ownLast = this.own;
-    this.#logger.info("Another server knows an address of this one, which is told to all from now on", {
+    this.#logger.info("Another server knows an address of this server, which is advertised from now on", {
       address: reported.addresses[0].host,
       from,
     });

@@ -42,7 +42,7 @@ export async function readUploaded(
     return decide(tree, { kind: "restore", seen: [findOldData(disk, dirs)], wallMs });
   } catch (error) {
     if (error instanceof BadSnapshotError) {
-      throw new RestoreError(`the body is no whole snapshot: ${error.message}`);
+      throw new RestoreError(`the body is not a complete snapshot: ${error.message}`);
     }
     if (error instanceof RecoveryError) throw new RestoreError(error.message);
     if (error instanceof DiskError) throw new RestoreError(`cannot use ${error.path}: ${error.reason}`);

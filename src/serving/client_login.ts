@@ -49,7 +49,7 @@ export class ClientLogin {
       const credential = reader.buffer() ?? new Uint8Array(0);
       const provider = access.provider(scheme ?? "");
       if (provider instanceof EnsembleAuth && !provider.accepts(credential)) {
-        this.#connection.onLoginRefused("it means another ensemble (ensembleAuthName)");
+        this.#connection.onLoginRefused("it names another ensemble (ensembleAuthName)");
         // An answer would end the session. Without one the client tries its next server.
         socket.destroy();
         return ErrorCode.authFailed;

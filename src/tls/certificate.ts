@@ -19,7 +19,7 @@ export function fieldsOf(certificate: Uint8Array): Fields {
   // The version comes first, and is missing in version 1.
   const first = fields[0]?.tag === 0xa0 ? 1 : 0;
   const [serial, , issuer, , subject] = fields.slice(first);
-  if (issuer === undefined || subject === undefined) throw new DerError("the bytes are no certificate");
+  if (issuer === undefined || subject === undefined) throw new DerError("the bytes are not a certificate");
   return { serial, issuer, subject };
 }
 

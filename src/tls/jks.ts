@@ -89,7 +89,7 @@ function decryptKey(info: Uint8Array, secret: Uint8Array, functions: StoreCrypto
     key[at] ^= block[at % digestBytes];
   }
   if (!isSameBytes(functions.hash("sha1", secret, key), octets.subarray(end))) {
-    throw new StoreError("the key has another password than the file, which is not supported");
+    throw new StoreError("the key has a different password from the file, which is not supported");
   }
   return key;
 }

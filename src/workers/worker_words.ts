@@ -95,7 +95,9 @@ export class WorkerWords {
     const number = reader.int();
     const name = reader.string();
     const word = fourLetterWords.find((one) => one === name);
-    if (word === undefined) return worker.link.close(`it asks for "${name}", which is no four-letter word`);
+    if (word === undefined) {
+      return worker.link.close(`it asks for "${name}", which is not a four-letter word`);
+    }
     this.answerWord(
       word,
       reader.buffer()?.slice() ?? new Uint8Array(0),

@@ -155,7 +155,7 @@ test("what cannot be saved or restored is refused, and nothing changes", async (
     `… is no data in ${never}/version-2`,
     `… directory ${never} does not exist`,
     "… is cut short",
-    "… is no backup",
+    "… is not a backup",
     "… has data already",
     // Only Linux shows the open files of a process. Elsewhere the lock of the directory refuses.
     process.platform === "linux"

@@ -146,7 +146,7 @@ describe("zoon bench", () => {
       const { pid } = run.child;
       process.kill(parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")), "SIGKILL");
       expect((await run.ended).code).toBe(1);
-      expect(run.err).toContain("a worker ended before its time");
+      expect(run.err).toContain("a worker exited unexpectedly");
       expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
     },
   );

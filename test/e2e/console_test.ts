@@ -338,7 +338,7 @@ describe("over HTTP", () => {
     expect(await names("eve:secret", "/vault")).toEqual([]);
     expect(await names("eve:secret", "/")).not.toContain("/vault/of-ann");
     expect((await ask("eve:secret", "undelete?path=/vault/of-ann")).problem).toStartWith(
-      "You may not read all",
+      "You lack permission to read",
     );
     await eve.delete("/vault");
     expect(await versions("ann:secret")).toEqual(["delete -", "create -", "delete -", "create old password"]);
@@ -492,7 +492,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.press("Escape");
     await browser.until(`document.activeElement.matches(".tree")`);
     await browser.press("?");
-    await browser.untilText("go to the next name that starts so");
+    await browser.untilText("go to the next name that starts with these letters");
     expect(browser.errors).toEqual([]);
     await page.run.stop();
   });
@@ -589,7 +589,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.until(`document.querySelector("article pre")?.innerText === "new"`);
     expect((await latest("/setting")).text).toBe("new");
     await browser.click("Delete");
-    await browser.untilText("Nothing is below.");
+    await browser.untilText("It has no children.");
     await browser.evaluate(`document.querySelector("form.change").requestSubmit()`);
     await browser.until(`location.hash === "#/"`);
     expect(await isThere("/setting")).toBe(false);

@@ -146,7 +146,7 @@ describe("three servers", () => {
   test("get a slow disk and their normal one back, and delete an empty container", async () => {
     const ensemble = await launch();
     expect((await ensemble.order("slow", "1", "--delay", "5ms")).out).toContain("each fsync takes 5 ms more");
-    expect((await ensemble.order("status")).out).toMatch(/^ +1 .* slow disk: 5 ms an fsync$/m);
+    expect((await ensemble.order("status")).out).toMatch(/^ +1 .* slow disk: 5 ms per fsync$/m);
     expect([(await ensemble.order("fast", "1")).code, (await ensemble.order("fast", "1")).code]).toEqual([
       0,
       1,

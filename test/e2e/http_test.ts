@@ -91,7 +91,7 @@ test("the super user can save and restore all data", async () => {
   const cut = await fetch(`${commands}/restore`, { method: "POST", headers, body: snapshot.slice(0, 300) });
   expect([cut.status, (await cut.json() as { error: string }).error]).toEqual([
     500,
-    "the body is no whole snapshot: it ends too early",
+    "the body is not a complete snapshot: it ends too early",
   ]);
   expect((await before.getData("/kept")).text).toBe("changed");
 

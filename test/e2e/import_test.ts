@@ -89,7 +89,7 @@ test("a change is reviewed, checked for drift, and applied in one transaction", 
       /^plan [0-9a-f]{12}$/m.exec(checked.out),
       "1 to create, 1 to replace data, 1 to delete, 3 to write with the same data; nothing was written\n",
     ].join("\n"),
-    err: expect.stringContaining("Hidden files were passed over: .git\n"),
+    err: expect.stringContaining("Hidden files were skipped: .git\n"),
   });
   const { out } = await run("import -f --delete --if-different /configs/books DIR/books", ["--json"]);
   expect(JSON.parse(out)).toMatchObject({ path: "/configs/books", created: 1, replaced: 1, deleted: 1 });

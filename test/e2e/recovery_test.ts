@@ -130,7 +130,7 @@ test("a repair that nobody needed gives way to the whole servers", async () => {
     "backup repair",
   );
   expect((await zoon("backup", "repair", zooCfg(1))).out).toMatch(
-    /Other members of the ensemble run.*just start this server/,
+    /Other members of the ensemble are running.*just start this server/,
   );
   expect(await zoon("backup", "repair", data)).toMatchObject({
     code: 0,

@@ -107,7 +107,7 @@ portUnification=true\nssl.quorum.keyStore.location=${store}\nssl.quorum.trustSto
   };
   await follow(understandTls, {
     edit: (text, id) => understandTls(text, id).replace("portUnification=true\n", ""),
-    told: /but the election port \S+ speaks no TLS: it needs portUnification=true/,
+    told: /but the election port \S+ does not speak TLS: it needs portUnification=true/,
   });
   await follow((text) => `${text}sslQuorum=true\n`, {
     edit: (text) => text,

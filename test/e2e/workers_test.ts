@@ -111,7 +111,7 @@ describe.skipIf(process.platform !== "linux")("a server of three processes", () 
     );
     replaced = true;
     await Promise.all(loads);
-    expect(server.err).toContain("A worker has ended and is started again worker=");
+    expect(server.err).toContain("A worker has exited and is being restarted worker=");
     for (const [index, session] of sessions.entries()) {
       await session.vanish();
       const again = await moved(session, 0n)(server);

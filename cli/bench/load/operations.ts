@@ -70,7 +70,7 @@ export function parseMix(text: string): readonly MixPart[] | string {
   for (const part of text.split(",")) {
     const [name, weightText = "1"] = part.trim().split("=", 2);
     const operation = operationNames.find((each) => each === name);
-    if (operation === undefined) return `"${name}" is none of ${operationNames.join(", ")}.`;
+    if (operation === undefined) return `"${name}" is not one of ${operationNames.join(", ")}.`;
     const weight = /^\d{1,9}(\.\d{1,6})?$/.test(weightText) ? Number(weightText) : -1;
     if (weight < 0) return `The weight of ${operation} is "${weightText}", and must be a number.`;
     if (weights.has(operation)) return `${operation} is named twice.`;

@@ -70,7 +70,7 @@ export class RemoteLoad implements Worker {
       if ("tick" in message) onTick(message.tick);
       else this.onCue(message.cue);
     }
-    throw new Error("a worker ended before its time");
+    throw new Error("a worker exited unexpectedly");
   }
 }
 

@@ -21,7 +21,7 @@ const charts: readonly (readonly [keyof Figures, name: string, unit: string])[] 
   ["requestsPerSecond", "Requests", "a second"],
   ["latencyMs", "Latency", "ms, mean"],
   ["behind", "Behind the leader", "txns"],
-  ["fsyncMs", "Disk", "ms for an fsync"],
+  ["fsyncMs", "Disk", "ms per fsync"],
   ["connections", "Connections", ""],
   ["sessions", "Sessions", "of the ensemble"],
 ];

@@ -77,7 +77,7 @@ export function quorumText(ensemble: EnsembleView): string {
       : `${rule} that reach each other. There is none, so nobody is served.`;
   }
   const loss = spare === 0
-    ? "no further one may fail"
+    ? "no more may fail"
     : spare === 1
     ? "one more may fail"
     : `${spare} more may fail`;

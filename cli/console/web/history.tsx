@@ -57,7 +57,7 @@ export function History({ path, isOpen = false, onPutBack }: {
       </div>
       {problem !== null && <p class="problem" role="alert">{problem}</p>}
       {reply !== null && (reply.note !== null || changes.length === 0) && (
-        <p class="quiet">{reply.note ?? "The logs of this server have no change of it."}</p>
+        <p class="quiet">{reply.note ?? "The logs of this server show no change to this znode."}</p>
       )}
       {changes.length > 0 && (
         <ol class="plain versions">

@@ -4,7 +4,7 @@ const keys: readonly (readonly [keys: string, does: string])[] = [
   ["↑ ↓ Page Up, Home, …", "select another znode"],
   ["→ ←", "open and close it, or go to its parent"],
   ["Enter", "open or close it"],
-  ["a letter, or more", "go to the next name that starts so"],
+  ["a letter, or more", "go to the next name that starts with these letters"],
   ["Space", "mark it, if the page may write"],
   ["/", "go to the search field"],
   ["Ctrl+Enter", "in a form: show what will happen, then do it"],

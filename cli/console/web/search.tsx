@@ -62,7 +62,7 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
         } else if (line.kind === "progress") {
           setStatus(`Searching … ${amount(line.znodes)} znodes so far`);
         } else {
-          const unread = line.unread > 0 ? ` ${amount(line.unread)} may not be read.` : "";
+          const unread = line.unread > 0 ? ` ${amount(line.unread)} could not be read.` : "";
           const end = line.limit === null ? "" : ` Not everything was searched: ${line.limit}.`;
           setStatus(`${amount(all.length)} found in ${amount(line.znodes)} znodes.${end}${unread}`);
         }

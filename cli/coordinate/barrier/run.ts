@@ -73,5 +73,5 @@ async function passTogether(
 }
 
 function timeoutText({ count }: BarrierFlags): string {
-  return count === undefined ? "the barrier was not removed" : `fewer than ${count} programs came`;
+  return count === undefined ? "the barrier was not removed" : `fewer than ${count} programs arrived`;
 }

@@ -86,7 +86,7 @@ async function copyBody(server: string, response: Response, file: NewFile): Prom
   } catch (error) {
     if (error instanceof DiskError) throw error;
     const reason = error instanceof BadSnapshotError ? error.message : "the connection ended";
-    throw failure(`${server} sent no whole snapshot: ${reason}`);
+    throw failure(`${server} did not send a complete snapshot: ${reason}`);
   } finally {
     progressLine.clear();
   }

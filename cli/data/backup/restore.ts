@@ -82,7 +82,7 @@ export async function refuseRunning(targets: readonly ServerStorage[], remedy: s
   refuseUsed(targets);
   const running = new Set((await Promise.all(targets.map(({ config }) => runningMembers(config)))).flat());
   if (running.size === 0) return;
-  throw failure(`Other members of the ensemble run: ${[...running].join(", ")}. ${remedy}`);
+  throw failure(`Other members of the ensemble are running: ${[...running].join(", ")}. ${remedy}`);
 }
 
 interface Restored {

@@ -123,7 +123,9 @@ export async function loadSide(
   if (isConnectionString(text)) return await readEnsemble(text, path, flags, withLogins);
   if (text.includes("/")) throw wrongUsage(`${text} does not exist`);
   if (!await isMoment(text)) {
-    throw wrongUsage(`"${text}" is no file or directory here, no host:port, and no time such as "2h ago"`);
+    throw wrongUsage(
+      `"${text}" is not an existing file or directory, a host:port, or a time such as "2h ago"`,
+    );
   }
   const { dataDir } = isEnsemble(other) ? await chooseTargetData({ ...flags, server: other }) : flags;
   return { tree: await loadMoment(dataDir, text) };

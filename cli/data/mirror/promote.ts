@@ -28,7 +28,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     throw wrongUsage("with --promote name only the directory of the copy");
   }
   if (readSource(directory) === undefined) {
-    throw wrongUsage(`${directory} has no copy that zoon mirror has made`);
+    throw wrongUsage(`${directory} does not hold a copy made by zoon mirror`);
   }
   const zooCfg = join(resolve(directory), "zoo.cfg");
   if (existsSync(zooCfg)) {
@@ -49,7 +49,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     );
   }
   if (tree.lastProcessedZxid === 0) {
-    throw failure(`The copy in ${directory} is not complete yet: let zoon mirror go on`);
+    throw failure(`The copy in ${directory} is not complete yet: keep zoon mirror running`);
   }
   const copied = `0x${zxidToHex(tree.lastProcessedZxid)}`;
   const target = { ...storage, old: findOldData(nodeDisk, storage.dirs) };

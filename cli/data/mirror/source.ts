@@ -22,7 +22,7 @@ export async function membersOf(client: ZooKeeper): Promise<Membership | undefin
   }
   if (text === "") {
     throw failure(
-      `${client.server} is a standalone server, which sends its data to no other. Copy it once instead: ` +
+      `${client.server} is a standalone server, which does not replicate its data. Copy it once instead: ` +
         "zoon backup save DIR FILE, with the server's data directory",
     );
   }

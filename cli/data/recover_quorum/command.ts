@@ -21,7 +21,7 @@ Examples:
 export function defineRecoverQuorumCommand() {
   return new Command("recover-quorum")
     .description("Continue with one server after most are lost for good.")
-    .argument("<zoo.cfg>", "the server that is to go on; it must be stopped")
+    .argument("<zoo.cfg>", "the surviving server; it must be stopped")
     .argument("[data...]", "data directory or zoo.cfg of other servers that are left")
     .option("--lost <ids>", "these servers are lost, such as 2,3, whatever answers at their addresses")
     .option("-y, --yes", "do not ask")

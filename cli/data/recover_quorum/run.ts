@@ -78,7 +78,7 @@ function ownMember(
   { isConfigured, config: { ensemble, serverId = -1 } }: ServerStorage,
 ): { own: EnsembleMember; membership: Membership } {
   if (!isConfigured) {
-    throw wrongUsage(`${word} is no zoo.cfg: name that of the server that is to go on`);
+    throw wrongUsage(`${word} is not a zoo.cfg. Name the zoo.cfg of the surviving server`);
   }
   const membership = ensemble?.membership;
   const own = membership && serverOf(membership, serverId);
@@ -139,7 +139,9 @@ function refuseForeign([first, ...rest]: readonly Source[]): void {
   );
   if (at < 0) return;
   throw failure(
-    `The data in ${rest[at].storage.config.storage.dataDir} is of another ensemble than that in ` +
+    `The data in ${
+      rest[at].storage.config.storage.dataDir
+    } belongs to a different ensemble than the data in ` +
       `${first.storage.config.storage.dataDir}: name only one of them`,
   );
 }

@@ -28,11 +28,11 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   const to = flags.to === undefined ? undefined : checkedPath(flags.to);
   const foreign = [path, to ?? path].find(isServersOwn);
   if (foreign !== undefined) {
-    throw wrongUsage(`${foreign} belongs to the servers, and no client restores it`);
+    throw wrongUsage(`${foreign} belongs to the servers, and a client cannot restore it`);
   }
   if (isJsonFile(file)) {
     throw failure(
-      `${file} is no backup. To write an export: zoon shell import -f ${shellWord(to ?? path)} ${
+      `${file} is not a backup. To import an export: zoon shell import -f ${shellWord(to ?? path)} ${
         shellWord(file)
       }`,
     );

@@ -135,7 +135,7 @@ export class CertificateFiles {
     const added = (owner.hosts ?? []).filter((host) => !before.includes(host));
     if (found !== undefined && !renew) {
       if (added.length === 0) return found;
-      throw failure(`${path} is there, without the name ${added.join(", ")}: add --renew to replace it`);
+      throw failure(`${path} exists, but lacks the name ${added.join(", ")}: add --renew to replace it`);
     }
     const hosts = [...before, ...added];
     const { key, certificate } = await this.#signer.issue(

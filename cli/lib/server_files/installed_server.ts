@@ -42,7 +42,7 @@ export function reachInstalled(zooCfg = findInstalledZooCfg()): InstalledAddress
 export function reachNamed(zooCfg: string, server: string | undefined): InstalledAddresses {
   if (server !== undefined) throw wrongUsage(`${zooCfg} and -s both name the servers: give only one of them`);
   if (/(^|:)\d+$/.test(zooCfg)) {
-    throw wrongUsage(`${zooCfg} is no zoo.cfg. To name servers, write -s ${zooCfg}`);
+    throw wrongUsage(`${zooCfg} is not a zoo.cfg. To name servers, write -s ${zooCfg}`);
   }
   readNamedFile(zooCfg);
   const addresses = reachInstalled(zooCfg);

@@ -43,10 +43,10 @@ function guarded<T>(path: string, work: () => T): T {
     }
     if (!(error instanceof BadSnapshotError)) throw error;
     const what = error instanceof OtherFormatError
-      ? "is no backup"
+      ? "is not a backup"
       : error.isCut
       ? "is cut short"
-      : "is damaged, or no backup";
+      : "is damaged, or is not a backup";
     throw failure(`${path} ${what}: ${error.message}`);
   }
 }

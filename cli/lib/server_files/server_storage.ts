@@ -51,7 +51,7 @@ export function storageOf(word: string): ServerStorage {
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     const other = isConfigured ? otherFormatOf(zooCfg) : undefined;
-    throw wrongUsage(other === undefined ? error.message : `${zooCfg} is no zoo.cfg: ${other}`);
+    throw wrongUsage(other === undefined ? error.message : `${zooCfg} is not a zoo.cfg: ${other}`);
   }
 }
 

@@ -77,7 +77,9 @@ export function readLayout(directory: string): Layout | undefined {
   const layout = layoutSchema.safeParse(jsonIn(path));
   if (layout.success) return layout.data;
   throw failure(
-    `${path} is not as zoon writes it (${problemOf(layout.error.issues)}): choose another --data-dir`,
+    `${path} is not in the format that zoon writes (${
+      problemOf(layout.error.issues)
+    }): choose another --data-dir`,
   );
 }
 
@@ -103,7 +105,7 @@ function jsonIn(path: string): unknown {
 
 function problemOf(issues: readonly { path: readonly PropertyKey[]; message: string }[]): string {
   const [{ path, message }] = issues;
-  return path.length === 0 ? "it is no JSON object" : `${path.map(String).join(".")}: ${message}`;
+  return path.length === 0 ? "it is not a JSON object" : `${path.map(String).join(".")}: ${message}`;
 }
 
 /** Makes the directory unless it exists. @returns True if it was made. @throws {CliError} */

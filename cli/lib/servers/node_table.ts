@@ -53,7 +53,7 @@ export function nodeTable(nodes: readonly NodeView[], options: TableOptions): st
 function noteOf({ reason, isCut, fsyncDelayMs }: NodeView): Cell {
   const faults = [
     isCut && "cut off from the others",
-    fsyncDelayMs > 0 && `slow disk: ${fsyncDelayMs} ms an fsync`,
+    fsyncDelayMs > 0 && `slow disk: ${fsyncDelayMs} ms per fsync`,
   ];
   if (faults.some(Boolean)) return { text: faults.filter(Boolean).join("; "), style: "yellow" };
   return reason === null ? "" : { text: showText(reason), style: "red" };

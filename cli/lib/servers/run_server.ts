@@ -128,7 +128,7 @@ async function warnOfLoopbackName({ ensemble, serverId }: ServerConfig, logger: 
     if (address === undefined || !isLoopback(address)) continue;
     const others = await Promise.all(listHosts(false).map((other) => systemNames.current(other)));
     if (others.every((addresses) => addresses.length === 0 || addresses.some(isLoopback))) return;
-    logger.warn("Other servers cannot connect: this server's name means a loopback address here", {
+    logger.warn("Other servers cannot connect: this server's name resolves to a loopback address here", {
       host,
       address,
       remedy: "remove the name from that line of /etc/hosts, or set quorumListenOnAllIPs=true; then restart",

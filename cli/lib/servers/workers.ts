@@ -37,7 +37,7 @@ export function readWorkers(
   }
   if (config.ensemble?.localSessions === true) {
     throw wrongUsage(
-      `--workers ${workers} does not go with localSessionsEnabled=true: a session that one process alone knows ends when its client connects again and meets another`,
+      `--workers ${workers} cannot be combined with localSessionsEnabled=true: only one process knows a local session, so the session ends if its client reconnects to another`,
     );
   }
   if (config.tls?.port?.port === 0) {

@@ -88,7 +88,7 @@ function describeState(error: ApplyError, context: ApplyContext): string {
       `A part was written, up to ${showPath(last.path)}: ${summarizeSteps(writes, "done")}`,
     );
   }
-  if (isMultiUnanswered) sentences.push("The last transaction may have been written or not");
+  if (isMultiUnanswered) sentences.push("The last transaction may or may not have been written");
   sentences.push(context.remedy);
   if (hasLeftAcls) {
     const who = plan.parents.hasOwnLogin

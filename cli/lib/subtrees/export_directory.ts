@@ -280,7 +280,7 @@ async function writeFiles(staging: string, plan: DirectoryPlan, options: FileOpt
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "EEXIST") {
-        throw refuseName(root, path, "this file system takes its name for that of another");
+        throw refuseName(root, path, "this file system cannot tell its name from that of another znode");
       }
       if (code === "ENAMETOOLONG") throw refuseName(root, path, "its name or path is too long");
       throw error;

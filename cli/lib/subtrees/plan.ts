@@ -152,7 +152,7 @@ async function findUnusableAcl(changes: readonly Change[], parents: LimitedParen
     if (form !== undefined) {
       return refuseAcl(
         change,
-        `has an entry that is not ${form}. Each entry is a text of its own, without commas`,
+        `has an entry that is not ${form}. Each entry is a separate string, without commas`,
       );
     }
   }

@@ -210,7 +210,9 @@ function readSequence({ sequence, children = {} }: JsonZnode): Pick<ZnodeContent
 function readData({ data }: JsonZnode, keys: Keys): Uint8Array | null {
   if (data === undefined) return null;
   if (typeof data !== "string") return fromBase64(data.base64) ?? wrong(keys, "data", "it is not base64");
-  return data.isWellFormed() ? encoder.encode(data) : wrong(keys, "data", "it has half a character");
+  return data.isWellFormed()
+    ? encoder.encode(data)
+    : wrong(keys, "data", "it has an unpaired Unicode surrogate");
 }
 
 function readAcl({ acl: entries }: JsonZnode, keys: Keys): Pick<ZnodeContent, "acl" | "hasDefaultAcl"> {

@@ -38,7 +38,7 @@ export async function runCertificates(
   checkNames([...owners.map(({ name }) => name), ...revoke]);
   const terms = { days, renew };
   if (revoke.length > 0 && owners.length > 0) {
-    throw wrongUsage("--revoke goes without hosts and --client");
+    throw wrongUsage("--revoke cannot be combined with hosts or --client");
   }
   const files = await CertificateFiles.open(directory, terms);
   if (revoke.length > 0) {
@@ -70,7 +70,7 @@ export function serverOf(text: string): Owner {
   for (const name of names) {
     if (isIP(name) !== 0 || /^(?:\*\.)?(?!-)[a-z0-9_-]{1,63}(?:\.[a-z0-9_-]{1,63})*$/.test(name)) continue;
     throw wrongUsage(
-      `"${name}" is no host name or address: write a server as zk1.example or zk1.example,10.0.0.1, without a port`,
+      `"${name}" is not a host name or address: write a server as zk1.example or zk1.example,10.0.0.1, without a port`,
     );
   }
   const hosts = names.map(shortAddress);

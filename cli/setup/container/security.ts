@@ -28,7 +28,7 @@ export function protectionOf(variables: Variables, loginFile: string): Protectio
   }
   for (const name of ["ALLOW_ANONYMOUS_LOGIN", "ALLOW_EMPTY_PASSWORD"]) {
     if (variables.isYes(name) === false && lines.length === 0) {
-      throw new VariableError(name, "without anonymous clients ZOO_ENABLE_AUTH=yes is needed");
+      throw new VariableError(name, "refusing anonymous clients needs ZOO_ENABLE_AUTH=yes");
     }
   }
   if (variables.isYes("ZOO_ENABLE_QUORUM_AUTH")) {

@@ -126,7 +126,7 @@ export function containerFiles(
 
   const warnings: string[] = [];
   const level = variables.first("ZOO_LOG_LEVEL", "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL")?.toUpperCase() ?? "INFO";
-  if (!Object.hasOwn(logLevels, level)) warnings.push(`${level} is no level of the log: INFO is used`);
+  if (!Object.hasOwn(logLevels, level)) warnings.push(`${level} is not a log level: INFO is used`);
   if (!listsServers && servers.length === 0 && Number(id.myId) > 1) {
     warnings.push(
       `${id.idVariable} is ${id.myId}, but no variable lists the servers: this one runs alone, with data of its own`,

@@ -107,5 +107,5 @@ function chainProblem(
     );
   if (isTrusted(own, others)) return undefined;
   const issuer = own.issuer.replaceAll("\n", ", ");
-  return `it is signed by ${issuer}, and neither ${ca} nor the file itself has the certificates that lead there`;
+  return `it is signed by ${issuer}, and neither ${ca} nor the file itself has the certificate chain to that issuer`;
 }

@@ -31,7 +31,9 @@ export function stepsOf(ensemble: RestartedServers, securePort: number, path: st
         if (finding.kind === "unreachable") return `its port ${securePort}: ${finding.problem}`;
         const plain = (await tryPortsOf(server))
           .find(({ kind, speaksTls, problem }) => kind === "election" && !speaksTls && problem === undefined);
-        return plain === undefined ? null : `${portName(plain)} speaks no TLS: it needs portUnification=true`;
+        return plain === undefined
+          ? null
+          : `${portName(plain)} does not speak TLS: it needs portUnification=true`;
       },
     },
     {

@@ -199,7 +199,7 @@ async function stop(zooCfg: string): Promise<ExitCode> {
     while (isRunning(pid) && performance.now() < dueMs) await Bun.sleep(20);
     if (isRunning(pid)) {
       writeOut("FAILED\n");
-      writeErr(`Process ${pid} still runs after ${stopMs / 1000} s\n`);
+      writeErr(`Process ${pid} is still running after ${stopMs / 1000} s\n`);
       return ExitCode.failed;
     }
   }

@@ -38,6 +38,6 @@ export const redoCommand = defineCommand({
   needsSession: false,
   check(call) {
     const text = call.text(0);
-    if (!/^\d+$/.test(text)) throw wrongUsage(`redo takes a number of the history, not ${text}`);
+    if (!/^\d+$/.test(text)) throw wrongUsage(`redo takes a line number from the history, not ${text}`);
   },
 });

@@ -64,7 +64,7 @@ export const importCommand = defineCommand({
     "Without a file it reads standard input. Without -f the path must not exist. With -f what exists keeps its ACL, " +
     "and an ACL that differs from the JSON counts as a difference. " +
     "Up to 1 MB of changes are one transaction, which writes nothing if another client changes a znode meanwhile. " +
-    "--delete spares ephemeral znodes and /zookeeper, and refuses an empty source. Hidden files are passed over. " +
+    "--delete spares ephemeral znodes and /zookeeper, and refuses an empty source. Hidden files are skipped. " +
     "From a directory, and with --no-acls, a new znode without an ACL in the source gets that of its parent.",
   examples: [
     "import /app app.json",
@@ -79,7 +79,7 @@ export const importCommand = defineCommand({
       throw wrongUsage("--delete needs -f, since only that changes what exists");
     }
     if (flags.acls && !flags.force) throw wrongUsage("--acls needs -f, since only that changes what exists");
-    if (flags.acls && flags["no-acls"]) throw wrongUsage("--acls and --no-acls exclude each other");
+    if (flags.acls && flags["no-acls"]) throw wrongUsage("--acls and --no-acls cannot be combined");
     for (const flag of ["exit-code", "show-data"] as const) {
       if (flags[flag] && !flags["dry-run"]) throw wrongUsage(`--${flag} needs --dry-run`);
     }
@@ -136,7 +136,7 @@ async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
     signal: shell.signal,
     onProgress,
   });
-  if (hidden.length > 0) shell.warn(`Hidden files were passed over: ${listSome(hidden)}`);
+  if (hidden.length > 0) shell.warn(`Hidden files were skipped: ${listSome(hidden)}`);
   return { znodes, isDirectory: true };
 }
 

@@ -11,7 +11,7 @@ export const cdCommand = defineCommand({
   about: "Set the znode at which relative paths begin",
   operands: [{ name: "path", kind: "place", optional: true, check: (word) => resolvePath(word, "/") }],
   details:
-    "Without a path it goes to /, and with - back to the place before. In a script, paths are absolute until the first cd.",
+    "Without a path it goes to /, and with - back to the previous znode. In a script, paths are absolute until the first cd.",
   examples: ["cd /app", "cd ..", "cd -"],
   dryRun: (call, shell) => goTo(targetOf(call, shell), shell),
   async run(call, shell) {
@@ -28,7 +28,7 @@ function targetOf({ operands: [word] }: Call, { place, formerPlace }: Shell): st
     : word.bare === "-" && word.text === "-"
     ? formerPlace
     : resolvePath(word, place ?? "/");
-  if (path === null) throw wrongUsage("There is no place before this one");
+  if (path === null) throw wrongUsage("There is no previous znode to go back to");
   return path;
 }
 

@@ -110,7 +110,7 @@ export const sleepCommand = defineCommand({
   usage: "time",
   about: "Do nothing for a time, and keep the session",
   operands: [{ name: "time", kind: [], check: waitMs }],
-  details: "A time is such as 500ms, 5s or 2m. A number alone means seconds.",
+  details: "Write a time like 500ms, 5s or 2m. A number alone means seconds.",
   examples: ["sleep 5s"],
   needsSession: false,
   dryRun: (_call, shell) => shell.willWait(),

@@ -58,7 +58,9 @@ export const ensembleCommand = defineCommand({
   check(call) {
     const action = call.text(0);
     if (!actions.includes(action)) {
-      throw wrongUsage(`ensemble has no ${JSON.stringify(action)}; it has ${actions.join(", ")}`);
+      throw wrongUsage(
+        `ensemble has no action ${JSON.stringify(action)}; its actions are ${actions.join(", ")}`,
+      );
     }
     const takesIds = Object.hasOwn(nodeActions, action);
     if (takesIds !== call.operands.length > 1 && !Object.hasOwn(undoneStates, action)) {

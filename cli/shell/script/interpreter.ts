@@ -261,7 +261,7 @@ export class Interpreter implements LineRunner {
     }
     this.#transaction?.spoil(line);
     if (this.isInTransaction && shell.isPrompt) {
-      shell.warn("This transaction can write nothing now; rollback ends it");
+      shell.warn("This transaction can no longer write anything; rollback ends it");
     }
     if ("call" in statement ? statement.call.json : shell.host.json) {
       const hasLine = isStep || shell.host.source === "file" || shell.isPipeline;
@@ -292,5 +292,5 @@ function entryOf(kept: Kept, { command, words }: Statement) {
 }
 
 function failedAt({ number }: Line): { readonly problem: string } {
-  return { problem: `line ${number}, which was to set it, failed` };
+  return { problem: `line ${number}, which should have set it, failed` };
 }

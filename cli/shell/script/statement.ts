@@ -104,13 +104,13 @@ function checkTransaction({ name, inTransaction }: ShellCommand, call: Call, isO
     if (name === "commit" || name === "rollback") throw wrongUsage(`${name} needs a begin before it`);
   } else if (inTransaction === undefined) {
     throw wrongUsage(
-      `${name} cannot stand between begin and commit; only create, set, delete, check and import can`,
+      `${name} cannot be used between begin and commit; only create, set, delete, check and import can`,
     );
   } else if (inTransaction !== "runs") {
     const flag = inTransaction.without?.find((each) => call.flags[each] === true);
     if (flag !== undefined) {
       throw wrongUsage(
-        `${name} --${flag} takes several requests, so it cannot stand between begin and commit`,
+        `${name} --${flag} takes several requests, so it cannot be used between begin and commit`,
       );
     }
   }

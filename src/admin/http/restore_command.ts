@@ -22,7 +22,7 @@ export interface RestoreOutcome extends FileOutcome {
 }
 
 const notPossible =
-  "only a standalone server without workers takes this. Restore into the running ensemble with zoon restore FILE --path /, " +
+  "only a standalone server without workers accepts this command. Restore into the running ensemble with zoon restore FILE --path /, " +
   "or stop all servers and use zoon backup restore";
 
 /**

@@ -57,7 +57,7 @@ export class PeerNames {
     const shown = new X509Certificate(certificate);
     if (isFor(shown, address) || isFor(shown, host)) return undefined;
     const expected = host === address ? host : `${host} or ${address}`;
-    return `it shows a certificate for ${
+    return `it presents a certificate for ${
       namesIn(shown)
     }, expected ${expected} (ssl.quorum.hostnameVerification)`;
   }

@@ -136,7 +136,7 @@ export class TlsGate {
           refuse(
             peers === undefined
               ? "the connection ended in the handshake"
-              : "the other server ended the handshake: its log tells why",
+              : "the other server ended the handshake: its log says why",
           )),
         socket: {
           ...socketHandlers,

@@ -82,7 +82,7 @@ export class WorkerProcesses {
         resolve();
         if (this.#stopped) return;
         if (performance.now() - startedMs >= steadyMs) place.waitMs = firstWaitMs;
-        logger.error("A worker has ended and is started again", {
+        logger.error("A worker has exited and is being restarted", {
           worker: index,
           reason,
           waitMs: place.waitMs,

@@ -77,7 +77,7 @@ export class DigestServer {
   judge(response: Uint8Array): DigestOutcome {
     if (response.length > tokenBytesMax) return refused(`a token of ${response.length} bytes`);
     const fields = parseFields(new TextDecoder().decode(response));
-    if (fields === undefined) return refused("a token that is no DIGEST-MD5 answer");
+    if (fields === undefined) return refused("a token that is not a DIGEST-MD5 response");
     const user = fields.get("username");
     const { name, service } = this.#realm;
     const uri = `${service}/${name}`;

@@ -328,7 +328,7 @@ export class ElectionPort {
     if (this.#world.clock.monotonicMs() - peer.linkedAtMs >= timeouts.electionPort.refusedMs) {
       peer.onGoodLink();
     } else if (peer.earlyCloses === earlyClosesMax) {
-      this.#world.log.warn("A server ends every election connection at once: its log tells why", {
+      this.#world.log.warn("A server ends every election connection at once: its log says why", {
         server: peer.sid,
         check: "sslQuorum, portUnification, this server's certificate, quorum.auth.*",
       });

@@ -109,7 +109,7 @@ export class LearnerRequests {
     }, asker);
     if (waits) return;
     if (!isMember) this.#limits.onAnswered();
-    link.close("too many sessions wait to be looked up while no quorum is heard");
+    link.close("too many sessions wait to be looked up while the quorum is not confirmed");
   }
 
   /** A quorum still followed when this round of `Learners.confirm` began. */

@@ -76,7 +76,7 @@ export class Waiting {
       const old = database.replacedDirectories();
       const remove = old.length === 0
         ? ""
-        : `. Old data that a leader's has replaced is in ${old.map(quoted).join(" ")}`;
+        : `. Old data, replaced by a leader's data, is in ${old.map(quoted).join(" ")}`;
       return {
         ...common,
         cause: "full disk",
@@ -104,7 +104,7 @@ export class Waiting {
     return {
       cause,
       reason:
-        `the leader, ${server}, orders it to cut off committed txns. Apache does that if its txn log has a gap`,
+        `the leader, ${server}, orders it to truncate committed txns. Apache does that if its txn log has a gap`,
       next:
         `stop ${server}, and start it again with the JVM flag ${snapshotOnlyFlag}. If this server still does not ` +
         `join, the others have another history: ${moveAway}`,

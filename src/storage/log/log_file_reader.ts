@@ -146,7 +146,7 @@ export class LogFileReader {
     return new CorruptLogError(
       `The first four bytes are 0x${(magic >>> 0).toString(16).padStart(8, "0")} and not those of a txn log`,
       { file: this.path, offset: 0 },
-      other ?? `if it never was a log of ZooKeeper's, move it out of this directory`,
+      other ?? `if it never was a ZooKeeper txn log, move it out of this directory`,
     );
   }
 

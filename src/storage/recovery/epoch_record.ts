@@ -203,7 +203,7 @@ export class EpochRecord {
     if (lastZxid <= this.#loggedZxid || this.#logEnd === "moving" || this.acceptedState === "lost") return;
     const error = yield* trying(this.#writeLogEnd(lastZxid));
     if (error === null) return;
-    this.#parts.logger.warn("The end of the txn log could not be noted", { error: error.message });
+    this.#parts.logger.warn("The end of the txn log could not be recorded", { error: error.message });
   }
 
   *#writeLogEnd(lastZxid: Zxid): DiskWork {

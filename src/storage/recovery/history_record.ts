@@ -120,7 +120,7 @@ export class HistoryRecord {
       );
     } else if (small.histories[1].content === "damaged") {
       // Only the copy counts. `.zoon.epochs` has no fsync, so a power cut may tear it.
-      logger.warn("A file of the history is written again", { reason: problem });
+      logger.warn("A history file is rewritten", { reason: problem });
     }
     // Without a copy, the next start could not tell Apache's data from data that has lost its history.
     if (state === "whole" && (!isCopied || problem !== null)) this.#files = "outdated";
@@ -142,7 +142,7 @@ export class HistoryRecord {
     this.#highestZxidSeen = zxid;
     this.#queue.add(
       writingZxidSeen(this.#parts.dirs, zxid),
-      (error) => this.#warn(error, "That the ensemble has data could not be noted"),
+      (error) => this.#warn(error, "Could not record that the ensemble has data"),
     );
   }
 

@@ -44,7 +44,7 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
     .filter((path) => !takeUpFixedLog(options, path));
   if (ignored.length > 0) {
     options.logger.warn(
-      "Copies of txn logs or snapshots lie in the data directory. They are ignored here, but Apache ZooKeeper would read them and bring back old data: move them elsewhere",
+      "Copies of txn logs or snapshots are in the data directory. They are ignored here, but Apache ZooKeeper would read them and bring back old data: move them elsewhere",
       { files: ignored.slice(0, 5).join(" "), count: ignored.length },
     );
   }

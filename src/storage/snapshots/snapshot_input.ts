@@ -92,7 +92,7 @@ export class SnapshotInput extends FileWindow {
     };
     const isString = digest.version < digestVersion;
     const length = view.getInt32(at + 12);
-    if (isString && (length < -1 || length > 16)) throw new BadSnapshotError("its digest is no number");
+    if (isString && (length < -1 || length > 16)) throw new BadSnapshotError("its digest is not a number");
     this.use(isString ? 16 + Math.max(length, 0) : digestPartBytes);
     this.#checkSeal();
     return isString ? null : digest;

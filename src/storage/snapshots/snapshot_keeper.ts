@@ -87,7 +87,7 @@ export class SnapshotKeeper {
       if (isWhole) logger.info("A snapshot was sent to a client of the HTTP port", fields);
       else {
         const reason = "the tree changed faster than the client read; try again over a faster link";
-        logger.warn("A snapshot was not sent to its end", { ...fields, ...begun.isTooSlow && { reason } });
+        logger.warn("A snapshot was not sent completely", { ...fields, ...begun.isTooSlow && { reason } });
       }
     }, this.#parts.budget.linkQueueBytesMax);
     return begun;

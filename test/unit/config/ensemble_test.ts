@@ -68,7 +68,7 @@ describe("the server list", () => {
       ["server.1=a b:1:2", "must have hosts without blanks, commas, brackets and backslashes"],
       ["server.1=a:1:2;b,c:3", "must have hosts without blanks, commas, brackets and backslashes"],
       ["server.1=a:1:2:leader", "must end in :participant or :observer, or in neither"],
-      ["group.1=1:x", "must be server ids between colons, such as 1:2:3"],
+      ["group.1=1:x", "must be server ids separated by colons, such as 1:2:3"],
       ["weight.1=x", "must be a whole number, the votes of the server"],
     ]
   ) {
@@ -281,7 +281,7 @@ describe("standalone or ensemble", () => {
       }).notices.map(({ message }) => message);
     expect(voters(2)).toEqual(["Two servers tolerate no failure: use at least three"]);
     expect(voters(3)).toEqual([]);
-    expect(voters(4)).toEqual(["An even number of servers tolerates no more failures than one server less"]);
+    expect(voters(4)).toEqual(["An even number of servers tolerates no more failures than one server fewer"]);
   });
 
   test("the server list wins over peerType, with a warning", () => {
@@ -352,7 +352,7 @@ describe("the dynamic file", () => {
     expect(config.ensemble?.membership.version).toBe(0x1a0000000b);
     expect(config.ensemble?.dynamicFile).toBe(name);
     expect(refusal({ cfg, files: { [name]: three }, serverId: 4 })).toBe(
-      `${name}: my id 4 is not among the servers 1, 2, 10: to take a removed server in again, ` +
+      `${name}: my id 4 is not among the servers 1, 2, 10: to bring a removed server back, ` +
         'add its server.4 line here, start it, and "reconfig -add" it',
     );
   });

@@ -30,11 +30,11 @@ describe("what Java refuses is refused, with line and reason", () => {
     ["Server { M needed; };", 1, "expected required, requisite"],
     ["# comment", 1, 'expected a section\'s name, found "#"'],
     ["Server { M required port=12; };", 1, "values with digits or signs must be in double quotes"],
-    ['Server { M required a="b\n"; };', 1, "a string has no end"],
-    ["A { M required; };\nA { M required; };", 2, "section A is there twice"],
+    ['Server { M required a="b\n"; };', 1, "a string is not closed"],
+    ["A { M required; };\nA { M required; };", 2, "section A appears twice"],
     ['A { M required a="${no.such}"; };', 1, "write the value itself"],
     ["A { };", 1, "section A has no login module"],
-    ["/* A", 1, "a comment has no end"],
+    ["/* A", 1, "a comment is not closed"],
   ])("%j", (text, line, message) => {
     try {
       parseJaas(text);

@@ -7,8 +7,8 @@ describe("a data directory that Apache would create with an odd name", () => {
   for (
     const [written, rule] of [
       ["/data   # the SSD", "has a comment after its value: give the comment a line of its own"],
-      ['"/data"', "must be without quotes, which would be part of the value"],
-      ["'/data'", "must be without quotes, which would be part of the value"],
+      ['"/data"', "must not have quotes, which would be part of the value"],
+      ["'/data'", "must not have quotes, which would be part of the value"],
       ["${ZOO_DATA_DIR}", "must have the value itself: nothing replaces ${ZOO_DATA_DIR} in this file"],
       ["$HOME/data", "must have the value itself: nothing replaces $HOME in this file"],
       ["/srv/$(hostname)", "must have the value itself: nothing replaces $(hostname) in this file"],
@@ -17,7 +17,7 @@ describe("a data directory that Apache would create with an odd name", () => {
       ["~/zk", "must have the whole path: nothing replaces ~ in this file"],
       ["D:\\zk\\data", "must be written with slashes, as a backslash is an escape in this file: D:/zk/data"],
       ["D:\\temp", "must be written with slashes, as a backslash is an escape in this file: D:/temp"],
-      ["D:/zk/data", "is a path of Windows, which this system is not"],
+      ["D:/zk/data", "is a Windows path, but this system is not Windows"],
       [
         "/data/version-2",
         "must name the directory above version-2, where the server makes its own version-2",

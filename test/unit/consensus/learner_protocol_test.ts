@@ -259,7 +259,10 @@ describe("a learner that knows of committed txns", () => {
 
 test.each(
   [
-    ["trunc", "it ordered to truncate the log to 0x400000002, but the txns up to 0x400000003 are committed"],
+    [
+      "trunc",
+      "it ordered this server to truncate the log to 0x400000002, but the txns up to 0x400000003 are committed",
+    ],
     ["diff", "its history does not contain the data here"],
   ] as const,
 )("a follower refuses a %s from Apache's leader that lacks committed txns", (kind, reason) => {

@@ -139,7 +139,7 @@ describe("two servers with TLS", () => {
       "the certificate of O=Zoon, CN=srv, signed by CN=Test CA, is not valid here",
     );
     await until("a refusal", () => own.refused.length > 0 || undefined);
-    expect(own.refused).toEqual(["the other server ended the handshake: its log tells why"]);
+    expect(own.refused).toEqual(["the other server ended the handshake: its log says why"]);
 
     const strict = server();
     const other = await listen(strict.network);
@@ -214,7 +214,7 @@ describe("the names in a server's certificate", () => {
     expect(problemOf("zk2.example", "127.0.0.1")).toBeUndefined();
     expect(problemOf("zk2.example", "10.0.0.7", false)).toBeUndefined();
     expect(problemOf("zk2.example", "10.0.0.7")).toBe(
-      "it shows a certificate for localhost, 127.0.0.1, expected zk2.example or 10.0.0.7 (ssl.quorum.hostnameVerification)",
+      "it presents a certificate for localhost, 127.0.0.1, expected zk2.example or 10.0.0.7 (ssl.quorum.hostnameVerification)",
     );
   });
 

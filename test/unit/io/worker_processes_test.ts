@@ -65,7 +65,7 @@ describe.skipIf(process.platform === "win32")("WorkerProcesses", () => {
     expect(again).toBe(index);
     expect(newPid).not.toBe(pid);
     expect(isRunning(other)).toBe(true);
-    expect(JSON.stringify(logger.lines)).toContain("A worker has ended and is started again");
+    expect(JSON.stringify(logger.lines)).toContain("A worker has exited and is being restarted");
     await processes.stop();
     expect([other, newPid].filter(isRunning)).toEqual([]);
   });

@@ -81,7 +81,7 @@ describe("parseMembershipText()", () => {
       ["server.1=a:1:2\nweight.1=2", "server.1=a:1:2 must be in one of the groups, as there are groups"],
       ["server.1=a:1:2\ngroup.1=1:", null],
       ["server.1=a:1:2\ngroup=1", "group=1 must be named group.N with N a whole number"],
-      ["server.1=a:1:2\ngroup.1=", "group.1= must be server ids between colons, such as 1:2:3"],
+      ["server.1=a:1:2\ngroup.1=", "group.1= must be server ids separated by colons, such as 1:2:3"],
       [
         "server.1=a:1:2\ngroup.1=1\nweight.1=-1",
         "weight.1=-1 must be a whole number, the votes of the server",

@@ -95,7 +95,7 @@ describe("a follower", () => {
     third.disk.remove(`${dirs.snapshots}/snapshot.0`);
     third.follow(2);
     await group.settle();
-    const reason = "it ordered to truncate the log to 0xa00000002, which is not on this disk";
+    const reason = "it ordered this server to truncate the log to 0xa00000002, which is not on this disk";
     expect(third.take()).toEqual([`over: ${reason}; a snapshot next time`]);
     third.leave();
     expect(third.has("/lost")).toBe(true);

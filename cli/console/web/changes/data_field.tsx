@@ -68,7 +68,7 @@ export function DataField({ form: owner, before, onChange }: {
     try {
       const bytes = bytesOf(draft);
       const text = form === "hex" ? hexText(bytes) : form === "number" ? counterText(bytes) : textOf(bytes);
-      if (text === null) return setProblem("These bytes are no text.");
+      if (text === null) return setProblem("These bytes are not text.");
       if (form === "hex" && bytes.length > hexBytesMax) return setProblem("That is too long to edit in hex.");
       setProblem("");
       const next = { ...draft, form, text };

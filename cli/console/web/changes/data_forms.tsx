@@ -107,7 +107,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
 /** @param clashes Null if the data is no text that can be merged. */
 function noteOf(clashes: number | null): string {
   if (clashes === 0) return "The text has both changes.";
-  const mine = "The next step shows what you would change of theirs.";
+  const mine = "The next step shows which of their changes you would overwrite.";
   return clashes === null
     ? `This data cannot be merged, so yours is in the field. ${mine}`
     : `Both of you changed the same or neighbouring lines in ${

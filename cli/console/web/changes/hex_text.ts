@@ -13,7 +13,7 @@ export function hexText(bytes: Uint8Array): string {
 export function bytesOfHex(text: string): Uint8Array<ArrayBuffer> {
   const digits = text.replace(/\s+/g, "");
   const wrong = /[^\da-f]/i.exec(digits);
-  if (wrong !== null) throw new Error(`“${wrong[0]}” is no hexadecimal digit`);
+  if (wrong !== null) throw new Error(`“${wrong[0]}” is not a hexadecimal digit`);
   if (digits.length % 2 !== 0) throw new Error("one digit is missing: each byte has two");
   return Uint8Array.from(
     { length: digits.length / 2 },
@@ -30,7 +30,7 @@ export function counterText(bytes: Uint8Array): string | null {
 
 /** @param length 4 or 8. @throws {Error} Says what is wrong. */
 export function bytesOfCounter(text: string, length: number): Uint8Array<ArrayBuffer> {
-  if (!/^\s*-?\d+\s*$/.test(text)) throw new Error("That is no whole number");
+  if (!/^\s*-?\d+\s*$/.test(text)) throw new Error("That is not a whole number");
   const value = BigInt(text);
   if (BigInt.asIntN(8 * length, value) !== value) throw new Error(`That does not fit into ${length} bytes`);
   const bytes = new Uint8Array(length);

@@ -56,7 +56,7 @@ export function DeleteForm(
                     will be deleted, too.
                   </>
                 )
-                : "Nothing is below."} If somebody creates more meanwhile, nothing is deleted.
+                : "It has no children."} If somebody creates more meanwhile, nothing is deleted.
             </p>
           )}
           {problem !== null && <p class="problem" role="alert">{problem}</p>}
@@ -80,7 +80,7 @@ export function CopyForm({ change: { op, path }, onDone, onRefused }: FormProps<
   return (
     <Steps
       form={form}
-      title={`${verb} it, with all below`}
+      title={`${verb} it and its subtree`}
       ready={isReady ? { request: { op, path, to }, verb, then: to } : null}
       review={
         <>

@@ -155,7 +155,7 @@ function filesOfApache(settings: ClientSettings): Files | undefined {
     // Java's own flag is only the default of ssl.crl.
     if (name.startsWith("com.sun.") && settings("ssl.crl") !== undefined) continue;
     throw wrongUsage(
-      `${asked.where}: ${name}=${asked.value} asks for ${what}, which this command does not have: remove it to connect without that`,
+      `${asked.where}: ${name}=${asked.value} asks for ${what}, which this command does not support: remove it to connect without that`,
     );
   }
   const passwordFor = (store: string) =>

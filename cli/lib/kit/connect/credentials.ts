@@ -27,7 +27,7 @@ export function readCredentials(
   ];
   const logins = all.filter(({ scheme }) => scheme === "sasl");
   if (logins.length > 1) {
-    throw wrongUsage("a session has one login of scheme sasl, not two");
+    throw wrongUsage("a session can have only one sasl login");
   }
   return {
     auth: all.filter(({ scheme }) => scheme !== "sasl"),

@@ -128,8 +128,8 @@ function answerProblem(answer: string): string {
   if (diskError !== undefined) return `is up but opens no new session, as ${describeDiskError(diskError)}`;
   const mode = /^Mode: (.*)$/m.exec(answer)?.[1];
   if (mode === "read-only") return "is read-only at the moment; zoon shell -r accepts that";
-  if (mode !== undefined) return `is up (${mode}) but gave no session`;
-  if (answer.includes("not in the whitelist")) return "is up but gave no session";
+  if (mode !== undefined) return `is up (${mode}) but did not open a session`;
+  if (answer.includes("not in the whitelist")) return "is up but did not open a session";
   return "closes connections without an answer: it has too many (see its log), or this is not its client port";
 }
 

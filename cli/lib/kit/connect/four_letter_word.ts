@@ -70,7 +70,7 @@ export function askWord(
     socket.once("connect", () => step = "answer");
     socket.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
-      if (bytes > answerBytesMax) fail("sends without end; is it a ZooKeeper server's client port?");
+      if (bytes > answerBytesMax) fail("never stops sending; is it a ZooKeeper server's client port?");
       else chunks.push(chunk);
     });
     socket.on("error", (error: NodeJS.ErrnoException) => {

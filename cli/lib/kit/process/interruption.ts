@@ -10,7 +10,7 @@ const repeatMs = 100;
 const quietMs = 300;
 
 /** Message for a command that was interrupted when only its last writes were left. */
-export const interruptedTooLate = "Interrupted, but the command has run to its end";
+export const interruptedTooLate = "Interrupted, but the command ran to completion";
 
 /** The requests to stop a command: Ctrl-C, or signals. */
 export class Interruption {

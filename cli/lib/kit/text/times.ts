@@ -12,7 +12,7 @@ const clockSkewMs = 60_000;
 export async function readTime(text: string, nowMs: number = Date.now()): Promise<number> {
   const timeMs = await parseTime(text.trim(), new Date(nowMs));
   if (timeMs === null) {
-    throw wrongUsage(`"${text}" is no time such as "2h ago", "yesterday 14:00" or 2026-12-21T08:00:00Z`);
+    throw wrongUsage(`"${text}" is not a time. Examples: "2h ago", "yesterday 14:00", 2026-12-21T08:00:00Z`);
   }
   if (timeMs > nowMs + clockSkewMs) {
     throw wrongUsage(`"${text}" is in the future: ${showTime(timeMs)}`);

@@ -3,7 +3,7 @@ import { openFilesProblem } from "../../../../cli/bench/load/connections.ts";
 
 test("more connections than open files are refused with the remedy", () => {
   expect(openFilesProblem(10_000, 1024)).toBe(
-    "10000 connections of one process are more than the 1024 files it may open (ulimit -n)",
+    "10000 connections in one process exceed the 1024 files it may open (ulimit -n)",
   );
   expect(openFilesProblem(10_000, 10_000)).not.toBeNull();
   expect(openFilesProblem(10_000, 20_000)).toBeNull();

@@ -17,7 +17,7 @@ describe("--mix", () => {
   });
 
   test("says what is wrong with anything else", () => {
-    expect(parseMix("get=10,put=1")).toStartWith('"put" is none of get, exists');
+    expect(parseMix("get=10,put=1")).toStartWith('"put" is not one of get, exists');
     expect(parseMix("get=x")).toContain('The weight of get is "x"');
     expect(parseMix("get,get")).toBe("get is named twice.");
     expect(parseMix("get=0")).toBe("No operation has a weight above 0.");

@@ -21,7 +21,7 @@ test("bytes can be edited as hex, with or without blanks", () => {
   expect(hexText(bytes).split("\n")).toHaveLength(2);
   expect(bytesOfHex(hexText(bytes))).toEqual(bytes);
   expect(bytesOfHex("00FF 1\n2")).toEqual(Uint8Array.of(0, 255, 0x12));
-  expect(() => bytesOfHex("0g")).toThrow("“g” is no hexadecimal digit");
+  expect(() => bytesOfHex("0g")).toThrow("“g” is not a hexadecimal digit");
   expect(() => bytesOfHex("012")).toThrow("one digit is missing");
 });
 
@@ -32,7 +32,7 @@ test("counters keep their length", () => {
   }
   expect(counterText(Uint8Array.of(1, 2, 3))).toBe(null);
   expect(() => bytesOfCounter("2147483648", 4)).toThrow("does not fit into 4 bytes");
-  expect(() => bytesOfCounter("1.5", 4)).toThrow("no whole number");
+  expect(() => bytesOfCounter("1.5", 4)).toThrow("not a whole number");
 });
 
 test("data that was unpacked for editing is packed again", async () => {

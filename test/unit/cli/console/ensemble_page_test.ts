@@ -59,7 +59,7 @@ test("the quorum is explained for each state", () => {
       quorum: { voters: states.length, needed: Math.floor(states.length / 2) + 1 },
     });
   expect(text(["leader", "follower", "follower"])).toEndWith("3 take part: one more may fail.");
-  expect(text(["leader", "down", "follower"])).toEndWith("2 take part: no further one may fail.");
+  expect(text(["leader", "down", "follower"])).toEndWith("2 take part: no more may fail.");
   expect(text(["looking", "down", "down"])).toEndWith("There is none, so nobody is served.");
   const summary = (...servers: ServerView[]) => summaryOf({ ...nothingKnown, servers });
   expect(summary(server(1, "leader"), server(2, "down"))).toEqual({

@@ -54,7 +54,7 @@ test("an address that others reach needs a login or a password", () => {
   expect(readAccess(flags)).toBe(null);
   expect(readAccess({ ...flags, host: "10.0.0.1", login: "/ops" })).toBe(null);
   expect(() => readAccess({ ...flags, host: "10.0.0.1" })).toThrow("--login or --password-file is needed");
-  expect(() => readAccess({ ...flags, login: "/ops", passwordFile: "x" })).toThrow("exclude each other");
+  expect(() => readAccess({ ...flags, login: "/ops", passwordFile: "x" })).toThrow("cannot be combined");
   expect(() => readAccess({ ...flags, login: "/ops", auth: ["digest:a:b"] })).toThrow("leave out --auth");
   expect(() => readAccess({ ...flags, login: "ops" })).toThrow("did you mean /ops?");
   expect(() => readAccess({ ...flags, logDir: "/none" })).toThrow("--log-dir /none: there is no such file");

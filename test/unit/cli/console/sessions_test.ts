@@ -80,7 +80,7 @@ test("watches of data and children are joined by session, and refused words are 
       { session: "0x2", parts: ["children"], isConsole: false, server, client: "127.0.0.1:5000" },
     ],
     more: 0,
-    problem: "Not every server tells: add wchp to their 4lw.commands.whitelist.",
+    problem: "Some servers do not report this: add wchp to their 4lw.commands.whitelist.",
   });
   // Apache's server would log an unknown word as a broken request.
   expect(asked).not.toContain("2 wchl");

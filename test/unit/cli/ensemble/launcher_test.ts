@@ -200,7 +200,7 @@ describe("commands", () => {
     await ensemble.untilReady();
     const pid = readPid(nodePaths(directory, 1).pidFile);
     expect(await ensemble.order("start", "1")).toEqual([
-      `not done: node 1 runs already (follower, process ${pid})`,
+      `not done: node 1 is already running (follower, process ${pid})`,
     ]);
     expect(await ensemble.order("resume", "1")).toEqual(["not done: node 1 is not paused"]);
     await ensemble.order("kill", "1");
@@ -208,7 +208,7 @@ describe("commands", () => {
       "not done: node 1 is down: start brings it back",
       "node 3 is paused",
     ]);
-    expect(await ensemble.order("pause", "3")).toEqual(["not done: node 3 is paused already"]);
+    expect(await ensemble.order("pause", "3")).toEqual(["not done: node 3 is already paused"]);
     expect(await ensemble.order("start", "3")).toEqual([
       "not done: node 3 is paused: resume lets it continue",
     ]);

@@ -32,8 +32,8 @@ describe("a check of a script", () => {
     ["set /b ${given.version}", "1: $given is not the result of a znode"],
     ["begin\nset /a b", "1: This begin has no commit"],
     ["commit", "1: commit needs a begin"],
-    ["begin\nbegin\ncommit", "2: begin cannot stand between"],
-    ["begin\nget /a\ncommit", "2: get cannot stand between"],
+    ["begin\nbegin\ncommit", "2: begin cannot be used between"],
+    ["begin\nget /a\ncommit", "2: get cannot be used between"],
     ["begin\ncreate -p /a/b\ncommit", "2: create --parents takes several requests"],
     [
       "begin\nx = create -s /a\nset $x b\ncommit",
@@ -70,7 +70,7 @@ describe("a script", () => {
     const tree = new FakeTree().add("/a");
     const { run, seen } = shellOn(fakeZooKeeper(tree));
     expect([await run("x = get /nope"), await run('set /a "$x"')]).toEqual([1, 2]);
-    expect(seen.err).toEndWith("$x has no value: line 1, which was to set it, failed\n");
+    expect(seen.err).toEndWith("$x has no value: line 1, which should have set it, failed\n");
     expect(tree.nodes.get("/a")).toBeNull();
   });
 

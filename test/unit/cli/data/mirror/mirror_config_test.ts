@@ -41,5 +41,5 @@ test("without any list of servers the message names the flag", () => {
 });
 
 test("only a copy that zoon mirror made can be promoted", () => {
-  expect(() => promoteMirror([directory], {})).toThrow(/no copy that zoon mirror has made/);
+  expect(() => promoteMirror([directory], {})).toThrow(/does not hold a copy made by zoon mirror/);
 });

@@ -48,7 +48,7 @@ test("a JAAS file names the user, by flag, variable or the properties of Apache'
 
 test.each([
   [{ auth: ["sasl:secret"] }, "sasl:user:password"],
-  [{ auth: ["sasl:a:secret", "sasl:b:secret"] }, "one login"],
+  [{ auth: ["sasl:a:secret", "sasl:b:secret"] }, "one sasl login"],
   [{ jaas: file("broken.conf", "Client {\n password=1secret;") }, "broken.conf:2: "],
   [{ jaas: file("empty.conf", "") }, "empty.conf: section Client does not exist"],
   [{ jaas: join(directory, "none") }, "cannot read"],

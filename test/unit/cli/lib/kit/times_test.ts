@@ -33,7 +33,7 @@ test("times are read as people write them", async () => {
 
 test("other text and future times are refused", async () => {
   for (const text of ["", "soon", "2026-99-01", "2h ago at home", "0x15", "17"]) {
-    await expectFailure(readTime(text, now.getTime()), "is no time such as");
+    await expectFailure(readTime(text, now.getTime()), "is not a time. Examples:");
   }
   await expectFailure(readTime("tomorrow", now.getTime()), "is in the future");
 });

@@ -58,7 +58,7 @@ describe("the certificates of a directory", () => {
     const { serialNumber } = certificateIn("zk1.example.pem");
     const again = await CertificateFiles.open(directory, terms);
     expect((await again.ensure(serverOf("zk1.example"), terms)).state).toBe("kept");
-    await expectFailure(again.ensure(serverOf("zk1.example,zk1"), terms), "without the name zk1");
+    await expectFailure(again.ensure(serverOf("zk1.example,zk1"), terms), "lacks the name zk1");
     expect(certificateIn("zk1.example.pem").serialNumber).toBe(serialNumber);
     expect(await again.ensure(serverOf("zk1.example,zk1"), renewal)).toMatchObject({
       state: "renewed",
@@ -137,7 +137,7 @@ describe("the authority", () => {
 });
 
 test.each(["zk1:2181", "", "a b", "../zk1", "zk1/x", "-x"])("%p is no host", (text) => {
-  expect(() => serverOf(text)).toThrow("no host name or address");
+  expect(() => serverOf(text)).toThrow("not a host name or address");
 });
 
 test("a name has one file", () => {

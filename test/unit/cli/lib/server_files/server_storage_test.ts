@@ -8,7 +8,7 @@ test("an archive that is named in place of a data directory is no wrong zoo.cfg"
   const directory = makeTempDir();
   const file = join(directory, "data.zip");
   writeFileSync(file, "PK\x03\x04");
-  expect(() => storageOf(file)).toThrow("data.zip is no zoo.cfg: it is an archive (zip): unpack it");
+  expect(() => storageOf(file)).toThrow("data.zip is not a zoo.cfg: it is an archive (zip): unpack it");
   writeFileSync(file, "clientPort=2181");
   expect(() => storageOf(file)).toThrow("dataDir is not set");
 });

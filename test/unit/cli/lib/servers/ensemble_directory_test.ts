@@ -48,7 +48,9 @@ describe("readLayout()", () => {
       `${directory} is not the directory of an ensemble, and not empty (thesis.tex): choose another --data-dir`,
     );
     expect(() => readLayout(join(directory, "thesis.tex"))).toThrow("it is not a directory");
-    for (const [text, problem] of [["{", "it is no JSON object"], ['{"zoonEnsemble":2}', "zoonEnsemble: "]]) {
+    for (
+      const [text, problem] of [["{", "it is not a JSON object"], ['{"zoonEnsemble":2}', "zoonEnsemble: "]]
+    ) {
       writeFileSync(join(directory, "ensemble.json"), text);
       expect(() => readLayout(directory)).toThrow(problem);
     }

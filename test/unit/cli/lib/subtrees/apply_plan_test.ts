@@ -147,7 +147,7 @@ describe("with new data and a new ACL", () => {
           "extra ACL entries  /app/b\nextra ACL entries  /app/dir\n" +
           "3 znodes may be locked: a temporary ACL keeps out the users of the old ACL and of the new one\n" +
           "2 znodes may have extra ACL entries, which let this client continue\n" +
-          "The last transaction may have been written or not. Run the import again to complete it. " +
+          "The last transaction may or may not have been written. Run the import again to complete it. " +
           "That also repairs these ACLs, if it runs with the same login. " +
           "If a new ACL refuses that run, add a second --auth for it\n",
       );
@@ -166,7 +166,7 @@ describe("with new data and a new ACL", () => {
 
   test.each([
     [OpCode.setACL, before, /^Interrupted\nNothing was written\n$/],
-    [OpCode.multi, after, /5 ACL replaced.*\nInterrupted, but the command has run to its end\n$/],
+    [OpCode.multi, after, /5 ACL replaced.*\nInterrupted, but the command ran to completion\n$/],
   ])("a signal at request %d undoes the batch or finishes it", async (opCode, wanted, message) => {
     const server = await new ImportServer().plant(before);
     const { shell, run, seen } = await server.openShell({
@@ -292,7 +292,9 @@ test("a reply that comes after the second signal is not reported", async () => {
   const line = `import /app ${saveJson({ "/app": [""], "/app/a": [""], "/app/z": [""] })}`;
   using _ = inflateWrites();
   const { value } = await stopAtEachWrite({}, line, [], "two signals").next();
-  expect(value!.err).toEndWith("may have been written or not. Run the import again with -f to complete it\n");
+  expect(value!.err).toEndWith(
+    "may or may not have been written. Run the import again with -f to complete it\n",
+  );
   expect(Object.keys(value!.server.read())).toEqual(["/app", "/app/a"]);
 });
 

@@ -133,7 +133,7 @@ describe("Bitnami's protection", () => {
     expect(() => filesOf({ ...users, ZOO_SERVER_USERS: "bob" })).toThrow(
       "has 1 names, and ZOO_SERVER_PASSWORDS has 2",
     );
-    expect(() => filesOf({ ALLOW_ANONYMOUS_LOGIN: "no" })).toThrow("ZOO_ENABLE_AUTH=yes is needed");
+    expect(() => filesOf({ ALLOW_ANONYMOUS_LOGIN: "no" })).toThrow("needs ZOO_ENABLE_AUTH=yes");
     expect(() => filesOf({ ZOO_TLS_QUORUM_ENABLE: "true" })).toThrow("ZOO_TLS_QUORUM_KEYSTORE_FILE");
   });
 });
