@@ -1,9 +1,9 @@
 #!/usr/bin/env bun
 /** `npm run bench:large`: starts and snapshots of a server with a million znodes, compared with Apache. */
 import { cpSync, rmSync } from "node:fs";
-import { cpuMsOf } from "../cli/bench/machine.ts";
+import { readCpuMs } from "../cli/bench/machine.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { whole } from "../cli/lib/kit/flags.ts";
+import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { connect } from "../mod.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -92,7 +92,7 @@ async function startCopy(rig: Rig, tree: Tree, from: "logs" | "snapshot"): Promi
   stack.defer(() => rmSync(dataDir, { recursive: true }));
   const server = stack.use(await tree.start(dataDir));
   const name = `start from ${from === "logs" ? "logs" : "a snapshot"}`;
-  return { [`${name}, ms`]: server.startMs, [`${name}, CPU ms`]: cpuMsOf(server.pid).all };
+  return { [`${name}, ms`]: server.startMs, [`${name}, CPU ms`]: readCpuMs(server.pid).all };
 }
 
 /** A start fsyncs the data, which must not have to wait for the copy. */
@@ -144,7 +144,8 @@ function snapshotTimes(server: Server): number[] {
 if (import.meta.main) {
   const about = "Fills dist/zoon and Apache ZooKeeper with a million znodes. Measures starts and snapshots.";
   const options = benchCommand("bench:large", about)
-    .option("--rounds <n>", "starts of each kind, and snapshots", whole(1, 1000), 3).parse().opts();
+    .option("--rounds <n>", "starts of each kind, and snapshots", wholeNumberParser(1, 1000), 3).parse()
+    .opts();
   await runBench("bench:large", options, async (rig) => {
     ensureApache(apacheVersion);
     const rows = await largeTreeRows(rig, bothSides, options.rounds);

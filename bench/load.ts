@@ -1,7 +1,7 @@
 /** Runs `zoon bench`, which has the loads, rounds, series and faults, and measures the servers' CPU time. */
 import type { Report } from "../cli/bench/report/report.ts";
 import type { Result } from "../cli/bench/result.ts";
-import { inTurn } from "../cli/bench/statistics.ts";
+import { orderForRound } from "../cli/bench/statistics.ts";
 import { connect } from "../mod.ts";
 import { formatServer, type ServerAddress } from "../src/client/connection_string.ts";
 import { type Rig, startChild } from "./rig.ts";
@@ -131,7 +131,7 @@ export async function alternate<S, T>(
 ): Promise<T[][]> {
   const values = sides.map((): T[] => []);
   for (let round = 1; round <= rounds; round++) {
-    for (const side of inTurn([...sides.keys()], round)) values[side].push(await measure(sides[side]));
+    for (const side of orderForRound([...sides.keys()], round)) values[side].push(await measure(sides[side]));
   }
   return values;
 }

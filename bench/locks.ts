@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:locks`: locks and elections of zoon/recipes compared with Curator's. */
 import { resolve } from "node:path";
-import { whole } from "../cli/lib/kit/flags.ts";
+import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { javaProgram } from "../test/interop/client_programs.ts";
 import { ensureCurator59 } from "../test/interop/recipe_clients.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -21,7 +21,12 @@ const measures = {
 const about =
   "Measures locks and elections of zoon/recipes and of Curator 5.9 on one Zoon server, in turns of 2 s. " +
   "Installs Java and Curator if they are missing.";
-const options = benchCommand("bench:locks", about).option("--rounds <n>", "rounds of each", whole(1, 1000), 5)
+const options = benchCommand("bench:locks", about).option(
+  "--rounds <n>",
+  "rounds of each",
+  wholeNumberParser(1, 1000),
+  5,
+)
   .parse().opts();
 
 await runBench("bench:locks", options, async (rig) => {

@@ -1,6 +1,6 @@
 /** The table of Zoon compared with another product or build. */
 import type { Result } from "../cli/bench/result.ts";
-import { medianOf, spreadOf } from "../cli/bench/statistics.ts";
+import { computeSpread, medianOf } from "../cli/bench/statistics.ts";
 import { numberText, spreadText, tableText } from "./markdown.ts";
 
 export interface Row {
@@ -28,7 +28,7 @@ export function rateRow(name: string, sides: readonly (readonly Result[])[]): Ro
 /** By pairs of rounds, as a machine's speed changes less within a pair than within a run. */
 function ratioOf({ values: [ours, theirs] }: Row) {
   const arePairs = ours.length === theirs.length;
-  return spreadOf(
+  return computeSpread(
     arePairs ? ours.map((value, round) => value / theirs[round]) : [medianOf(ours) / medianOf(theirs)],
   );
 }

@@ -3,7 +3,7 @@
  * `npm run bench:released`: compares this build with a release, to show whether a feature costs speed.
  */
 import { existsSync } from "node:fs";
-import { whole } from "../cli/lib/kit/flags.ts";
+import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { buildRelease } from "../packaging/executable/earlier_release.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
@@ -29,11 +29,22 @@ const about =
   "Compares dist/zoon with a release, which it builds from git once: CPU time of requests, starts, a large tree, and failover.";
 const options = benchCommand("bench:released", about, ["starts", "loads", "large", "failover"])
   .option("--release <commit>", "the release, or the path of its executable", "b04bee6a")
-  .option("--rounds <n>", "rounds of the large tree; each load gets three times as many", whole(1, 1000), 3)
-  .option("--runs <n>", "how often the rounds are run, each time with new processes", whole(1, 1000), 1)
-  .option("--servers <n>", "servers under load; more than one are an ensemble", whole(1, 9), 1)
-  .option("--starts <n>", "starts of each program", whole(1, 1000), 15)
-  .option("--kills <n>", "leaders that are killed on each side", whole(1, 1000), 8).parse().opts();
+  .option(
+    "--rounds <n>",
+    "rounds of the large tree; each load gets three times as many",
+    wholeNumberParser(1, 1000),
+    3,
+  )
+  .option(
+    "--runs <n>",
+    "how often the rounds are run, each time with new processes",
+    wholeNumberParser(1, 1000),
+    1,
+  )
+  .option("--servers <n>", "servers under load; more than one are an ensemble", wholeNumberParser(1, 9), 1)
+  .option("--starts <n>", "starts of each program", wholeNumberParser(1, 1000), 15)
+  .option("--kills <n>", "leaders that are killed on each side", wholeNumberParser(1, 1000), 8).parse()
+  .opts();
 
 await runBench("bench:released", options, async (rig) => {
   const release = existsSync(options.release)

@@ -16,7 +16,7 @@ import {
 import { join } from "node:path";
 import { thisMachine, watchCpu } from "../cli/bench/machine.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { linesOf } from "../cli/lib/kit/text/lines.ts";
+import { decodeLines } from "../cli/lib/kit/text/lines.ts";
 import manifest from "../package.json";
 import { apacheReleases, type ApacheVersion } from "../test/interop/apache_install.ts";
 
@@ -142,7 +142,7 @@ export function startChild(command: readonly string[]) {
   children.add(child);
   void child.exited.then(() => children.delete(child));
   const errors = new Response(child.stderr).text();
-  const lines = linesOf(child.stdout);
+  const lines = decodeLines(child.stdout);
   return {
     process: child,
     /** @returns The next line that matches. @throws {Error} The program ends before. */

@@ -5,7 +5,7 @@ import { ExitCode } from "./lib/kit/errors.ts";
 import { hasOutputFailed, outputIsOnlyReport, printedWarnings, writeErr } from "./lib/kit/output.ts";
 import { failIfUnfinished } from "./lib/kit/process/unfinished.ts";
 import { buildProgram, runProgram } from "./lib/kit/program.ts";
-import { scriptFlag, sourcesEnvFiles, wordsOfScript } from "./setup/zk_scripts/names.ts";
+import { scriptFlag, sourcesEnvFiles, translateScriptCall } from "./setup/zk_scripts/names.ts";
 
 // The runtime would add its process id and a hint for developers to the client's warnings.
 process.removeAllListeners("warning");
@@ -15,9 +15,12 @@ process.on("warning", ({ name, message }) => {
 
 /** @returns The arguments, after those that the name of one of ZooKeeper's scripts stands for. */
 async function readWords(calledAs: string, given: readonly string[]): Promise<string[]> {
-  if (given[0] === scriptFlag && given.length > 1) return wordsOfScript(given[1], given.slice(2));
-  if (!sourcesEnvFiles(calledAs)) return wordsOfScript(calledAs, given);
-  return wordsOfScript(calledAs, (await import("./setup/zk_scripts/link.ts")).enterByLink(calledAs, given));
+  if (given[0] === scriptFlag && given.length > 1) return translateScriptCall(given[1], given.slice(2));
+  if (!sourcesEnvFiles(calledAs)) return translateScriptCall(calledAs, given);
+  return translateScriptCall(
+    calledAs,
+    (await import("./setup/zk_scripts/link.ts")).enterByLink(calledAs, given),
+  );
 }
 
 /** @returns The arguments, changed if they ask `help` for a page of the manual and not for a command. */

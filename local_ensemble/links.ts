@@ -15,6 +15,6 @@ export function link(from: Place, to: Place): Link {
 }
 
 /** Both directions between two places. */
-export function both(a: Place, b: Place): Link[] {
+export function linkBothWays(a: Place, b: Place): Link[] {
   return [link(a, b), link(b, a)];
 }

@@ -12,7 +12,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import type { SupervisorAnswer, SupervisorOptions, SupervisorOrder } from "./supervisor_protocol.ts";
-import { both, clients } from "./links.ts";
+import { clients, linkBothWays } from "./links.ts";
 import { LocalEnsemble } from "./local_ensemble.ts";
 import { LocalServer, type ServerPlace } from "./local_server.ts";
 
@@ -114,7 +114,9 @@ async function carryOut({ action, server: id, delayMs = 0 }: SupervisorOrder): P
     case "heal": {
       cut[action === "cut" ? "add" : "delete"](id);
       const places = [clients, ...ensemble.ids];
-      ensemble.network.setBlocked(new Set([...cut].flatMap((one) => places.flatMap((to) => both(one, to)))));
+      ensemble.network.setBlocked(
+        new Set([...cut].flatMap((one) => places.flatMap((to) => linkBothWays(one, to)))),
+      );
       return {};
     }
   }

@@ -8,12 +8,12 @@ import type { Interruption } from "./interruption.ts";
 import { causesFsyncs } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { Written } from "./load/written.ts";
-import { localProcessesOf } from "./machine.ts";
+import { findLocalProcesses } from "./machine.ts";
 import { type Interval, type Outcome, Seconds } from "./outcome.ts";
 import type { LiveLine } from "./report/live_line.ts";
 import { buildResult, type Result } from "./result.ts";
 import { runRound } from "./round.ts";
-import { factsOf, type ServerFacts, type Target, watchFsyncs } from "./target.ts";
+import { fetchServerFacts, type ServerFacts, type Target, watchFsyncs } from "./target.ts";
 
 /** What one load has measured. */
 export interface Measurement {
@@ -111,7 +111,7 @@ export class Bench {
       throw failure(`cannot load ${hosts}: ${error.message}`);
     });
     seconds.end();
-    this.#nextNumber = Math.max(this.#nextNumber, outcome.most(({ nextNumber }) => nextNumber));
+    this.#nextNumber = Math.max(this.#nextNumber, outcome.findMax(({ nextNumber }) => nextNumber));
     this.#written.txns += outcome.sum(({ written }) => written.txns);
     this.#written.bytes += outcome.sum(({ written }) => written.bytes);
     return { outcome, result: { ...buildResult(outcome, this.facts), fsyncMs: await readFsyncMs() } };
@@ -131,8 +131,8 @@ export class Bench {
       const showPart = (part: number) => this.#live.beginStep(`preparing ${Math.floor(100 * part)} %`);
       await tree.fill(this.#interruption.signal, showPart);
       this.#treesByShape.set(describeShape(load), tree);
-      if (this.facts.length === 0) this.facts = await Promise.all(servers.map(factsOf));
-      this.#pids = await localProcessesOf(servers.filter((_, at) => this.facts[at].problem === undefined));
+      if (this.facts.length === 0) this.facts = await Promise.all(servers.map(fetchServerFacts));
+      this.#pids = await findLocalProcesses(servers.filter((_, at) => this.facts[at].problem === undefined));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       const advice = `\n"${selfName()} bench --servers 3" measures a temporary ensemble`;

@@ -1,8 +1,8 @@
 /** Compares each variant of a run with the first, and decides whether the run needs more rounds. */
 import {
   type Estimate,
-  estimateOfPairs,
-  estimateOfRuns,
+  estimateFromPairs,
+  estimateFromRuns,
   hasTrend,
   isDifferent,
   mayBeCatchingUp,
@@ -12,7 +12,7 @@ import { causesFsyncs } from "./load/operations.ts";
 import { withVerb } from "./report/names.ts";
 import { ratioText } from "./report/numbers.ts";
 import type { SavedResult, SavedRun } from "./saved_run.ts";
-import { meanOf, medianOf, partsOf, type Spread, spreadOf } from "./statistics.ts";
+import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./statistics.ts";
 
 /** How variants are compared. */
 export interface Method {
@@ -136,7 +136,7 @@ function comparePair(
     );
     if ([totals, one, other].flat().includes(0)) return null;
     const ratios = tookTurns ? one.map((value, at) => value / other[at]) : [medianOf(one) / medianOf(other)];
-    const spreads = { one: spreadOf(one), other: spreadOf(other), ratio: spreadOf(ratios) };
+    const spreads = { one: computeSpread(one), other: computeSpread(other), ratio: computeSpread(ratios) };
     return { ratios, figure: { a: totals[0], b: totals[1], bToA: totals[1] / totals[0], ...spreads } };
   };
   const names = Object.keys(sides[0].parameters.mix);
@@ -168,13 +168,13 @@ function comparePair(
     const { a: before, b: after, bToA: ratio } = values.figure;
     const series = [a, b].map((side) => side.flatMap((result) => readSeries(result, figure, operation)));
     const { low, high, ...rest } = hasParts
-      ? estimateOfRuns(ratio, series, {
+      ? estimateFromRuns(ratio, series, {
         unfairness: findUnfairness(a, b),
         middleOf: isLatency ? medianOf : meanOf,
         count,
         runMs: roundMs * a.length,
       })
-      : estimateOfPairs(values.ratios.map((aToB) => 1 / aToB), {
+      : estimateFromPairs(values.ratios.map((aToB) => 1 / aToB), {
         warmUps: findRatios(sides.map(({ warmUps = [] }) => warmUps), figure, operation),
         all: allSides.slice(1).map(({ results }) =>
           findRatios([allSides[0].results, results], figure, operation)
@@ -196,7 +196,7 @@ function comparePair(
   const requests = nameRequests(shown.operation === "all" ? names : [shown.operation]);
   const describe = isDifferent(shown) ? describeDifference : describeTie;
   const text = describe(shown, sides.map(({ name }) => name), requests);
-  const slower = slowerAt(shown.ratio, shown.figure);
+  const slower = toSlowdown(shown.ratio, shown.figure);
   return { comparison, verdict: { ...shown, isDifferent: isDifferent(shown), slower, text, estimates } };
 }
 
@@ -275,7 +275,7 @@ function readSeries(result: SavedResult, figure: Method["figure"], operation = "
 
 /** @returns The least and the most by which B may be slower. */
 function boundSlowdown({ low, high, figure }: FigureEstimate): number[] {
-  return (isTime(figure) ? [low, high] : [high, low]).map((ratio) => slowerAt(ratio, figure));
+  return (isTime(figure) ? [low, high] : [high, low]).map((ratio) => toSlowdown(ratio, figure));
 }
 
 /**
@@ -308,7 +308,7 @@ function isTime(figure: Method["figure"]): boolean {
   return figure.endsWith("Ms");
 }
 
-function slowerAt(ratio: number, figure: Method["figure"]): number {
+function toSlowdown(ratio: number, figure: Method["figure"]): number {
   return isTime(figure) ? ratio - 1 : 1 - ratio;
 }
 
@@ -319,7 +319,7 @@ export function isSlowerBy({ estimates }: Verdict, share: number): boolean | nul
   // A rare operation has a wide interval. That alone must not prevent a PASS.
   const slowdowns = [
     boundSlowdown(judged[0])[1],
-    ...judged.map(({ ratio, figure }) => slowerAt(ratio, figure)),
+    ...judged.map(({ ratio, figure }) => toSlowdown(ratio, figure)),
   ];
   return slowdowns.some((slowdown) => slowdown > share) ? null : false;
 }
@@ -345,7 +345,7 @@ function isSettled(verdict: Verdict, slowerMax?: number): boolean {
 /** @returns The speed of a side in each third of its run; empty if the figure has no time series. */
 function measureThirds({ total }: Side, figure: Method["figure"]): number[] {
   if (figure === "highestRate" || figure === "pauseMs") return [];
-  return partsOf(readSeries(total, figure), 3).map((part) =>
+  return splitEvenly(readSeries(total, figure), 3).map((part) =>
     isTime(figure) ? 1 / medianOf(part) : meanOf(part)
   );
 }

@@ -4,7 +4,7 @@
  * An interval covers three things: the noise, a fixed allowance, and a trend. A server that is still warming
  * up gives the ratio a trend, and the mean so far then says little about where the ratio will end.
  */
-import { geometricMeanOf, meanOf, partsOf, sumOf } from "./statistics.ts";
+import { geometricMeanOf, meanOf, splitEvenly, sumOf } from "./statistics.ts";
 
 /** A measured ratio, and the interval in which the true one lies. */
 export interface Estimate {
@@ -69,7 +69,7 @@ export function findStudentT(probability: number, freedom: number): number {
 }
 
 /** @param fitted Number of parameters that were taken from the same values. */
-function deviationOf(values: readonly number[], fitted = 1): number {
+function computeDeviation(values: readonly number[], fitted = 1): number {
   const mean = meanOf(values);
   return Math.sqrt(sumOf(values.map((value) => (value - mean) ** 2)) / (values.length - fitted));
 }
@@ -82,7 +82,7 @@ function fitTrend(ratios: readonly number[], stepMs: number, allowance: number):
   const times = logs.map((_, at) => (at - (length - 1) / 2) * stepMs / 1000);
   const squares = sumOf(times.map((time) => time ** 2));
   const slope = sumOf(logs.map((log, at) => log * times[at])) / squares;
-  const noise = deviationOf(logs.map((log, at) => log - slope * times[at]), 2);
+  const noise = computeDeviation(logs.map((log, at) => log - slope * times[at]), 2);
   const margin = findStudentT(risk, length - 2) * noise / Math.sqrt(squares);
   return { slope, margin: Math.max(margin, allowance / (times.at(-1)! - times[0])) };
 }
@@ -110,12 +110,12 @@ interface PairedRun {
  * Estimates a ratio from those of pairs of rounds: a t interval of their logarithms. One pair tells nothing
  * about the noise, so its interval has no bounds.
  */
-export function estimateOfPairs(
+export function estimateFromPairs(
   ratios: readonly number[],
   { warmUps, all, count, roundMs }: PairedRun,
 ): Estimate {
   const { length } = ratios;
-  const measureNoise = (some: readonly number[]) => deviationOf(some.map(Math.log)) || 0;
+  const measureNoise = (some: readonly number[]) => computeDeviation(some.map(Math.log)) || 0;
   const noise = Math.max(measureNoise(ratios), meanOf(all.map(measureNoise)) / 2);
   const width = length < 2 ? Infinity : findStudentT(risk / count, length - 1) * noise / Math.sqrt(length);
   const estimateWithTrendOf = (some: readonly number[]) =>
@@ -148,7 +148,7 @@ const unknownNoise = 0.1;
  * @param middleOf Gives the figure of a fifth.
  * @param count Number of estimates in the comparison. They share the risk.
  */
-export function estimateOfRuns(
+export function estimateFromRuns(
   ratio: number,
   series: readonly (readonly number[])[],
   { unfairness, middleOf, count, runMs }: {
@@ -158,9 +158,9 @@ export function estimateOfRuns(
     runMs: number;
   },
 ): Estimate {
-  const [a, b] = series.map((values) => partsOf(values, partCount).map(middleOf));
+  const [a, b] = series.map((values) => splitEvenly(values, partCount).map(middleOf));
   const noises = [a, b].map((parts) =>
-    parts.length < partCount ? unknownNoise : deviationOf(parts) / meanOf(parts)
+    parts.length < partCount ? unknownNoise : computeDeviation(parts) / meanOf(parts)
   );
   const freedom = 2 * (partCount - 1);
   const deviations = 2.2 * findStudentT(risk / count, freedom) / findStudentT(risk, freedom);

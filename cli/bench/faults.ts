@@ -73,7 +73,7 @@ export interface FaultReport {
 }
 
 /** @returns True if each fault was carried out and undone, and no acknowledged write is missing. */
-export function wentWell({ events, writes }: FaultReport): boolean {
+export function isCleanFaultRun({ events, writes }: FaultReport): boolean {
   return writes.missing === 0 && events.every(({ problem }) => problem === null);
 }
 
@@ -114,11 +114,11 @@ export class Faults {
     return this.#events.flatMap(({ action, node, endedAtMs }) =>
       action === "run" || node === null || endedAtMs !== null
         ? []
-        : `to undo the fault: ${this.#undoing(action, node)}`
+        : `to undo the fault: ${this.#formatUndoCommand(action, node)}`
     );
   }
 
-  #undoing(action: keyof typeof remedies, node: number): string {
+  #formatUndoCommand(action: keyof typeof remedies, node: number): string {
     return `${selfName()} ensemble ${remedies[action]} ${node} --data-dir ${shellWord(this.#dataDir!)}`;
   }
 
@@ -133,12 +133,12 @@ export class Faults {
     // A run without such faults does not depend on the launcher.
     const nodes = await (local.length > 0 ? this.#nodes() : this.#nodes().catch(() => []));
     for (const node of nodes) {
-      for (const [action, state] of faultsOf(node)) {
-        const undoing = this.#undoing(action, node.id);
+      for (const [action, state] of listFaults(node)) {
+        const undoing = this.#formatUndoCommand(action, node.id);
         writeErr(`zoon: node ${node.id} is ${state} before this run. To undo that: ${undoing}\n`);
       }
     }
-    const lacking = local.find(({ subject }) => chosen(subject, nodes) === undefined);
+    const lacking = local.find(({ subject }) => selectNodes(subject, nodes) === undefined);
     if (lacking === undefined && (flag !== "--kill-leader" || nodes.length > 1)) return;
     const node = nodeText((lacking ?? local[0]).subject);
     if (temporary) {
@@ -221,7 +221,7 @@ export class Faults {
     this.#events.push(event);
     try {
       if (action === "run") return await this.#runCommand(subject, event);
-      const node = chosen(subject, await this.#nodes(), this.#events);
+      const node = selectNodes(subject, await this.#nodes(), this.#events);
       if (node === undefined) throw new Error(`the ensemble did not have ${nodeText(subject)} then`);
       Object.assign(event, { node: node.id, state: node.state, atMs: this.#nowMs });
       await this.#order(action, node.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
@@ -292,7 +292,7 @@ export class Faults {
 }
 
 /** @param events A role such as `follower` does not select a node that one of these faults still affects. */
-function chosen(subject: string, nodes: readonly NodeView[], events: readonly FaultEvent[] = []) {
+function selectNodes(subject: string, nodes: readonly NodeView[], events: readonly FaultEvent[] = []) {
   const isHit = (id: number) => events.some(({ node, endedAtMs }) => node === id && endedAtMs === null);
   const hasRole = ({ id, state }: NodeView) =>
     !isHit(id) && subject === (isLeading(state) ? "leader" : state);
@@ -300,7 +300,7 @@ function chosen(subject: string, nodes: readonly NodeView[], events: readonly Fa
 }
 
 /** @returns The faults that a node has, and a word for each. */
-function faultsOf({ state, isCut, fsyncDelayMs }: NodeView): (readonly [keyof typeof remedies, string])[] {
+function listFaults({ state, isCut, fsyncDelayMs }: NodeView): (readonly [keyof typeof remedies, string])[] {
   return [
     ...state === "down" ? [["kill", state] as const] : state === "paused" ? [["pause", state] as const] : [],
     ...isCut ? [["cut", "cut off"] as const] : [],

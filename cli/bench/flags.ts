@@ -4,7 +4,7 @@
  */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
-import { durationMs, milliseconds, whole } from "../lib/kit/flags.ts";
+import { durationMs, milliseconds, wholeNumberParser } from "../lib/kit/flags.ts";
 import { votersMax } from "../lib/servers/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
 
@@ -21,14 +21,14 @@ export const checkRates = { s: 1_100, m: 11_000, l: 55_000 };
 
 /** Reads `100`, `4k` or `0-4k`, in bytes. k, KB and KiB all mean 1024. */
 export function range(text: string): SizeRange {
-  const [min, max = min] = text.split("-", 2).map(sizeOf);
+  const [min, max = min] = text.split("-", 2).map(parseValueSize);
   if (min < 0 || max < min || max > sizeMax || text.split("-").length > 2) {
     throw new InvalidArgumentError(`It is a size such as 100, 4k or 0-4k, and at most ${sizeMax} bytes.`);
   }
   return { min, max };
 }
 
-function sizeOf(text: string): number {
+function parseValueSize(text: string): number {
   const [, digits, unit] = /^([0-9]{1,8}(?:\.[0-9]{1,3})?) ?(?:([km])(?:i?b)?|b|bytes?)?$/i.exec(text) ?? [];
   const bytes = Number(digits) * ({ k: 1024, m: 1024 ** 2 }[unit?.toLowerCase()] ?? 1);
   return digits === undefined || (unit === undefined && !Number.isInteger(bytes)) ? -1 : Math.round(bytes);
@@ -63,7 +63,7 @@ export function list<T>(read: (text: string) => T): (text: string) => List<T> {
 }
 
 export function serverCount(text: string): number {
-  if (/^\d*$/.test(text)) return whole(1, votersMax)(text);
+  if (/^\d*$/.test(text)) return wholeNumberParser(1, votersMax)(text);
   throw new InvalidArgumentError("It is the number of servers to start. Name running servers with -s.");
 }
 

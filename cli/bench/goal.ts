@@ -6,7 +6,7 @@ import type { Outcome } from "./outcome.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
 import { maxOf, rounded, sumOf } from "./statistics.ts";
-import { counted } from "../lib/kit/text/quantities.ts";
+import { formatCount } from "../lib/kit/text/quantities.ts";
 
 /**
  * Limits for latencies. Beside them a goal demands that the rate is kept, and that no request or connection
@@ -48,8 +48,8 @@ export function judge(
     name !== "CONNECTIONLOSS" || all.errors[name] > excused
   );
   const [least, rate] = [
-    (outcome.load.rate! - outcome.rateOf({ done: excused })) * rateMin,
-    outcome.rateOf(all),
+    (outcome.load.rate! - outcome.computeRate({ done: excused })) * rateMin,
+    outcome.computeRate(all),
   ];
   const [kept, lost] = faults.length > 0
     ? ["session", outcome.sum((end) => end.lostSessions)]
@@ -64,10 +64,15 @@ export function judge(
     {
       passed: failed === 0,
       text:
-        (failed === 0 ? "No request failed" : `${counted(failed, "request")} failed (${names.join(", ")})`) +
+        (failed === 0
+          ? "No request failed"
+          : `${formatCount(failed, "request")} failed (${names.join(", ")})`) +
         apart,
     },
-    { passed: lost === 0, text: lost === 0 ? `No ${kept} was lost` : `Clients lost ${counted(lost, kept)}` },
+    {
+      passed: lost === 0,
+      text: lost === 0 ? `No ${kept} was lost` : `Clients lost ${formatCount(lost, kept)}`,
+    },
   ];
   return { passed: !outcome.isStopped && lines.every(({ passed }) => passed), lines };
 }
@@ -103,7 +108,7 @@ export function nameRequests([operation, ...others]: readonly string[]): string 
  * @returns Enough requests in flight on each connection to reach the rate while the goal is met (Little's
  * law). With more, overloaded servers would still have a backlog in the next step.
  */
-export function inFlightFor({ conditions }: Goal, rate: number, connections: number): number {
+export function chooseInFlight({ conditions }: Goal, rate: number, connections: number): number {
   const roomMs = Math.max(250, 2 * maxOf(conditions.map(({ limitMs }) => limitMs)));
   return Math.min(10_000, Math.ceil(rate * roomMs / 1000 / connections));
 }

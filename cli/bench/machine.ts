@@ -33,7 +33,7 @@ export interface CpuUse {
 }
 
 /** @returns The processes of the servers that run on this machine; null if one of them is not known. */
-export async function localProcessesOf(servers: readonly ServerAddress[]): Promise<number[] | null> {
+export async function findLocalProcesses(servers: readonly ServerAddress[]): Promise<number[] | null> {
   const own = new Set(Object.values(networkInterfaces()).flat().map((each) => each?.address));
   const pids = new Set<number>();
   for (const { host, port } of servers) {
@@ -60,11 +60,11 @@ export async function localProcessesOf(servers: readonly ServerAddress[]): Promi
 export function watchCpu(pids: readonly number[] | null): (startedSince?: readonly number[]) => CpuUse {
   const cores = cpus().length;
   const before = { ms: performance.now(), idleMs: idleMs() };
-  const first = new Map(pids?.map((pid) => [pid, cpuMsOf(pid)]));
+  const first = new Map(pids?.map((pid) => [pid, readCpuMs(pid)]));
   const last = new Map(first);
   return (startedSince = []) => {
     for (const pid of [...last.keys(), ...startedSince]) {
-      const times = cpuMsOf(pid);
+      const times = readCpuMs(pid);
       if (!Number.isNaN(times.all)) last.set(pid, times);
     }
     const elapsedMs = Math.max(1, performance.now() - before.ms);
@@ -81,7 +81,7 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
 }
 
 /** @returns CPU time of all threads of a process so far; NaN if the system does not tell. */
-export function cpuMsOf(pid: number): { readonly all: number; readonly kernel: number } {
+export function readCpuMs(pid: number): { readonly all: number; readonly kernel: number } {
   const [user, kernel] = [11, 12].map((field) => Number(readProcessStat(pid)[field]) * 10);
   return { all: user + kernel, kernel };
 }

@@ -49,7 +49,7 @@ export async function findMissingWrites(bench: Bench, outcome: Outcome): Promise
       try {
         if (!isBack) return { server, missing: null };
         await using client = await openSession(server + chroot, { sessionTimeoutMs }, { timeoutMs });
-        return { server, missing: await missingOn(client, path, outcome.load.depth, counts) };
+        return { server, missing: await countMissingWrites(client, path, outcome.load.depth, counts) };
       } catch {
         // The report names the servers that could not be asked.
         return { server, missing: null };
@@ -60,7 +60,7 @@ export async function findMissingWrites(bench: Bench, outcome: Outcome): Promise
   return { ...sums, missing: known.length === 0 ? null : maxOf(known), servers };
 }
 
-async function missingOn(
+async function countMissingWrites(
   client: ZooKeeper,
   root: string,
   depth: number,

@@ -1,6 +1,6 @@
 /** The flags of `zoon bench`. `flags.ts` reads their values. */
 import { Option } from "@commander-js/extra-typings";
-import { collect, durationMs, whole } from "../lib/kit/flags.ts";
+import { collect, durationMs, wholeNumberParser } from "../lib/kit/flags.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
 import { basePortMax, observersMax } from "../lib/servers/ensemble_limits.ts";
@@ -57,7 +57,7 @@ export function defineFlags() {
     .option(
       "--rounds <n>",
       "runs of each load (default: 1; to compare values, up to 10 within --duration; with --against, 3 to 30)",
-      whole(1, 1000),
+      wholeNumberParser(1, 1000),
     )
     .addOption(slowerOption())
     .option(
@@ -68,11 +68,19 @@ export function defineFlags() {
     .option("--kill-leader", "the fault kill:leader, half way through the run")
     .optionsGroup("Local servers (a list such as 3,5 compares its values):")
     .addOption(serversOption())
-    .option("--observers <n>", "add servers without a vote (default: 0)", list(whole(0, observersMax)))
+    .option(
+      "--observers <n>",
+      "add servers without a vote (default: 0)",
+      list(wholeNumberParser(0, observersMax)),
+    )
     .option("--fsync-delay <time>", "add this to each of its fsyncs, such as 2ms", list(fsyncDelay))
     .option("--set <key=value>", "any key of its zoo.cfg; may be repeated", collect)
     .option("--vary <key=values>", "compare values of a key of its zoo.cfg, such as forceSync=yes,no", vary)
-    .option("--base-port <port>", "its first port for clients (default: free ports)", whole(0, basePortMax))
+    .option(
+      "--base-port <port>",
+      "its first port for clients (default: free ports)",
+      wholeNumberParser(0, basePortMax),
+    )
     .option(
       "--data-dir <dir>",
       `where to put its files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
@@ -93,7 +101,7 @@ export function defineFlags() {
         ["uniform", "zipf"] as const,
       ),
     )
-    .option("--depth <n>", "levels of directories above these znodes (default: 1)", whole(1, 50))
+    .option("--depth <n>", "levels of directories above these znodes (default: 1)", wholeNumberParser(1, 50))
     .option(
       "--connections <n>",
       "sessions, spread over the servers (default: 50)",
@@ -120,9 +128,9 @@ export function defineFlags() {
       ),
     )
     .option("--warmup <time>", "load before the measurement (default: 1s; 500ms in a search)", durationMs)
-    .option("--workers <n>", "processes that make the load (default: 1)", whole(1, 64))
+    .option("--workers <n>", "processes that make the load (default: 1)", wholeNumberParser(1, 64))
     .option("--session-timeout <time>", "session timeout to ask for (default: 10s)", durationMs)
-    .option("--seed <n>", "seed of the random choices (default: random)", whole(0, 2 ** 32 - 1))
+    .option("--seed <n>", "seed of the random choices (default: random)", wholeNumberParser(0, 2 ** 32 - 1))
     .optionsGroup("Output:")
     .addOption(jsonOption())
     .option("--csv", "print a line for each operation")

@@ -100,16 +100,16 @@ export class Outcome {
 
   /** Length of the measurement. */
   get measuredMs(): number {
-    return this.most((end) => end.measuredMs);
+    return this.findMax((end) => end.measuredMs);
   }
 
   /** Successes per second. */
-  rateOf({ done }: Pick<Tally, "done">): number {
+  computeRate({ done }: Pick<Tally, "done">): number {
     return this.measuredMs === 0 ? 0 : done * 1000 / this.measuredMs;
   }
 
   /** @returns The greatest of a figure of all workers. */
-  most(figure: (end: WorkerEnd) => number): number {
+  findMax(figure: (end: WorkerEnd) => number): number {
     return maxOf(this.ends.map(figure));
   }
 

@@ -4,8 +4,8 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import type { BenchFlags } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
 import { type Fault, fault, type List } from "./flags.ts";
-import { covers, type Goal, inFlightFor } from "./goal.ts";
-import { defaultMix, isLock, isLone, mixOfReadRatio } from "./load/operations.ts";
+import { chooseInFlight, covers, type Goal } from "./goal.ts";
+import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { tickMs } from "./load/tick.ts";
 import { joinWords } from "./report/names.ts";
@@ -60,7 +60,7 @@ export function readQuestion(flags: BenchFlags): Question {
   const seed = flags.seed ?? systemRandom().uint32();
   const loads = labels.map((_, step): LoadPlan => {
     const of = <T>(values: readonly T[]) => values[step] ?? values[0];
-    const forGoal = goal && rate && inFlightFor(goal, maxOf(rate), of(connections));
+    const forGoal = goal && rate && chooseInFlight(goal, maxOf(rate), of(connections));
     const settings = vary ? [...set, `${vary.key}=${of(vary.values)}`] : set;
     const ensemble = servers && {
       servers: of(servers),
@@ -69,7 +69,7 @@ export function readQuestion(flags: BenchFlags): Question {
       set: settings,
     };
     return {
-      mix: flags.mix ?? (flags.readRatio === undefined ? defaultMix : mixOfReadRatio(flags.readRatio)),
+      mix: flags.mix ?? (flags.readRatio === undefined ? defaultMix : buildReadWriteMix(flags.readRatio)),
       valueBytesMin: of(valueSize).min,
       valueBytesMax: of(valueSize).max,
       keyCount: of(keys),
@@ -204,7 +204,7 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags
   const { mix, workers, connections, durationMs } = load;
   const [{ operation }] = mix;
   const other = rate ? "rate" : goal ? "goal" : fault ? "fault" : killLeader && "kill-leader";
-  if (isLone(operation) && other !== undefined) {
+  if (mustRunAlone(operation) && other !== undefined) {
     throw wrongUsage(`--mix ${operation} cannot be combined with --${other}`);
   }
   if (isLock(operation) && (workers > 1 || load.inFlight > 1)) {

@@ -7,7 +7,7 @@ import type { Outcome } from "./outcome.ts";
 import { countText, secondsText } from "./report/numbers.ts";
 import { rounded, sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
-import { counted } from "../lib/kit/text/quantities.ts";
+import { formatCount } from "../lib/kit/text/quantities.ts";
 
 /** If a worker uses this share of a core, it may have been the limit. */
 const saturatedShare = 0.9;
@@ -41,7 +41,7 @@ export type Result = ReturnType<typeof buildResult> & RoundFigures;
 /** @param facts Facts of each server, in the order of the plan. */
 export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const all = outcome.tally();
-  const generatorCpu = outcome.most(({ cpuShare }) => cpuShare);
+  const generatorCpu = outcome.findMax(({ cpuShare }) => cpuShare);
   const writeSilence = outcome.longestWriteSilence();
   const counts = all.latenciesUs.countsBetween([0, ...edges.slice(0, -1)]);
   const figures = {
@@ -61,7 +61,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
     histogram: edges.flatMap((us, at) => counts[at] === 0 ? [] : { upToMs: us / 1000, count: counts[at] }),
     servers: facts.map(({ server }, at) => ({ server, count: outcome.sum(({ served }) => served[at]) })),
     generator: { cpu: rounded(generatorCpu), saturated: generatorCpu >= saturatedShare },
-    cpu: cpuOf(outcome, all),
+    cpu: computeCpuUse(outcome, all),
     lostConnections: outcome.sum((end) => end.lostConnections),
     lostSessions: outcome.sum((end) => end.lostSessions),
     ...isLock(outcome.load.mix[0].operation) &&
@@ -74,7 +74,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
      */
     excludesTimer: true,
     stopped: outcome.isStopped,
-    problem: problemOf(outcome, all),
+    problem: findProblem(outcome, all),
   };
   // With fewer connections than servers, the last servers get none.
   const idle = facts.filter(({ problem }, at) =>
@@ -92,7 +92,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
 }
 
 /** CPU use by consumer; 1 is one core. `others` includes servers on this machine if `servers` is null. */
-function cpuOf(outcome: Outcome, all: Tally) {
+function computeCpuUse(outcome: Outcome, all: Tally) {
   if (outcome.cpu === null || outcome.measuredMs < cpuMinMs) return null;
   const { cores, busy, servers, serversKernel } = outcome.cpu;
   const generator = outcome.sum(({ cpuShare }) => cpuShare);
@@ -105,7 +105,7 @@ function cpuOf(outcome: Outcome, all: Tally) {
     others: rounded(others),
     saturated,
     othersWereLimit: saturated && servers !== null && others >= othersShare * cores,
-    serverUsPerRequest: servers && all.done > 0 ? rounded(servers * 1e6 / outcome.rateOf(all)) : null,
+    serverUsPerRequest: servers && all.done > 0 ? rounded(servers * 1e6 / outcome.computeRate(all)) : null,
     serverKernelShare: servers ? rounded(serversKernel / servers) : null,
   };
 }
@@ -119,7 +119,7 @@ function silenceMinMs(load: LoadPlan): number {
 }
 
 /** @returns Why the figures do not describe servers that work; null if they do. */
-function problemOf(outcome: Outcome, all: Tally): string | null {
+function findProblem(outcome: Outcome, all: Tally): string | null {
   if (outcome.isStopped) return `it was stopped after ${secondsText(outcome.measuredMs)}`;
   const early = outcome.ends.find(({ problem }) => problem !== null)?.problem;
   if (early) return early;
@@ -130,7 +130,7 @@ function problemOf(outcome: Outcome, all: Tally): string | null {
     return `no request succeeded in its last ${secondsText(silenceMs)}`;
   }
   const { NOTANSWERED: unanswered } = all.errors;
-  return unanswered === undefined ? null : `${counted(unanswered, "request")} got no reply`;
+  return unanswered === undefined ? null : `${formatCount(unanswered, "request")} got no reply`;
 }
 
 function serviceRemarks(outcome: Outcome, all: Tally): string[] {
@@ -138,7 +138,7 @@ function serviceRemarks(outcome: Outcome, all: Tally): string[] {
   const { rate, inFlight } = outcome.load;
   const { fromMs, ms } = outcome.longestSilence();
   // A generator that stands still hears nothing either.
-  if (ms >= silenceMinMs(outcome.load) && outcome.most(({ stallMs }) => stallMs) < 0.9 * ms) {
+  if (ms >= silenceMinMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
     const from = secondsText(Math.max(0, fromMs - outcome.ends[0].beganMs));
     remarks.push(`No request succeeded for ${secondsText(ms)}, from ${from} on.`);
   }
@@ -146,12 +146,12 @@ function serviceRemarks(outcome: Outcome, all: Tally): string[] {
   if (refusals.length > 0) {
     const count = sumOf(refusals.map((name) => all.errors[name]));
     remarks.push(
-      `The servers refused ${counted(count, "request")} (${
+      `The servers refused ${formatCount(count, "request")} (${
         refusals.join(", ")
       }). Rates and latencies leave those out.`,
     );
   }
-  const reached = outcome.rateOf(all);
+  const reached = outcome.computeRate(all);
   if (rate !== null && outcome.measuredMs > 0 && reached < keptShare * rate) {
     const hint = all.errors.NOTSENT === undefined || ms >= remarkableMs
       ? ""
@@ -161,15 +161,15 @@ function serviceRemarks(outcome: Outcome, all: Tally): string[] {
     remarks.push(`The load asked for ${countText(rate)}/s, and ${countText(reached)}/s succeeded.${hint}`);
   }
   const [lost, expired] = [outcome.sum((end) => end.lostConnections), outcome.sum((end) => end.lostSessions)];
-  if (lost > 0) remarks.push(`${counted(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`);
-  if (expired > 0) remarks.push(`${counted(expired, "session")} expired.`);
+  if (lost > 0) remarks.push(`${formatCount(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`);
+  if (expired > 0) remarks.push(`${formatCount(expired, "session")} expired.`);
   return remarks;
 }
 
 /** Says when something has disturbed the measurement. */
-function disturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof cpuOf>): string[] {
+function disturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof computeCpuUse>): string[] {
   const remarks: string[] = [];
-  const stallMs = outcome.most((end) => end.stallMs);
+  const stallMs = outcome.findMax((end) => end.stallMs);
   if (stallMs >= remarkableMs) {
     remarks.push(`The generator itself stood still for ${secondsText(stallMs)}. The latencies include that.`);
   }

@@ -1,9 +1,9 @@
-import { loadOf } from "./load/choose_load.ts";
+import { createLoad } from "./load/choose_load.ts";
 import type { Worker } from "./load/load.ts";
-import { type BenchPlan, sharesOf } from "./load/plan.ts";
+import { type BenchPlan, dividePlan } from "./load/plan.ts";
 import { RemoteLoad } from "./load/remote_load.ts";
 import type { Tick } from "./load/tick.ts";
-import { localProcessesOf, watchCpu } from "./machine.ts";
+import { findLocalProcesses, watchCpu } from "./machine.ts";
 import { type Interval, Outcome } from "./outcome.ts";
 
 export interface RoundOptions {
@@ -23,10 +23,10 @@ export interface RoundOptions {
  */
 export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<Outcome> {
   const { signal, pids, onStart, onInterval } = options;
-  const shares = sharesOf(plan);
+  const shares = dividePlan(plan);
   const workers: Worker[] = plan.workers === 1
-    ? [loadOf(plan, shares[0], () => {})]
-    : introduced(shares.map((share) => new RemoteLoad(plan, share)));
+    ? [createLoad(plan, shares[0], () => {})]
+    : linkWorkers(shares.map((share) => new RemoteLoad(plan, share)));
   const stop = () => workers.forEach((worker) => worker.stop());
   signal.addEventListener("abort", stop);
   const outcome = new Outcome(plan);
@@ -57,7 +57,9 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
       passOn();
       return end;
     }));
-    const found = hasFaults && pids !== null ? plan.servers.map((server) => localProcessesOf([server])) : [];
+    const found = hasFaults && pids !== null
+      ? plan.servers.map((server) => findLocalProcesses([server]))
+      : [];
     outcome.cpu = cpuUse?.((await Promise.all(found)).flatMap((each) => each ?? [])) ?? null;
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -72,7 +74,7 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
 }
 
 /** Connects workers: messages of the first one go to all others, those of the others to the first. */
-function introduced(loads: RemoteLoad[]): RemoteLoad[] {
+function linkWorkers(loads: RemoteLoad[]): RemoteLoad[] {
   const [first, ...others] = loads;
   first.onCue = (cue) => {
     for (const other of others) other.hear(cue);

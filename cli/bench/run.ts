@@ -17,7 +17,7 @@ import type { BenchFlags } from "./options.ts";
 import { chooseNextStep } from "./comparison.ts";
 import { type Decision, exitCodes } from "./decision.ts";
 import { Faults, type LocalEnsemble } from "./faults.ts";
-import { findRate, inFlightFor, judge } from "./goal.ts";
+import { chooseInFlight, findRate, judge } from "./goal.ts";
 import { Interruption } from "./interruption.ts";
 import type { EnsemblePlan, LoadPlan } from "./load/plan.ts";
 import { planRound, type Question, readQuestion, type Variant } from "./question.ts";
@@ -29,8 +29,8 @@ import { checkPage, output } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import type { Presentation } from "./report/presentation.ts";
 import { buildReport, buildSides, type Measured, type Report } from "./report/report.ts";
-import { inTurn, maxOf } from "./statistics.ts";
-import { targetOf } from "./target.ts";
+import { maxOf, orderForRound } from "./statistics.ts";
+import { resolveTarget } from "./target.ts";
 import { findSearchMaxMs, RunClock } from "./time_left.ts";
 
 /** A preset of `zoon bench`, with its own question and output formats. */
@@ -83,7 +83,7 @@ interface Entry extends Measured {
   readonly local: LocalEnsemble;
 }
 
-function blame(name: string, { exitCode, message }: CliError): CliError {
+function prefixError(name: string, { exitCode, message }: CliError): CliError {
   return new CliError(exitCode, `${name}: ${message}`);
 }
 
@@ -139,7 +139,7 @@ class Run {
           });
         }
       } catch (error) {
-        throw list !== undefined && error instanceof CliError ? blame(name, error) : error;
+        throw list !== undefined && error instanceof CliError ? prefixError(name, error) : error;
       }
     }
     // Slow the disks down only now, so that the preparation is quick.
@@ -154,13 +154,13 @@ class Run {
     this.#clock.start();
     for (let round = 1; !signal.aborted; round++) {
       this.#clock.roundsMin = Math.max(round, rounds.count + this.entries[0].warmUpRounds);
-      for (const entry of inTurn(this.entries, round)) {
+      for (const entry of orderForRound(this.entries, round)) {
         if (entry.failure === undefined && !signal.aborted) {
           await this.#measureRound(entry, round).catch((error) => {
             entry.failure = error.message;
             // A later value of a list may be too much for the servers. That ends only its own rounds.
             if (!(error instanceof CliError) || list === undefined || entry === this.entries[0]) throw error;
-            this.errors.push(blame(entry.name, error));
+            this.errors.push(prefixError(entry.name, error));
           });
         }
         this.#clock.endTurn();
@@ -191,7 +191,7 @@ class Run {
     );
     const dataDir = own?.dataDir ?? await findEnsemble();
     const temporary = own && { directory: dirname(own.dataDir), isInMemory: isInMemory(own.dataDir) };
-    const target = { ...await targetOf(servers), temporary };
+    const target = { ...await resolveTarget(servers), temporary };
     const local = { dataDir, env: own?.env ?? {}, fsyncDelayMs: ensemble?.fsyncDelayMs ?? 0 };
     const faults = new Faults(this.#question.faults, local);
     if (faults.needsEnsemble && dataDir !== undefined && !own && !flags.dataDir) tellEnsemble(dataDir);
@@ -244,7 +244,7 @@ class Run {
     const found = await findRate(async (rate) => {
       const beganMs = performance.now();
       if (beganMs + stepMs > endMs) return undefined;
-      const inFlight = flags.inFlight ? load.inFlight : inFlightFor(goal, rate, load.connections);
+      const inFlight = flags.inFlight ? load.inFlight : chooseInFlight(goal, rate, load.connections);
       const step = await bench.runLoad({ ...load, rate, inFlight }, {
         label: [...label, `${countText(rate)}/s`].join(", "),
         ticks: ticks && label.length === 0 ? { round: steps.length + 1 } : ticks,

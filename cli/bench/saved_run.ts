@@ -121,7 +121,7 @@ export function readSavedRun(file: string): SavedRun {
   const refuse = (reason: string) => wrongUsage(`${file} cannot be compared: ${showText(reason)}`);
   const text = decodeText(readNamedFile(file)).trim();
   // With --ticks the report is the last line.
-  const json = jsonOf(text) ?? jsonOf(text.slice(text.lastIndexOf("\n") + 1));
+  const json = tryParseJson(text) ?? tryParseJson(text.slice(text.lastIndexOf("\n") + 1));
   if (json === undefined) throw refuse("it is not JSON. Save a run with zoon bench --json");
   const { data = check.safeParse(json).data, error } = run.safeParse(json);
   if (data === undefined) {
@@ -134,14 +134,14 @@ export function readSavedRun(file: string): SavedRun {
     throw refuse(`it has several loads, by ${data.series.flag}. Save one of them`);
   }
   if (data.clusters.length > 1) throw refuse("it is a comparison itself, made with --against");
-  return data.stopped === undefined ? withStopsFound(data) : data;
+  return data.stopped === undefined ? markStoppedRuns(data) : data;
 }
 
 /**
  * Earlier releases did not say that a run was stopped. But it then has less time, or fewer requests, than
  * planned.
  */
-function withStopsFound(saved: SavedRun): SavedRun {
+function markStoppedRuns(saved: SavedRun): SavedRun {
   const { ops, durationMs } = saved.parameters;
   const results = saved.results.map((result) => {
     const { measuredMs, all, problem } = result;
@@ -181,7 +181,7 @@ export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
   };
 }
 
-function jsonOf(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -190,7 +190,7 @@ function jsonOf(text: string): unknown {
 }
 
 /** @returns The flags that make the load of a run. Duration and seed are not among them. */
-function loadFlagsOf({ parameters, faults, failover }: SavedRun): Record<string, string | number> {
+function listLoadFlags({ parameters, faults, failover }: SavedRun): Record<string, string | number> {
   const { mix, valueBytes, keys, distribution, depth, connections, inFlight, workers, rate } = parameters;
   const all = Object.values(mix).reduce((sum, weight) => sum + weight);
   return {
@@ -212,7 +212,7 @@ function loadFlagsOf({ parameters, faults, failover }: SavedRun): Record<string,
 
 /** @returns For each flag of the load that differs: `--connections 50 and 10`. */
 export function findDifferences(one: SavedRun, other: SavedRun): string[] {
-  const [first, second] = [one, other].map(loadFlagsOf);
+  const [first, second] = [one, other].map(listLoadFlags);
   return Object.keys(first).filter((flag) => first[flag] !== second[flag])
     .map((flag) => showText(`--${flag} ${first[flag]} and ${second[flag]}`));
 }

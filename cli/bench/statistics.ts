@@ -8,7 +8,7 @@ export interface Spread {
 }
 
 /** @throws {RangeError} There are no measurements. */
-export function spreadOf(measurements: readonly number[]): Spread {
+export function computeSpread(measurements: readonly number[]): Spread {
   if (measurements.length === 0) throw new RangeError("A spread needs at least one measurement");
   return { median: medianOf(measurements), min: Math.min(...measurements), max: Math.max(...measurements) };
 }
@@ -47,7 +47,7 @@ export function rounded(value: number): number {
 }
 
 /** Cuts a list into at most `count` parts of nearly equal length. */
-export function partsOf<T>(values: readonly T[], count: number): T[][] {
+export function splitEvenly<T>(values: readonly T[], count: number): T[][] {
   const length = Math.min(count, values.length);
   const edge = (part: number) => Math.round(part * values.length / length);
   return Array.from({ length }, (_, part) => values.slice(edge(part), edge(part + 1)));
@@ -57,6 +57,6 @@ export function partsOf<T>(values: readonly T[], count: number): T[][] {
  * @returns The order of the sides in a round, from 1 on. They take turns in going first, so that a drift
  *   favours none.
  */
-export function inTurn<T>(sides: readonly T[], round: number): readonly T[] {
+export function orderForRound<T>(sides: readonly T[], round: number): readonly T[] {
   return round % 2 === 1 ? sides : sides.toReversed();
 }

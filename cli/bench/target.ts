@@ -17,7 +17,7 @@ export interface Target {
 }
 
 /** @throws {CliError} The connection string is not valid. */
-export async function targetOf(text: string): Promise<Target> {
+export async function resolveTarget(text: string): Promise<Target> {
   const { servers, chroot } = readConnectionString(text);
   const hosts = servers.map(formatServer).join(",") + chroot;
   return { hosts, servers: await distinctServers(servers), chroot };
@@ -41,7 +41,7 @@ export interface ServerFacts {
 const timeoutMs = 2_000;
 
 /** Asks a server. Never rejects. */
-export async function factsOf(address: ServerAddress): Promise<ServerFacts> {
+export async function fetchServerFacts(address: ServerAddress): Promise<ServerFacts> {
   const evidence = await examineServer(address, timeoutMs, ["srvr", "conf", "envi", "mntr"]);
   const { server, problem, isServing, report, conf, environment, figures } = evidence;
   const number = (name: string) => figures?.has(name) ? Number(figures.get(name)) : null;

@@ -3,7 +3,7 @@ import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import type { Interval } from "./outcome.ts";
 import { planRound, type Question } from "./question.ts";
 import type { TimeLeft } from "./report/live_line.ts";
-import { inTurn, meanOf } from "./statistics.ts";
+import { meanOf, orderForRound } from "./statistics.ts";
 
 /** If the bench chooses the number of rounds, it adds none after one of these limits. */
 const growthMax = { rounds: 30, ms: 180_000 };
@@ -88,7 +88,7 @@ export class RunClock {
   #planMs(turn: number): number {
     const { variants, rounds } = this.#question;
     const round = Math.floor(turn / variants.length) + 1;
-    const load = planRound(inTurn(variants, round)[turn % variants.length].load, rounds, round);
+    const load = planRound(orderForRound(variants, round)[turn % variants.length].load, rounds, round);
     return load.warmUpMs + (load.ops === null ? load.durationMs : 0) + findDiskWaitMs(load);
   }
 }

@@ -6,7 +6,7 @@
  * was created or deleted.
  */
 import { UnimplementedError, type WatchEvent, type ZooKeeper } from "../../mod.ts";
-import { placeOf } from "./visible_rows.ts";
+import { findSortedIndex } from "./visible_rows.ts";
 
 /**
  * Number of children that makes a list long. Shorter lists get no recursive watch, since it also reports
@@ -109,7 +109,7 @@ export class ChildLists {
     const start = path === "/" ? 1 : path.length + 1;
     const name = event.path.slice(start);
     if (name.includes("/")) return;
-    const place = placeOf(list.names, name);
+    const place = findSortedIndex(list.names, name);
     const isThere = list.names[place] === name;
     if (event.type === "NodeCreated" && !isThere) list.names.splice(place, 0, name);
     else if (event.type === "NodeDeleted" && isThere) list.names.splice(place, 1);

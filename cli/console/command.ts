@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
 import { clientCommand, serversHelp } from "../lib/kit/connect/client_flags.ts";
-import { collect, whole } from "../lib/kit/flags.ts";
+import { collect, wholeNumberParser } from "../lib/kit/flags.ts";
 import { runningDataDirHelp } from "../lib/servers/node_actions.ts";
 
 const more = `
@@ -26,7 +26,7 @@ Examples:
 export function defineConsoleCommand() {
   return clientCommand("console")
     .description("Show znodes, servers and locks in the browser.")
-    .option("--port <port>", "port of the page; 0 for a free one", whole(0, 65535), 0)
+    .option("--port <port>", "port of the page; 0 for a free one", wholeNumberParser(0, 65535), 0)
     .option("--host <address>", "address to listen on", "127.0.0.1")
     .option("--host-name <name>", "another name by which browsers open it; may be repeated", collect)
     .option("--https <file>", "serve the page by HTTPS, with the key and certificate in this file")

@@ -9,7 +9,7 @@ import type { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
 import { Stage } from "./happenings.ts";
-import { pastRightsOf } from "./past_rights.ts";
+import { readPastRights } from "./past_rights.ts";
 import { findRecipes } from "./find_recipes.ts";
 import type { PageEvents, SearchLine, WatchersReply } from "./messages.ts";
 import { safeHeaders } from "./page.ts";
@@ -17,10 +17,10 @@ import { eventText, type PageStreams } from "./page_streams.ts";
 import { refusalText } from "./refusal_text.ts";
 import { search } from "./search.ts";
 import { readSession, readWatchers } from "./sessions.ts";
-import { pathsLike } from "./path_completion.ts";
+import { listPathsWithPrefix } from "./path_completion.ts";
 import { readRows } from "./tree_rows.ts";
 import { planUndelete } from "./undelete.ts";
-import { sizeOf, write, writeRequest, znodePath } from "./write_requests.ts";
+import { measureSubtrees, write, writeRequest, znodePath } from "./write_requests.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
 import { type LogPlace, readDeleted, readHistory, type ServerFiles } from "./znode_history.ts";
@@ -39,7 +39,7 @@ const serverRequest = z.object({
   node: z.int().min(0),
 });
 
-export interface ServiceParts {
+export interface ConsoleServiceOptions {
   readonly target: ConnectionTarget;
   readonly hello: PageEvents["hello"];
   readonly session: ConsoleSession;
@@ -67,9 +67,9 @@ class RequestError extends Error {
 
 /** Expects requests that the guard has let through. */
 export class ConsoleService {
-  readonly #parts: ServiceParts;
+  readonly #parts: ConsoleServiceOptions;
 
-  constructor(parts: ServiceParts) {
+  constructor(parts: ConsoleServiceOptions) {
     this.#parts = parts;
   }
 
@@ -81,7 +81,7 @@ export class ConsoleService {
       if (error instanceof RequestError) return problem(error.status, error.message);
       if (error instanceof z.ZodError) return problem(400, `Not understood: ${z.prettifyError(error)}`);
       if (error instanceof ZkError) {
-        return problem(error instanceof NoAuthError ? 403 : 409, await this.#textOf(error));
+        return problem(error instanceof NoAuthError ? 403 : 409, await this.#describeError(error));
       }
       if (error instanceof CliError) return problem(409, error.message);
       throw error;
@@ -94,12 +94,14 @@ export class ConsoleService {
       case "GET /api/events":
         return this.#openStream();
       case "POST /api/rows": {
-        const wanted = rowsRequest.parse(await jsonOf(request));
+        const wanted = rowsRequest.parse(await readJsonBody(request));
         const { client, lists } = session.use();
         return json(await readRows(client, lists, wanted));
       }
       case "GET /api/paths":
-        return json(await pathsLike(session.use().lists, z.string().max(10_000).parse(query.get("text"))));
+        return json(
+          await listPathsWithPrefix(session.use().lists, z.string().max(10_000).parse(query.get("text"))),
+        );
       case "GET /api/znode":
         return await this.#znode(path.parse(query.get("path")));
       case "GET /api/history":
@@ -124,19 +126,21 @@ export class ConsoleService {
       case "GET /api/search":
         return this.#search(query, request.signal);
       case "POST /api/size":
-        return json(await sizeOf(session.use().client, sizeRequest.parse(await jsonOf(request)).paths));
+        return json(
+          await measureSubtrees(session.use().client, sizeRequest.parse(await readJsonBody(request)).paths),
+        );
       case "POST /api/write":
         this.#checkWrite();
         await write(
           session.use().client,
-          writeRequest.parse(await jsonOf(request)),
+          writeRequest.parse(await readJsonBody(request)),
           () => this.#logs(),
           request.signal,
         );
         return json({ done: true });
       case "POST /api/server":
         this.#checkWrite();
-        return json({ done: await this.#control(serverRequest.parse(await jsonOf(request))) });
+        return json({ done: await this.#control(serverRequest.parse(await readJsonBody(request))) });
     }
     throw new RequestError(404, `There is no ${route}.`);
   }
@@ -181,7 +185,7 @@ export class ConsoleService {
   async #logs(): Promise<LogPlace> {
     const { target: { chroot }, findFiles, session, client } = this.#parts;
     const files = await findFiles();
-    if (files !== null) return { files, chroot, mayRead: await pastRightsOf(session.use().client, client) };
+    if (files !== null) return { files, chroot, mayRead: await readPastRights(session.use().client, client) };
     throw new RequestError(409, "The console was not given any txn logs. Name them with --log-dir.");
   }
 
@@ -189,7 +193,7 @@ export class ConsoleService {
     const text = z.string().min(1).max(1_000).parse(query.get("text"));
     const from = path.parse(query.get("from"));
     const { client } = this.#parts.session.use();
-    const textOf = (error: ZkError) => this.#textOf(error);
+    const textOf = (error: ZkError) => this.#describeError(error);
     const cancelled = new AbortController();
     const encoder = new TextEncoder();
     const stream = new ReadableStream<Uint8Array>({
@@ -211,7 +215,7 @@ export class ConsoleService {
     return new Response(stream, { headers: { ...safeHeaders, "content-type": "application/x-ndjson" } });
   }
 
-  #textOf(error: ZkError): Promise<string> {
+  #describeError(error: ZkError): Promise<string> {
     const { hello: { user }, session } = this.#parts;
     return refusalText(error, user, session.use().client);
   }
@@ -236,7 +240,7 @@ export class ConsoleService {
   }
 }
 
-async function jsonOf(request: Request): Promise<unknown> {
+async function readJsonBody(request: Request): Promise<unknown> {
   try {
     return await request.json();
   } catch {

@@ -14,7 +14,7 @@ import { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import { EnsembleWatch } from "./ensemble_watch.ts";
 import { Stage } from "./happenings.ts";
-import { membersOf } from "./members.ts";
+import { resolveMembers } from "./members.ts";
 import type { ConnectionView } from "./messages.ts";
 import { PageStreams } from "./page_streams.ts";
 import type { ServerFiles } from "./znode_history.ts";
@@ -64,7 +64,7 @@ export class ConsoleSite {
   constructor(options: SiteOptions) {
     this.#options = options;
     const { hosts, target, servers, client, ensembleDir, ask, mayWrite, user, findFiles } = options;
-    const onEnsemble = () => this.#streams.send("ensemble", () => this.#news());
+    const onEnsemble = () => this.#streams.send("ensemble", () => this.#takeUpdate());
     this.#session = new ConsoleSession(hosts, client, {
       onState: (view, before) => this.#onState(view, before),
       onTree: () => this.#streams.send("tree", () => ({})),
@@ -151,7 +151,7 @@ export class ConsoleSite {
     await Promise.all([this.#session.close(), this.#probeSession.close()]);
   }
 
-  #news(): EnsembleView {
+  #takeUpdate(): EnsembleView {
     const sinceMs = this.#sentMs;
     this.#sentMs = Date.now();
     return { ...this.#ensemble.view(sinceMs), probes: this.#probe.view(sinceMs) };
@@ -177,7 +177,7 @@ export class ConsoleSite {
     if (client.state !== "connected") return;
     try {
       const { text } = await client.getConfig();
-      this.#ensemble.setMembers(await membersOf(text, this.#options.servers, nodeDialer.resolve));
+      this.#ensemble.setMembers(await resolveMembers(text, this.#options.servers, nodeDialer.resolve));
     } catch {
       // The list is not readable, or the server is older than 3.5 and has none. The page then shows the
       // servers that the user named.

@@ -4,13 +4,13 @@
  */
 import { z } from "zod";
 import { nodeDisk } from "../../src/io/node_disk.ts";
-import { storageOf } from "../lib/server_files/server_storage.ts";
+import { findStorage } from "../lib/server_files/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
 import { selfCommand } from "../lib/kit/self.ts";
 import { loadBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
-import { znodesOf } from "../lib/subtrees/tree_znodes.ts";
-import { messagesOf } from "./log_search.ts";
+import { listZnodes } from "../lib/subtrees/tree_znodes.ts";
+import { readMessages } from "./log_search.ts";
 import type { ServerFiles } from "./znode_history.ts";
 import type { ZnodeContent } from "../lib/subtrees/subtree.ts";
 
@@ -35,11 +35,11 @@ const line = z.object({
  * @throws {CliError} It was not found. The message says why.
  */
 export function printDeleted(path: string, { logs, snapshots }: ServerFiles): void {
-  const dirs = { logs: storageOf(logs).dirs.logs, snapshots: storageOf(snapshots).dirs.snapshots };
+  const dirs = { logs: findStorage(logs).dirs.logs, snapshots: findStorage(snapshots).dirs.snapshots };
   const found = loadBeforeDeletion({ disk: nodeDisk, dirs }, path);
   if (found === null) throw failure(`The logs have no deletion of ${path}`);
   const output = new LineOutput();
-  for (const { data, ...znode } of znodesOf(found.tree, path)) {
+  for (const { data, ...znode } of listZnodes(found.tree, path)) {
     output.print(`${JSON.stringify({ ...znode, data: data && Buffer.from(data).toString("base64") })}\n`);
   }
   output.end();
@@ -78,7 +78,7 @@ export async function readDeletedSubtree(
       throw failure(`It had more than ${znodesMax} znodes. Put it back with zoon undelete.`);
     }
   }
-  const problem = await messagesOf(load.stderr);
+  const problem = await readMessages(load.stderr);
   await load.exited;
   if (load.signalCode !== null) {
     throw failure(`The files were not read within ${timeMaxMs / 1000} s. Use zoon undelete.`);

@@ -4,11 +4,16 @@ import { formatServer, type ServerAddress } from "../../src/client/connection_st
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
 import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
-import { examineServer, readStatus, type ServerEvidence, waitingIn } from "../lib/servers/server_evidence.ts";
+import {
+  examineServer,
+  explainWaiting,
+  readStatus,
+  type ServerEvidence,
+} from "../lib/servers/server_evidence.ts";
 import { findDiskError } from "../lib/servers/server_findings.ts";
-import { lagTxnsOf, ratesBetween } from "../lib/servers/server_rates.ts";
+import { countLagTxns, ratesBetween } from "../lib/servers/server_rates.ts";
 import { epochIn } from "../lib/servers/server_report.ts";
-import { problemOf, sicknessAdvice, stateOf } from "../lib/servers/server_status.ts";
+import { findServerProblem, sicknessAdvice, stateOf } from "../lib/servers/server_status.ts";
 import { waitingText } from "../lib/servers/waiting.ts";
 import type { EnsembleView, Figures, Sample, ServerView } from "./ensemble_messages.ts";
 import { classifyChange, Happenings, Stage } from "./happenings.ts";
@@ -157,7 +162,7 @@ export class EnsembleWatch {
   }
 
   #follow(server: Watched): void {
-    void this.#repeat(() => this.#look(server), () => server.isRemoved);
+    void this.#repeat(() => this.#poll(server), () => server.isRemoved);
   }
 
   async #repeat(work: () => Promise<void>, isOver = () => false): Promise<void> {
@@ -172,7 +177,7 @@ export class EnsembleWatch {
     }
   }
 
-  async #look(server: Watched): Promise<void> {
+  async #poll(server: Watched): Promise<void> {
     const { address } = server;
     const name = server.view.server;
     const lastPolledMs = server.polledMs;
@@ -187,9 +192,9 @@ export class EnsembleWatch {
       if (this.#ensembleDir !== null) await this.#askLauncher(this.#ensembleDir);
       const state = this.#nodeState(name) ?? stateOf(now);
       server.last = undefined;
-      return this.#see(
+      return this.#recordView(
         server,
-        { ...nothingKnown, server: name, problem: problemOf(now, all), sickness, state },
+        { ...nothingKnown, server: name, problem: findServerProblem(now, all), sickness, state },
         noFigures,
         lastPolledMs,
       );
@@ -202,7 +207,7 @@ export class EnsembleWatch {
     server.last = { atMs, evidence: now };
     const number = (name: string) => figures?.has(name) ? Number(figures.get(name)) : null;
     const diskError = findDiskError(now);
-    const waiting = waitingIn(now, all);
+    const waiting = explainWaiting(now, all);
     const election = report.mode === "leader" && figures && readElection(figures);
     if (election && server.explainedEpoch !== epochIn(report.zxid)) {
       server.explainedEpoch = epochIn(report.zxid);
@@ -212,7 +217,7 @@ export class EnsembleWatch {
       const happening = { atMs: Date.now(), who, text: electionText(election) };
       this.#happenings.add(happening, isFirst ? Stage.earlier : Stage.election, lastPolledMs);
     }
-    this.#see(server, {
+    this.#recordView(server, {
       ...nothingKnown,
       server: name,
       state: report.mode,
@@ -235,14 +240,14 @@ export class EnsembleWatch {
       requestsPerSecond: rates.requestsPerSecond === undefined ? null : Math.round(rates.requestsPerSecond),
       latencyMs: rates.latencyMs ?? null,
       fsyncMs: rates.fsyncMs ?? null,
-      behind: lagTxnsOf(report.zxid, leader) ?? null,
+      behind: countLagTxns(report.zxid, leader) ?? null,
       connections: report.connections,
       sessions: number("global_sessions"),
     }, lastPolledMs);
   }
 
   /** @param sinceMs A change of the state happened after this time. */
-  #see(server: Watched, view: ServerView, figures: Figures, sinceMs: number): void {
+  #recordView(server: Watched, view: ServerView, figures: Figures, sinceMs: number): void {
     const before = server.view.state;
     server.view = view;
     const atMs = Date.now();

@@ -1,10 +1,10 @@
 /** Finds the locks, elections, groups and services in a tree. */
 import { z } from "zod";
 import { type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
-import { isServersOwn } from "../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../lib/kit/explain_refusal.ts";
 import type { Visited } from "../lib/subtrees/walk.ts";
 import type { RecentChange, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";
-import { type RecipeLine, recipeOf, semaphoreOf, semaphoreParts } from "./recipe_layouts.ts";
+import { type RecipeLine, recognizeRecipe, recognizeSemaphore, semaphoreParts } from "./recipe_layouts.ts";
 import { childPath } from "../../src/protocol/path.ts";
 import { WalkTime, walkWithin } from "./search_limits.ts";
 import { hex } from "../lib/kit/text/hex.ts";
@@ -40,19 +40,19 @@ export async function findRecipes(
   let changes: RecentChange[] = [];
   const sinceMs = Date.now() - recentMs;
   const noteChange = (path: string, { version, mtime, ephemeralOwner }: Stat) => {
-    if (mtime < sinceMs || ephemeralOwner !== 0n || isServersOwn(path)) return;
+    if (mtime < sinceMs || ephemeralOwner !== 0n || isReservedPath(path)) return;
     changes.push({ path, atMs: mtime, kind: version === 0 ? "created" : "written" });
-    if (changes.length >= 100 * changesMax) changes = newestOf(changes);
+    if (changes.length >= 100 * changesMax) changes = selectNewest(changes);
   };
   let found = 0;
   const findAt = async (znode: Visited) => {
     const { path } = znode;
     const names = [...znode.children!.names()];
-    const line = recipeOf(names, path) ?? await semaphoreAt(client, path, names) ??
-      await serviceOf(client, path, names);
+    const line = recognizeRecipe(names, path) ?? await semaphoreAt(client, path, names) ??
+      await readService(client, path, names);
     if (line === null) return;
     if (++found > recipesMax) return time.abort(`it found ${recipesMax} of them`);
-    recipes.push(await viewOf(client, path, line));
+    recipes.push(await readRecipeView(client, path, line));
     // The participants are ephemeral, so they have no children.
     znode.skipped = new Set(line.members.map(({ name }) => name.split("/")[0]));
   };
@@ -64,14 +64,18 @@ export async function findRecipes(
     }
   });
   recipes.sort((one, other) => one.path < other.path ? -1 : 1);
-  return { recipes, changes: newestOf(changes), znodes, limit };
+  return { recipes, changes: selectNewest(changes), znodes, limit };
 }
 
-function newestOf(changes: readonly RecentChange[]): RecentChange[] {
+function selectNewest(changes: readonly RecentChange[]): RecentChange[] {
   return changes.toSorted((one, other) => other.atMs - one.atMs).slice(0, changesMax);
 }
 
-async function viewOf(client: ZooKeeper, path: string, { kind, members }: RecipeLine): Promise<RecipeView> {
+async function readRecipeView(
+  client: ZooKeeper,
+  path: string,
+  { kind, members }: RecipeLine,
+): Promise<RecipeView> {
   const shown = await Promise.all(
     members.slice(0, membersMax).map(async ({ name, state }): Promise<RecipeMember | null> => {
       try {
@@ -79,7 +83,7 @@ async function viewOf(client: ZooKeeper, path: string, { kind, members }: Recipe
         return {
           name,
           state,
-          label: (kind === "service" ? addressOf(text) : text).slice(0, labelCharacters),
+          label: (kind === "service" ? formatInstanceAddress(text) : text).slice(0, labelCharacters),
           sinceMs: stat.ctime,
           session: hex(stat.ephemeralOwner),
         };
@@ -113,21 +117,21 @@ async function semaphoreAt(
       throw error;
     }
   }));
-  return semaphoreOf(lists[0], lists[1]);
+  return recognizeSemaphore(lists[0], lists[1]);
 }
 
 /**
  * Instances of a service can have any name, so this reads the data of one.
  * @returns Null if it is no instance.
  */
-async function serviceOf(
+async function readService(
   client: ZooKeeper,
   path: string,
   names: readonly string[],
 ): Promise<RecipeLine | null> {
   try {
     const { text } = await client.getData(childPath(path, names[0]));
-    const instance = instanceOf(text);
+    const instance = parseInstance(text);
     if (instance === null || instance.id !== names[0] || !path.endsWith(`/${instance.name}`)) return null;
   } catch (error) {
     if (error instanceof ZkError && client.state === "connected") return null;
@@ -138,7 +142,7 @@ async function serviceOf(
 }
 
 /** @returns Null if the data describes no instance. */
-function instanceOf(text: string): z.infer<typeof serviceInstance> | null {
+function parseInstance(text: string): z.infer<typeof serviceInstance> | null {
   try {
     return serviceInstance.parse(JSON.parse(text));
   } catch {
@@ -147,8 +151,8 @@ function instanceOf(text: string): z.infer<typeof serviceInstance> | null {
 }
 
 /** @returns Where clients reach an instance. */
-function addressOf(text: string): string {
-  const instance = instanceOf(text);
+function formatInstanceAddress(text: string): string {
+  const instance = parseInstance(text);
   if (instance === null) return "";
   const { address, port, sslPort, enabled } = instance;
   const ports = [port ?? "", sslPort === null ? "" : `${sslPort} (TLS)`].filter((each) => each !== "");

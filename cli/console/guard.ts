@@ -39,7 +39,7 @@ export function isLoopback(host: string): boolean {
 }
 
 /** @returns Why the request must not be answered; null if it may. */
-export function refusalOf({ method, headers }: GuardedRequest, settings: GuardSettings): Refusal | null {
+export function findRefusal({ method, headers }: GuardedRequest, settings: GuardSettings): Refusal | null {
   const host = headers.get("host") ?? "";
   const name = hostName(host);
   if (!loopbackNames.includes(name) && !settings.hostNames.some((each) => each.toLowerCase() === name)) {
@@ -49,7 +49,7 @@ export function refusalOf({ method, headers }: GuardedRequest, settings: GuardSe
         "Open it as 127.0.0.1, or start it with --host-name and this name.",
     };
   }
-  if (settings.password !== null && !isSame(loginOf(headers)?.password ?? "", settings.password)) {
+  if (settings.password !== null && !isSame(parseBasicAuth(headers)?.password ?? "", settings.password)) {
     return { status: 401, message: "Log in with the password of this console. Any user name will do." };
   }
   if (method === "GET" || method === "HEAD") return null;
@@ -76,7 +76,7 @@ export interface Login {
 }
 
 /** Reads HTTP's basic authentication. @returns Null if there is none. */
-export function loginOf(headers: GuardedRequest["headers"]): Login | null {
+export function parseBasicAuth(headers: GuardedRequest["headers"]): Login | null {
   const [, encoded] = /^Basic ([\w+/=]+)$/i.exec(headers.get("authorization") ?? "") ?? [];
   if (encoded === undefined) return null;
   const text = Buffer.from(encoded, "base64").toString("utf8");

@@ -20,7 +20,7 @@ export type LoggedChange = z.infer<typeof change>;
 const timeMaxMs = 20_000;
 
 /** @returns The messages of another `zoon` as sentences; "" if there are none. */
-export async function messagesOf(stderr: ReadableStream<Uint8Array>): Promise<string> {
+export async function readMessages(stderr: ReadableStream<Uint8Array>): Promise<string> {
   const lines = (await new Response(stderr).text()).split("\n").map((line) =>
     line.replace(/^zoon: /, "").trim()
   );
@@ -52,7 +52,7 @@ export async function searchLogs(
     rest = lines.pop() ?? "";
     for (const line of lines) onChange(change.parse(JSON.parse(line)));
   }
-  const note = await messagesOf(search.stderr);
+  const note = await readMessages(search.stderr);
   await search.exited;
   if (search.signalCode !== null) return `The logs were not searched within ${timeMaxMs / 1000} s.`;
   return note || null;

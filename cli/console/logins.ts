@@ -50,7 +50,7 @@ export class Logins {
   }
 
   /** @returns The site of this login; null if it may not enter, or too many logins are being checked. */
-  async siteOf(login: Login): Promise<ConsoleSite | null> {
+  async findSite(login: Login): Promise<ConsoleSite | null> {
     const key = createHash("sha256").update(JSON.stringify([login.user, login.password])).digest("hex");
     const known = this.#visitors.get(key);
     if (known !== undefined && performance.now() - known.checkedMs < this.#validMs) return known.site;

@@ -25,7 +25,7 @@ const everywhere: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "0:0:0:0:0
  * @param resolve Gives the addresses of a host name, since the user and the list may name one server
  *   differently.
  */
-export async function membersOf(
+export async function resolveMembers(
   config: string,
   named: readonly ServerAddress[],
   resolve: (host: string) => Promise<readonly string[]>,

@@ -8,7 +8,7 @@ import { askWord, type WordAnswer } from "../lib/kit/connect/four_letter_word.ts
  * @param path Its Unix socket for words.
  * @returns Asks that server by its socket and others as usual.
  */
-export function askWithOwn(own: ServerAddress, path: string): typeof askWord {
+export function routeOwnWordsToSocket(own: ServerAddress, path: string): typeof askWord {
   const name = formatServer(own);
   return (server, word, timeoutMs, ...more) =>
     formatServer(server) === name ? askSocket(path, word) : askWord(server, word, timeoutMs, ...more);

@@ -32,10 +32,10 @@ export class PageFiles {
   constructor(token: string) {
     const { script, style } = bundlePage();
     this.#files = new Map([
-      ["/", fileOf("text/html; charset=utf-8", htmlOf(token))],
-      ["/console.js", fileOf("text/javascript; charset=utf-8", script)],
-      ["/console.css", fileOf("text/css; charset=utf-8", style)],
-      ["/icon.svg", fileOf("image/svg+xml", icon)],
+      ["/", buildPageFile("text/html; charset=utf-8", renderHtml(token))],
+      ["/console.js", buildPageFile("text/javascript; charset=utf-8", script)],
+      ["/console.css", buildPageFile("text/css; charset=utf-8", style)],
+      ["/icon.svg", buildPageFile("image/svg+xml", icon)],
     ]);
   }
 
@@ -50,7 +50,7 @@ export class PageFiles {
   }
 }
 
-function fileOf(type: string, text: string): PageFile {
+function buildPageFile(type: string, text: string): PageFile {
   const plain = new TextEncoder().encode(text);
   return { type, plain, gzip: new Uint8Array(gzipSync(plain, { level: 9 })) };
 }
@@ -59,7 +59,7 @@ function fileOf(type: string, text: string): PageFile {
  * The top bar is part of the HTML, so that it shows before the script runs.
  * @param token Base64url, so it needs no escapes.
  */
-function htmlOf(token: string): string {
+function renderHtml(token: string): string {
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

@@ -12,13 +12,13 @@ const addresses = new IpAuth();
 export type PastRights = (acl: readonly Acl[]) => boolean;
 
 /** @param options The options with which the session was opened. */
-export async function pastRightsOf(client: ZooKeeper, { auth = [] }: ClientOptions): Promise<PastRights> {
+export async function readPastRights(client: ZooKeeper, { auth = [] }: ClientOptions): Promise<PastRights> {
   // A server tells only the user's name of a digest, and ACLs have its hash, too.
   const digests = auth.filter(({ scheme }) => scheme === "digest").flatMap(({ auth: login }) => {
     const text = typeof login === "string" ? login : new TextDecoder().decode(login);
     return algorithms.map((algorithm) => ({ scheme: "digest", id: digestId(systemHasher, algorithm, text) }));
   });
-  const others = (await identitiesOf(client)).filter(({ scheme }) => scheme !== "digest");
+  const others = (await fetchIdentities(client)).filter(({ scheme }) => scheme !== "digest");
   if (others.some(({ scheme }) => scheme === "super")) return () => true;
   const ids = [...digests, ...others];
   return (acl) => letsRead(acl, ids);
@@ -26,7 +26,7 @@ export async function pastRightsOf(client: ZooKeeper, { auth = [] }: ClientOptio
 
 /** @returns True if the ACL lets a client read without a login, from the address of this session. */
 export async function letsEverybodyRead(client: ZooKeeper, acl: readonly Acl[]): Promise<boolean> {
-  return letsRead(acl, (await identitiesOf(client)).filter(({ scheme }) => scheme === "ip"));
+  return letsRead(acl, (await fetchIdentities(client)).filter(({ scheme }) => scheme === "ip"));
 }
 
 /** The name of a user as ACLs have it. */
@@ -44,7 +44,7 @@ function letsRead(acl: readonly Acl[], ids: readonly Id[]): boolean {
   return acl.length === 0 || acl.some((entry) => (entry.perms & Perms.read) !== 0 && isMeant(entry));
 }
 
-async function identitiesOf(client: ZooKeeper): Promise<Id[]> {
+async function fetchIdentities(client: ZooKeeper): Promise<Id[]> {
   try {
     return (await client.whoAmI()).map(({ scheme, user }) => ({ scheme, id: user }));
   } catch (error) {

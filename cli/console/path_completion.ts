@@ -3,20 +3,20 @@ import { ZkError } from "../../mod.ts";
 import { CliError } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
 import type { ChildLists } from "./child_lists.ts";
-import { placeOf } from "./visible_rows.ts";
+import { findSortedIndex } from "./visible_rows.ts";
 import { childPath } from "../../src/protocol/path.ts";
 
 const shownMax = 20;
 
 /** @returns Paths that begin with a text; none if it is no path, or its parent cannot be read. */
-export async function pathsLike(lists: Pick<ChildLists, "names">, text: string): Promise<string[]> {
+export async function listPathsWithPrefix(lists: Pick<ChildLists, "names">, text: string): Promise<string[]> {
   const slash = text.lastIndexOf("/");
   if (slash < 0) return [];
   const start = text.slice(slash + 1);
   try {
     const parent = checkPath(text.slice(0, slash) || "/");
     const names = await lists.names(parent);
-    const first = placeOf(names, start);
+    const first = findSortedIndex(names, start);
     return names.slice(first, first + shownMax).filter((name) => name.startsWith(start))
       .map((name) => childPath(parent, name));
   } catch (error) {

@@ -26,7 +26,7 @@ const patterns: readonly (readonly [RegExp, RecipeKind, isShared: boolean])[] = 
   [/__party__(\d{10}|-\d{9,10})$/, "group", true],
 ];
 
-export function recipeNameOf(name: string): RecipeName | null {
+export function parseRecipeName(name: string): RecipeName | null {
   for (const [pattern, kind, isShared] of patterns) {
     const match = pattern.exec(name);
     if (match !== null) return { name, kind, number: kind === "group" ? null : Number(match[1]), isShared };
@@ -54,8 +54,8 @@ const pathWords: readonly (readonly [RegExp, RecipeKind])[] = [
  * @param path Where they are.
  * @returns The recipe that a znode's children belong to; null if they belong to none.
  */
-export function recipeOf(names: readonly string[], path: string = ""): RecipeLine | null {
-  const members = names.map(recipeNameOf).filter((each) => each !== null);
+export function recognizeRecipe(names: readonly string[], path: string = ""): RecipeLine | null {
+  const members = names.map(parseRecipeName).filter((each) => each !== null);
   if (members.length === 0) return null;
   // kazoo's read-write lock names its writers as its lock does.
   const named = members.find((each) => each.kind === "read-write lock")?.kind ?? members[0].kind;
@@ -83,9 +83,9 @@ export const semaphoreParts = { places: "leases", queue: "locks" } as const;
  * @param queue Names below `locks`. Its first one waits with the newest place.
  * @returns Null if this is no semaphore. The names are relative to its path.
  */
-export function semaphoreOf(places: readonly string[], queue: readonly string[]): RecipeLine | null {
-  const taken = recipeOf(places);
-  const waiting = recipeOf(queue);
+export function recognizeSemaphore(places: readonly string[], queue: readonly string[]): RecipeLine | null {
+  const taken = recognizeRecipe(places);
+  const waiting = recognizeRecipe(queue);
   if (taken?.kind !== "semaphore") return null;
   const holders = taken.members.length - (waiting === null ? 0 : 1);
   return {

@@ -14,11 +14,11 @@ import { distinctServers, readConnectionString } from "../lib/kit/connect/server
 import { onStopAsked } from "../lib/kit/process/stop_signals.ts";
 import { problem } from "./console_service.ts";
 import { type ConsoleFlags, readAccess } from "./flags.ts";
-import { refusalOf, tokenHeader } from "./guard.ts";
-import { askWithOwn } from "./own_words.ts";
+import { findRefusal, tokenHeader } from "./guard.ts";
+import { routeOwnWordsToSocket } from "./own_words.ts";
 import { PageFiles } from "./page.ts";
-import { filesOf, findServers } from "./server_places.ts";
-import { sitesOf } from "./sites.ts";
+import { createFileFinder, findServers } from "./server_places.ts";
+import { openSites } from "./sites.ts";
 import { limits } from "../../src/base/limits.ts";
 
 /** Delay before answering a wrong password, so that guessing is slow. */
@@ -37,7 +37,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const tls = flags.https === undefined ? undefined : serverTls(flags.https);
   const { hosts, ensembleDir } = await findServers(flags);
   const target = readConnectionString(hosts);
-  const sites = await sitesOf(flags, {
+  const sites = await openSites(flags, {
     hosts,
     target,
     servers: await distinctServers(target.servers),
@@ -45,14 +45,14 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
     mayWrite: flags.write === true,
     user: null,
     ensembleDir,
-    ask: flags.words === undefined ? askWord : askWithOwn(target.servers[0], flags.words),
-    findFiles: filesOf(flags, ensembleDir),
+    ask: flags.words === undefined ? askWord : routeOwnWordsToSocket(target.servers[0], flags.words),
+    findFiles: createFileFinder(flags, ensembleDir),
   });
   const token = randomBytes(24).toString("base64url");
   const files = new PageFiles(token);
   const guard = { hostNames: [flags.host, ...flags.hostName ?? []], token, password };
   const answer = async (request: Request) => {
-    const refusal = refusalOf(request, guard);
+    const refusal = findRefusal(request, guard);
     if (refusal !== null && refusal.status !== 401) return problem(refusal.status, refusal.message);
     const { pathname } = new URL(request.url);
     const acceptsGzip = request.headers.get("accept-encoding")?.includes("gzip") === true;
@@ -112,7 +112,7 @@ function errorResponse(error: unknown): Response {
 }
 
 /** Somebody who opens an address reads a refusal as a sentence; the page gets it as JSON. */
-async function forReader(request: Request, response: Response): Promise<Response> {
+async function toReadableRefusal(request: Request, response: Response): Promise<Response> {
   if (response.ok || request.headers.get("accept")?.includes("text/html") !== true) return response;
   const { problem } = await response.json() as { problem: string };
   const headers = new Headers(response.headers);
@@ -130,18 +130,18 @@ function listen(
     async fetch(request: Request, server: Bun.Server<undefined>) {
       // An event stream may send nothing for a long time.
       server.timeout(request, 0);
-      return await forReader(request, await answer(request).catch(errorResponse));
+      return await toReadableRefusal(request, await answer(request).catch(errorResponse));
     },
   };
   if (socket !== undefined) return Bun.serve({ ...options, unix: socket });
   try {
     return Bun.serve({ ...options, hostname: host, port, tls });
   } catch (error) {
-    throw failure(`cannot listen on ${hostAndPort(host, port)}: ${reasonOf(error, port)}`);
+    throw failure(`cannot listen on ${hostAndPort(host, port)}: ${explainListenError(error, port)}`);
   }
 }
 
-function reasonOf(error: unknown, port: number): string {
+function explainListenError(error: unknown, port: number): string {
   const { code, message } = error as NodeJS.ErrnoException;
   switch (code) {
     case "EADDRINUSE":

@@ -48,9 +48,9 @@ export async function search(
     for (let at = 0; inData && at < paths.length && !time.signal.aborted; at += readsInFlight) {
       await Promise.all(
         paths.slice(at, at + readsInFlight).map(async (path) => {
-          const data = await dataOf(client, path);
+          const data = await readText(client, path);
           if (data === null) unreadData++;
-          const excerpt = data === null ? null : excerptOf(data, wanted);
+          const excerpt = data === null ? null : findExcerpt(data, wanted);
           if (excerpt !== null) tell(path, "data", excerpt);
         }),
       );
@@ -64,7 +64,7 @@ export async function search(
 }
 
 /** @returns The znode's data as text; null if it may not be read. */
-async function dataOf(client: ZooKeeper, path: string): Promise<string | null> {
+async function readText(client: ZooKeeper, path: string): Promise<string | null> {
   try {
     return (await client.getData(path)).text;
   } catch (error) {
@@ -74,7 +74,7 @@ async function dataOf(client: ZooKeeper, path: string): Promise<string | null> {
 }
 
 /** @returns The text around the first match; null if there is none. */
-function excerptOf(text: string, wanted: string): string | null {
+function findExcerpt(text: string, wanted: string): string | null {
   const at = text.toLowerCase().indexOf(wanted);
   if (at < 0) return null;
   const start = Math.max(0, at - 30);

@@ -28,7 +28,7 @@ export async function findServers(
 }
 
 /** @returns How to find the logs of a server; null if there are none on this machine. */
-export function filesOf(
+export function createFileFinder(
   { logDir, snapshotDir }: ConsoleFlags,
   ensembleDir: string | null,
 ): (() => Promise<ServerFiles | null>) | null {

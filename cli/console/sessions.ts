@@ -22,8 +22,8 @@ export async function readSession(
     askAll(servers, ask, "cons"),
     askAll(servers, ask, "dump"),
   ]);
-  const place = placeOf(connections, session);
-  const lives = dumps.map(({ text }) => lifeOf(text, session, Date.now()));
+  const place = locateSession(connections, session);
+  const lives = dumps.map(({ text }) => parseSessionDump(text, session, Date.now()));
   const expiresInMs = lives.find((life) => life.expiresInMs !== null)?.expiresInMs ?? null;
   return {
     client: place?.client ?? null,
@@ -56,14 +56,14 @@ export async function readWatchers(
   const found = new Map<string, Watcher>();
   for (const [answers, part] of [[data, "data"], [children, "children"]] as const) {
     for (const { server, text } of answers) {
-      for (const session of watchersOf(text, serverPath)) {
+      for (const session of parseWatchers(text, serverPath)) {
         const { parts = [] } = found.get(session) ?? {};
         found.set(session, {
           session,
           parts: [...parts, part],
           isConsole: session === own,
           server,
-          client: placeOf(connections, session)?.client ?? null,
+          client: locateSession(connections, session)?.client ?? null,
         });
       }
     }
@@ -105,9 +105,9 @@ function missingText(answers: readonly Answer[], word: string, isUnknown: boolea
   return isUnknown ? "it has ended, or no server reports it" : "its client is not connected";
 }
 
-function placeOf(answers: readonly Answer[], session: string) {
+function locateSession(answers: readonly Answer[], session: string) {
   for (const { server, text } of answers) {
-    const connection = connectionOf(text, session);
+    const connection = parseConnection(text, session);
     if (connection !== null) return { server, ...connection };
   }
   return null;
@@ -117,7 +117,7 @@ function placeOf(answers: readonly Answer[], session: string) {
  * @returns Address and session timeout of the client in the reply to `cons`; null if the session is not in
  *   it.
  */
-export function connectionOf(
+export function parseConnection(
   text: string,
   session: string,
 ): { readonly client: string; readonly timeoutMs: number | null } | null {
@@ -141,7 +141,7 @@ const zoneStepMs = 15 * 60_000;
  *
  * @returns `expiresInMs` is null where the server does not know it: only the leader does.
  */
-export function lifeOf(
+export function parseSessionDump(
   text: string,
   session: string,
   nowMs: number,
@@ -168,7 +168,7 @@ export function lifeOf(
 }
 
 /** @returns Sessions that watch a path in the reply to `wchp` or `wchl`. */
-export function watchersOf(text: string, path: string): string[] {
+export function parseWatchers(text: string, path: string): string[] {
   const start = text.startsWith(`${path}\n`) ? 0 : text.indexOf(`\n${path}\n\t`) + 1;
   if (start === 0 && !text.startsWith(`${path}\n`)) return [];
   const sessions: string[] = [];

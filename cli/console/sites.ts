@@ -4,7 +4,7 @@ import { CliError } from "../lib/kit/errors.ts";
 import { openSession } from "../lib/kit/connect/session.ts";
 import { ConsoleSite, type SiteOptions } from "./console_site.ts";
 import type { ConsoleFlags } from "./flags.ts";
-import { loginOf } from "./guard.ts";
+import { parseBasicAuth } from "./guard.ts";
 import { checkLoginPath, Logins, mayLogIn } from "./logins.ts";
 
 /** How long a login waits for a server. */
@@ -18,7 +18,7 @@ export interface Sites {
 }
 
 /** @throws {CliError} Everybody could log in. */
-export async function sitesOf({ login: path }: ConsoleFlags, options: SiteOptions): Promise<Sites> {
+export async function openSites({ login: path }: ConsoleFlags, options: SiteOptions): Promise<Sites> {
   if (path === undefined) {
     const site = new ConsoleSite(options);
     return { of: () => Promise.resolve(site), close: () => site.close() };
@@ -61,8 +61,8 @@ export async function sitesOf({ login: path }: ConsoleFlags, options: SiteOption
     new ConsoleSite({ ...options, client: clientOf(user, password), user, ensembleDir: null }));
   return {
     async of(request) {
-      const login = loginOf(request.headers);
-      return login === null ? null : await logins.siteOf(login);
+      const login = parseBasicAuth(request.headers);
+      return login === null ? null : await logins.findSite(login);
     },
     close: () => logins.close(),
   };

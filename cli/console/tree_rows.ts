@@ -2,7 +2,14 @@
 import { NoAuthError, NoNodeError, ZkError, type ZooKeeper } from "../../mod.ts";
 import type { ChildLists } from "./child_lists.ts";
 import type { RowInfo, RowsReply, RowsRequest, TreeRow } from "./messages.ts";
-import { type Line, lineOf, linesBelow, linesOf, type OpenZnode, placeOf } from "./visible_rows.ts";
+import {
+  findLineNumber,
+  findSortedIndex,
+  type Line,
+  linesBelow,
+  listVisibleLines,
+  type OpenZnode,
+} from "./visible_rows.ts";
 import { readKind } from "./znode_details.ts";
 
 /** @throws {ZkError} The root cannot be read. */
@@ -20,13 +27,13 @@ export async function readRows(
       if (!(error instanceof ZkError)) throw error;
     }
   }));
-  // No `await` from here until `linesOf` has returned: events may change the lists meanwhile.
+  // No `await` from here until `listVisibleLines` has returned: events may change the lists meanwhile.
   const root = openTree(names);
-  const found = find === undefined ? null : lineOf(root, find);
+  const found = find === undefined ? null : findLineNumber(root, find);
   const first = found === null ? from : Math.max(0, found - Math.floor(count / 2));
   const total = 1 + linesBelow(root);
-  const lines = linesOf(root, first, count);
-  return { total, from: first, found, rows: await Promise.all(lines.map((line) => rowOf(client, line))) };
+  const lines = listVisibleLines(root, first, count);
+  return { total, from: first, found, rows: await Promise.all(lines.map((line) => readRow(client, line))) };
 }
 
 /** Links the open znodes to their parents. One whose parent is closed is left out. */
@@ -44,7 +51,7 @@ function openTree(names: ReadonlyMap<string, readonly string[]>): OpenZnode {
     const own = names.get(path) ?? [];
     const open = (below.get(path) ?? []).flatMap((child): [number, OpenZnode][] => {
       const name = child.slice(child.lastIndexOf("/") + 1);
-      const place = placeOf(own, name);
+      const place = findSortedIndex(own, name);
       return own[place] === name ? [[place, link(child)]] : [];
     });
     return { names: own, open: open.sort(([one], [other]) => one - other) };
@@ -52,14 +59,14 @@ function openTree(names: ReadonlyMap<string, readonly string[]>): OpenZnode {
   return link("/");
 }
 
-async function rowOf(client: ZooKeeper, line: Line): Promise<TreeRow> {
-  return { ...line, info: await infoOf(client, line.path) };
+async function readRow(client: ZooKeeper, line: Line): Promise<TreeRow> {
+  return { ...line, info: await readRowInfo(client, line.path) };
 }
 
 /** This session may not read it. */
 const hidden: RowInfo = { children: 0, dataBytes: 0, kind: "lasting", isHidden: true };
 
-async function infoOf(client: ZooKeeper, path: string): Promise<RowInfo | null> {
+async function readRowInfo(client: ZooKeeper, path: string): Promise<RowInfo | null> {
   try {
     const stat = await client.exists(path);
     if (stat === null) return null;

@@ -25,7 +25,7 @@ export async function planUndelete(
   path: string,
   signal: AbortSignal,
 ): Promise<UndeletePlan> {
-  return describePlan(await planOf(client, path, await subtreeOf(place, path, signal), signal));
+  return describePlan(await buildPlan(client, path, await loadReadableSubtree(place, path, signal), signal));
 }
 
 /**
@@ -38,8 +38,8 @@ export async function undelete(
   { path, znodes }: { readonly path: string; readonly znodes: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const subtree = await subtreeOf(place, path, signal);
-  const plan = await planOf(client, path, subtree, signal);
+  const subtree = await loadReadableSubtree(place, path, signal);
+  const plan = await buildPlan(client, path, subtree, signal);
   const created = describePlan(plan).znodes;
   if (created !== znodes) {
     throw failure(`It would create ${created} znodes now, not ${znodes}. Nothing was written.`);
@@ -47,7 +47,7 @@ export async function undelete(
   await applyRestore(client, plan, { signal }).catch(addFullStop);
 }
 
-async function subtreeOf(
+async function loadReadableSubtree(
   { files, chroot, mayRead }: LogPlace,
   path: string,
   signal: AbortSignal,
@@ -60,7 +60,7 @@ async function subtreeOf(
 }
 
 /** Znodes that exist stay as they are. */
-async function planOf(
+async function buildPlan(
   client: ZooKeeper,
   path: string,
   subtree: readonly ZnodeContent[],

@@ -23,7 +23,7 @@ export function linesBelow({ names, open }: OpenZnode): number {
  * @returns The lines `from` to `from + count - 1`. Line 0 is the root itself, whose children are always
  *   visible.
  */
-export function linesOf(root: OpenZnode, from: number, count: number): Line[] {
+export function listVisibleLines(root: OpenZnode, from: number, count: number): Line[] {
   const lines: Line[] = [];
   if (from <= 0 && count > 0) lines.push({ path: "/", name: "/", depth: 0, isOpen: true });
   const to = from + count - 1;
@@ -67,7 +67,7 @@ function addLines(
 }
 
 /** @returns The place of a name in a sorted list, or the place where it belongs. */
-export function placeOf(names: readonly string[], name: string): number {
+export function findSortedIndex(names: readonly string[], name: string): number {
   let low = 0;
   let high = names.length;
   while (low < high) {
@@ -78,14 +78,14 @@ export function placeOf(names: readonly string[], name: string): number {
   return low;
 }
 
-export function lineOf(root: OpenZnode, path: string): number | null {
+export function findLineNumber(root: OpenZnode, path: string): number | null {
   if (path === "/") return 0;
   let znode: OpenZnode | undefined = root;
   let line = 1;
   const names = path.split("/").slice(1);
   for (const [depth, name] of names.entries()) {
     if (znode === undefined) return null;
-    const place = placeOf(znode.names, name);
+    const place = findSortedIndex(znode.names, name);
     if (znode.names[place] !== name) return null;
     let below: OpenZnode | undefined;
     for (const [at, child] of znode.open) {

@@ -4,7 +4,7 @@ import type { Acl, ZooKeeper } from "../../mod.ts";
 import { parseAclEntry } from "../lib/kit/text/acl_text.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
-import { copySubtree, lastingZnodes, moveSubtree, readSubtree } from "../lib/subtrees/subtree_copy.ts";
+import { copySubtree, dropEphemerals, moveSubtree, readSubtree } from "../lib/subtrees/subtree_copy.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import type { SubtreeSize } from "./messages.ts";
 import { undelete } from "./undelete.ts";
@@ -97,7 +97,7 @@ async function deleteAll(
   if (paths.includes("/")) throw failure("The root cannot be deleted, only what is below it.");
   // Counts znodes that were just created through another server, too.
   await client.sync("/");
-  const now = await sizeOf(client, paths);
+  const now = await measureSubtrees(client, paths);
   if (now.znodes > znodes) {
     throw failure(
       `There are ${now.znodes} znodes now, not ${znodes}: somebody has created more. Nothing was deleted.`,
@@ -107,7 +107,7 @@ async function deleteAll(
 }
 
 /** @returns How many znodes stand at these paths and below. A path below another one is not counted twice. */
-export async function sizeOf(client: ZooKeeper, paths: readonly string[]): Promise<SubtreeSize> {
+export async function measureSubtrees(client: ZooKeeper, paths: readonly string[]): Promise<SubtreeSize> {
   const outer = withoutNested(paths);
   const counts = await Promise.all(outer.map((path) => client.getAllChildrenNumber(path)));
   return { znodes: counts.reduce((sum, count) => sum + count, outer.length) };
@@ -133,14 +133,14 @@ async function copy(
   if (to === from || to.startsWith(`${from}/`)) throw failure(`${to} is part of ${from} itself.`);
   // Includes znodes that were just created through another server.
   await client.sync("/");
-  const { znodes } = await sizeOf(client, [from]);
+  const { znodes } = await measureSubtrees(client, [from]);
   if (znodes > copyMax) {
     throw failure(
       `${from} has ${znodes} znodes, and the console copies at most ${copyMax}. Use zoon shell.`,
     );
   }
   const nodes = await readSubtree(client, from, signal);
-  const lasting = lastingZnodes(nodes);
+  const lasting = dropEphemerals(nodes);
   if (op === "copy") return await copySubtree(client, { from, to, nodes: lasting }, { signal });
   if (lasting.length < nodes.length) {
     throw failure(`A part of ${from} belongs to sessions or has a time to live. Nothing was moved.`);

@@ -8,7 +8,7 @@ import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
 import { type LoggedChange, searchLogs } from "./log_search.ts";
 import type { DeletedReply, DeletedZnode, HistoryEntry, HistoryReply } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
-import { recipeNameOf } from "./recipe_layouts.ts";
+import { parseRecipeName } from "./recipe_layouts.ts";
 
 const changesMax = 100;
 const deletedMax = 200;
@@ -37,10 +37,10 @@ export async function readHistory(client: ZooKeeper, place: LogPlace, path: stri
   let count = 0;
   /** Undefined until the logs tell an ACL: they may begin after the znode was created. */
   let isReadable: boolean | undefined;
-  const note = await searchLogs(place.files.logs, serverPathOf(place, path), [], (change) => {
+  const note = await searchLogs(place.files.logs, toServerPath(place, path), [], (change) => {
     count++;
     if (change.acl !== undefined) isReadable = place.mayRead(change.acl);
-    changes.push({ entry: entryOf(change), isReadable });
+    changes.push({ entry: toHistoryEntry(change), isReadable });
     if (changes.length > changesMax) changes.shift();
   });
   // If the logs have no ACL at all, the present one is older than they are.
@@ -54,7 +54,7 @@ export async function readHistory(client: ZooKeeper, place: LogPlace, path: stri
   };
 }
 
-function entryOf({ time, session, kind, version, data }: LoggedChange): HistoryEntry {
+function toHistoryEntry({ time, session, kind, version, data }: LoggedChange): HistoryEntry {
   return {
     atMs: Date.parse(time),
     session: `0x${session.replace(/^0x/, "")}`,
@@ -88,7 +88,7 @@ export async function readDeleted(client: ZooKeeper, place: LogPlace, path: stri
   const deleted = new Map<string, DeletedZnode>();
   const ephemeral = new Set<string>();
   const names = new NameRights(path, place.mayRead);
-  const note = await searchLogs(place.files.logs, serverPathOf(place, path), ["--below"], (change) => {
+  const note = await searchLogs(place.files.logs, toServerPath(place, path), ["--below"], (change) => {
     const own = change.path.slice(place.chroot.length) || "/";
     const isVisible = names.take(own, change);
     if (own === path) return;
@@ -96,12 +96,12 @@ export async function readDeleted(client: ZooKeeper, place: LogPlace, path: stri
     if (change.ephemeral) ephemeral.add(own);
     if (
       change.kind !== "delete" || ephemeral.delete(own) || !isVisible ||
-      recipeNameOf(own.slice(own.lastIndexOf("/") + 1)) !== null
+      parseRecipeName(own.slice(own.lastIndexOf("/") + 1)) !== null
     ) return;
     deleted.set(own, { path: own, atMs: Date.parse(change.time), below: 0 });
   });
-  for (const hidden of await names.stillHidden(client, deleted.keys())) deleted.delete(hidden);
-  const newest = withoutBelow(deleted).reverse();
+  for (const hidden of await names.findHiddenPaths(client, deleted.keys())) deleted.delete(hidden);
+  const newest = groupBySubtree(deleted).reverse();
   return { znodes: newest.slice(0, deletedMax), more: newest.length > deletedMax, note };
 }
 
@@ -131,7 +131,7 @@ class NameRights {
     if (kind !== "setData") this.#changed.add(path);
     if (kind !== "delete") return true;
     this.#isReadable.delete(path);
-    const above = this.#above(path);
+    const above = this.#listAncestors(path);
     const unknown = above.filter((each) => !this.#isReadable.has(each));
     if (unknown.length > 0) this.#unknown.set(path, unknown);
     else this.#unknown.delete(path);
@@ -143,7 +143,7 @@ class NameRights {
    *
    * @returns Those of the paths whose names may not be shown.
    */
-  async stillHidden(client: ZooKeeper, paths: Iterable<string>): Promise<string[]> {
+  async findHiddenPaths(client: ZooKeeper, paths: Iterable<string>): Promise<string[]> {
     const answers = new Map<string, Promise<boolean>>();
     const mayList = (path: string) => {
       const answer = answers.get(path) ?? client.getChildren(path).then(() => true, (error) => {
@@ -165,7 +165,7 @@ class NameRights {
   }
 
   /** @returns The znodes between the top and a path, the top included. */
-  #above(path: string): string[] {
+  #listAncestors(path: string): string[] {
     const above: string[] = [];
     let at = path;
     while (at !== this.#top && at !== "/") {
@@ -177,7 +177,7 @@ class NameRights {
 }
 
 /** @returns Deleted subtrees by their highest znode, in the order of their deletion. */
-export function withoutBelow(deleted: ReadonlyMap<string, DeletedZnode>): DeletedZnode[] {
+export function groupBySubtree(deleted: ReadonlyMap<string, DeletedZnode>): DeletedZnode[] {
   const counts = new Map<string, number>();
   for (const path of deleted.keys()) {
     let top = path;
@@ -190,6 +190,6 @@ export function withoutBelow(deleted: ReadonlyMap<string, DeletedZnode>): Delete
     .map((znode) => ({ ...znode, below: counts.get(znode.path)! }));
 }
 
-function serverPathOf({ chroot }: LogPlace, path: string): string {
+function toServerPath({ chroot }: LogPlace, path: string): string {
   return path === "/" ? chroot || "/" : `${chroot}${path}`;
 }

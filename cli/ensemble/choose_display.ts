@@ -1,5 +1,5 @@
 import { selfName, selfNameAnywhere } from "../lib/kit/self.ts";
-import { isScreen, paintOf } from "../lib/kit/text/style.ts";
+import { choosePaint, isScreen } from "../lib/kit/text/style.ts";
 import { tlsFlags } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import type { Display } from "./launcher_event.ts";
@@ -39,7 +39,7 @@ export function displayFor(
     },
   };
   const banner = { zoon: selfNameAnywhere(), layout, dataDir, isSecure, consoleUrl };
-  const live = new LiveDisplay(terminal, { paint: paintOf(true), banner, wallMs: () => Date.now() });
+  const live = new LiveDisplay(terminal, { paint: choosePaint(true), banner, wallMs: () => Date.now() });
   process.stdout.on("resize", () => live.resized());
   return live;
 }

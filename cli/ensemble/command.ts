@@ -2,7 +2,7 @@ import { Command, Option } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { failure, wrongUsage } from "../lib/kit/errors.ts";
-import { collect, milliseconds, whole } from "../lib/kit/flags.ts";
+import { collect, milliseconds, wholeNumberParser } from "../lib/kit/flags.ts";
 import { namedServers } from "../lib/kit/connect/named_servers.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { selfName } from "../lib/kit/self.ts";
@@ -76,8 +76,12 @@ export function defineEnsembleCommand() {
   return line
     .description("Run a local ensemble, and kill or pause its servers.")
     .usage("[n] [options] [-- <program...>] | <command>")
-    .argument("[n]", "servers that vote (default: 3)", voters)
-    .option("--observers <k>", "servers that follow without a vote (default: 0)", whole(0, observersMax))
+    .argument("[n]", "servers that vote (default: 3)", parseVoterCount)
+    .option(
+      "--observers <k>",
+      "servers that follow without a vote (default: 0)",
+      wholeNumberParser(0, observersMax),
+    )
     .option("--base-port <port>", "first port for clients; 0 picks free ports (default: 2181)", basePort)
     .option("--data-dir <dir>", `directory of the ensemble (default: ${defaultDataDir})`)
     .option("--fresh", "delete the ensemble in the directory, with its data, and make a new one")
@@ -161,14 +165,14 @@ async function findEnsemble(): Promise<string> {
   );
 }
 
-function voters(text: string): number {
+function parseVoterCount(text: string): number {
   try {
-    return whole(1, votersMax)(text);
+    return wholeNumberParser(1, votersMax)(text);
   } catch {
     throw wrongUsage(`an ensemble has 1 to ${votersMax} servers that vote, not ${text}`);
   }
 }
 
 function basePort(text: string): number {
-  return text === "0" ? 0 : whole(1, basePortMax)(text);
+  return text === "0" ? 0 : wholeNumberParser(1, basePortMax)(text);
 }

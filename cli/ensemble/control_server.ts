@@ -29,7 +29,7 @@ export async function serveControl(
     const work = serveOne(socket, handle).finally(() => pending.delete(work));
     pending.add(work);
   });
-  await listening(server, socketAddress(path));
+  await listenOnSocket(server, socketAddress(path));
   return {
     async close() {
       server.close();
@@ -39,7 +39,7 @@ export async function serveControl(
   };
 }
 
-function listening(server: Server, path: string): Promise<void> {
+function listenOnSocket(server: Server, path: string): Promise<void> {
   return new Promise((done, fail) => {
     server.once("error", fail);
     server.listen(path, done);

@@ -12,7 +12,7 @@ import { Monitor } from "./monitor.ts";
 import { Node } from "./node.ts";
 import { busyPorts, busyPortText } from "./ports.ts";
 import { isServing, leaderOf, type NodeView } from "../lib/servers/node_view.ts";
-import { epochIn, figuresOf } from "../lib/servers/server_report.ts";
+import { epochIn, parseMntrFigures } from "../lib/servers/server_report.ts";
 import { chooseNodes } from "./choose_nodes.ts";
 
 /**
@@ -59,8 +59,8 @@ export class Launcher {
     const nodes = layout.nodes.map((plan) =>
       new Node(plan, nodePaths(dataDir, plan.id), command, {
         onStart: () => options.writeMissingFiles(plan),
-        onReady: () => this.#monitor.look(plan.id),
-        onEnd: (reason) => this.#monitor.ended(plan.id, reason),
+        onReady: () => this.#monitor.checkNow(plan.id),
+        onEnd: (reason) => this.#monitor.onProcessEnd(plan.id, reason),
       })
     );
     this.#ensemble = new LocalEnsemble(nodes, { dir: dataDir });
@@ -121,14 +121,14 @@ export class Launcher {
     const state = undoneStates[action];
     if (words.length > 0 || state === undefined) return chooseNodes(words, this.#monitor.views);
     const ids = this.#ensemble.ids.filter((id) =>
-      refusalOf(action, this.#ensemble.member(id), this.#viewOf(id)) === undefined
+      findRefusal(action, this.#ensemble.member(id), this.#viewOf(id)) === undefined
     );
     return ids.length > 0 ? ids : `no node is ${state}`;
   }
 
   async #act(action: NodeAction, id: number, delayMs = fsyncDelayMs.default): Promise<NodeResult> {
     const node = this.#ensemble.member(id);
-    const refusal = refusalOf(action, node, this.#viewOf(id));
+    const refusal = findRefusal(action, node, this.#viewOf(id));
     if (refusal !== undefined) return { node: id, done: false, message: refusal };
     this.#ordered = true;
     switch (action) {
@@ -146,17 +146,17 @@ export class Launcher {
         };
       case "pause":
         node.pause();
-        this.#monitor.look(id);
+        this.#monitor.checkNow(id);
         if (!node.isPaused) return { node: id, done: false, message: `node ${id} cannot be paused` };
         return { node: id, done: true, message: `node ${id} is paused` };
       case "resume":
         node.resume();
-        this.#monitor.look(id);
+        this.#monitor.checkNow(id);
         return { node: id, done: true, message: `node ${id} is resumed` };
       case "cut":
       case "heal":
         node.setCut(action === "cut");
-        this.#monitor.look(id);
+        this.#monitor.checkNow(id);
         return {
           node: id,
           done: true,
@@ -165,7 +165,7 @@ export class Launcher {
       case "slow":
       case "fast": {
         node.delayFsyncs(action === "slow" ? delayMs : 0);
-        this.#monitor.look(id);
+        this.#monitor.checkNow(id);
         const disk = action === "slow"
           ? `a slow disk: each fsync takes ${delayMs} ms more`
           : "its normal disk again";
@@ -179,12 +179,12 @@ export class Launcher {
           return { node: id, done: false, message: `node ${id} cannot start: ${busyPortText(busy)}` };
         }
         const late = this.#stopping === undefined
-          ? refusalOf(action, node, this.#viewOf(id))
+          ? findRefusal(action, node, this.#viewOf(id))
           : "the ensemble is being stopped";
         if (late !== undefined) return { node: id, done: false, message: late };
         const isEmpty = !existsSync(nodePaths(this.#options.dataDir, id).data);
         this.#start(node);
-        await this.#until(
+        await this.#waitUntil(
           () => isServing(this.#viewOf(id).state) || node.pid === undefined,
           startWatchMs,
         );
@@ -197,7 +197,7 @@ export class Launcher {
 
   #start(node: Node): void {
     node.start();
-    this.#monitor.look(node.id);
+    this.#monitor.checkNow(node.id);
   }
 
   #viewOf(id: number): NodeView {
@@ -216,7 +216,7 @@ export class Launcher {
   async #tellElection(leader: number, epoch: number): Promise<void> {
     if (epoch <= this.#explainedEpoch) return;
     this.#explainedEpoch = epoch;
-    const election = readElection(figuresOf(await this.#ensemble.member(leader).word("mntr")));
+    const election = readElection(parseMntrFigures(await this.#ensemble.member(leader).word("mntr")));
     if (election === undefined || this.#stopping !== undefined) return;
     this.#options.display.tell({ event: "election", epoch, ...election });
   }
@@ -270,7 +270,7 @@ export class Launcher {
   }
 
   /** Resolves once the condition holds, or after `maxMs`. */
-  #until(condition: () => boolean, maxMs: number): Promise<void> {
+  #waitUntil(condition: () => boolean, maxMs: number): Promise<void> {
     return new Promise((done) => {
       const check = () => {
         if (!condition()) return false;
@@ -288,7 +288,7 @@ export class Launcher {
 }
 
 /** @returns Why a command cannot be carried out now; undefined if it can. */
-function refusalOf(
+function findRefusal(
   action: NodeAction,
   node: Node,
   { state }: NodeView,

@@ -7,7 +7,7 @@ type Write = (text: string) => void;
 /** Prints each event as one line of JSON. */
 export function jsonDisplay(write: Write): Display {
   return {
-    tell: (event) => write(`${JSON.stringify({ time: new Date().toISOString(), ...fieldsOf(event) })}\n`),
+    tell: (event) => write(`${JSON.stringify({ time: new Date().toISOString(), ...eventToJson(event) })}\n`),
   };
 }
 
@@ -19,7 +19,7 @@ export function plainDisplay(write: Write, hints: Hints): Display {
   };
 }
 
-function fieldsOf(event: LauncherEvent): object {
+function eventToJson(event: LauncherEvent): object {
   switch (event.event) {
     case "ensemble": {
       const { layout, dataDir } = event;

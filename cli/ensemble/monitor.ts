@@ -1,7 +1,7 @@
 import { askServer, type ServerFinding } from "../lib/servers/server_report.ts";
 import type { Node } from "./node.ts";
 import { isServing, type NodeView, stateOfFinding } from "../lib/servers/node_view.ts";
-import { rssBytesOf } from "./process_table.ts";
+import { readRssBytes } from "./process_table.ts";
 
 /** A node that does not answer in this time counts as silent, in ms. */
 const answerTimeoutMs = 2_000;
@@ -28,7 +28,7 @@ export interface MonitorHost {
 const systemMonitorHost: MonitorHost = {
   now: () => performance.now(),
   ask: ({ host, port }) => askServer({ host, port }, answerTimeoutMs),
-  rssBytes: rssBytesOf,
+  rssBytes: readRssBytes,
   later(delayMs, fire) {
     const timer = setTimeout(fire, delayMs);
     return () => clearTimeout(timer);
@@ -85,7 +85,7 @@ export class Monitor {
   }
 
   /** Checks a node at once, because its process was started, paused or resumed. */
-  look(id: number): void {
+  checkNow(id: number): void {
     const node = this.#find(id);
     if (node === undefined) return;
     const { pid, isPaused, isCut, fsyncDelayMs } = node.server;
@@ -103,7 +103,7 @@ export class Monitor {
   }
 
   /** The process of a node has ended. */
-  ended(id: number, reason: string): void {
+  onProcessEnd(id: number, reason: string): void {
     const node = this.#find(id);
     if (node === undefined) return;
     this.#set(node, {
@@ -143,7 +143,7 @@ export class Monitor {
     const now = this.#host.now();
     let next = now + quietMs;
     for (const node of this.#nodes) {
-      if (!isAsked(node) || node.asking !== undefined) continue;
+      if (!shouldPoll(node) || node.asking !== undefined) continue;
       if (node.askAgainAt <= now) void this.#ask(node).then(() => this.#step());
       else next = Math.min(next, node.askAgainAt);
     }
@@ -152,7 +152,7 @@ export class Monitor {
 
   /** Polls a node, or waits for the poll in progress. */
   #ask(node: Watched): Promise<void> {
-    if (!isAsked(node)) return Promise.resolve();
+    if (!shouldPoll(node)) return Promise.resolve();
     return node.asking ??= this.#askNow(node).finally(() => node.asking = undefined);
   }
 
@@ -160,16 +160,16 @@ export class Monitor {
     const { pid } = node.server;
     const finding = await this.#host.ask(node.server);
     const isCurrent = pid !== undefined && node.server.pid === pid && !node.server.isPaused;
-    if (isCurrent && !this.#ended) this.#take(node, pid, finding);
+    if (isCurrent && !this.#ended) this.#applyFinding(node, pid, finding);
     node.askAgainAt = this.#host.now() + (this.#isQuiet() ? quietMs : busyMs);
   }
 
-  #take(node: Watched, pid: number, finding: ServerFinding): void {
+  #applyFinding(node: Watched, pid: number, finding: ServerFinding): void {
     const before = node.view.state;
     const found = stateOfFinding(finding);
     // If nothing listens on the port any more, the node is not starting again.
     const state = found === "starting" && before !== "starting" ? "silent" : found;
-    // Only the second failure counts: a process that has just ended does not answer either, and `ended` will
+    // Only the second failure counts: a process that has just ended does not answer either, and `onProcessEnd` will
     // tell.
     const missedPoll = state === "silent" && before !== "silent" && !node.missedPoll;
     node.missedPoll = missedPoll;
@@ -184,7 +184,7 @@ export class Monitor {
 
   #isQuiet(): boolean {
     if (this.#host.now() - this.#changedAt > watchfulMs) return true;
-    return this.#nodes.every((node) => !isAsked(node) || (isServing(node.view.state) && !node.missedPoll));
+    return this.#nodes.every((node) => !shouldPoll(node) || (isServing(node.view.state) && !node.missedPoll));
   }
 
   #set(node: Watched, change: Partial<NodeView>): void {
@@ -195,7 +195,7 @@ export class Monitor {
   }
 }
 
-function isAsked({ server }: Watched): boolean {
+function shouldPoll({ server }: Watched): boolean {
   return server.pid !== undefined && !server.isPaused;
 }
 

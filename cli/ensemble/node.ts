@@ -42,7 +42,7 @@ export class Node extends LocalServer {
       onEnd: (how, sent) => {
         this.#endGuard();
         rmSync(paths.pidFile, { force: true });
-        events.onEnd(this.#reasonOf(how, sent));
+        events.onEnd(this.#explainExit(how, sent));
       },
     });
     this.#pidFile = paths.pidFile;
@@ -98,7 +98,7 @@ export class Node extends LocalServer {
   }
 
   /** @returns Why the process has ended. */
-  #reasonOf(how: string, sent: EndSignal | undefined): string {
+  #explainExit(how: string, sent: EndSignal | undefined): string {
     if (sent !== undefined) return sent === "SIGKILL" ? "killed" : "stopped";
     if (how === "ended with code 0") return "stopped, but not by this launcher";
     const logged = how.startsWith("ended with") ? lastReason(this.log(tailBytes)) : undefined;

@@ -3,7 +3,7 @@ import { findPortOwner, type PortOwner, portOwnerText } from "../lib/kit/process
 import { type Layout, planLayout } from "../lib/servers/layout.ts";
 import { basePortMax } from "../lib/servers/ensemble_limits.ts";
 import { dataDirFlag } from "../lib/kit/local_ensemble.ts";
-import { nodeOf } from "./process_table.ts";
+import { findNodeByPid } from "./process_table.ts";
 
 export interface NodePort {
   readonly port: number;
@@ -77,7 +77,7 @@ export function busyPortsText(
   const lines = named.map((each) => busyPortText(each, ownerOf));
   const ensembles = new Set(named.flatMap(({ port }) => {
     const owner = ownerOf(port);
-    return owner === undefined ? [] : nodeOf(owner.pid)?.directory ?? [];
+    return owner === undefined ? [] : findNodeByPid(owner.pid)?.directory ?? [];
   }));
   if (busy.length > namedMax) lines.push(`and so are ${busy.length - namedMax} others`);
   for (const directory of ensembles) lines.push(`Stop that: ${zoon} ensemble down${dataDirFlag(directory)}`);
@@ -94,7 +94,7 @@ export function busyPortText(
   const what = `port ${port} (node ${id}, ${use}) is used by`;
   const owner = ownerOf(port);
   if (owner === undefined) return `${what} another process, or not allowed`;
-  const node = nodeOf(owner.pid);
+  const node = findNodeByPid(owner.pid);
   const by = `${what} ${portOwnerText(owner)}`;
   return node === undefined ? by : `${by}, node ${node.id} of the ensemble in ${node.directory}`;
 }

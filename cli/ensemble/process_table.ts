@@ -10,7 +10,7 @@ import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
  * @returns The command line of a process, with a blank after each word; empty if it has ended or the system
  *   does not tell.
  */
-function commandOf(pid: number): string {
+function readCommandLine(pid: number): string {
   if (existsSync("/proc/self/cmdline")) return systemFile(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
   return askPs(pid, "command").replace("\n", " ");
 }
@@ -21,17 +21,17 @@ function askPs(pid: number, column: string): string {
 
 /** @returns True if a process is a server with this zoo.cfg. Another process may have got its id since. */
 export function runsNode(pid: number, config: string): boolean {
-  return commandOf(pid).includes(` server ${config} `);
+  return readCommandLine(pid).includes(` server ${config} `);
 }
 
 /** @returns The local ensemble and the node that a process belongs to; undefined if there is none. */
-export function nodeOf(pid: number): { readonly directory: string; readonly id: string } | undefined {
-  const [, home, id] = / server (.*[/\\]([0-9]+))[/\\]zoo\.cfg /.exec(commandOf(pid)) ?? [];
+export function findNodeByPid(pid: number): { readonly directory: string; readonly id: string } | undefined {
+  const [, home, id] = / server (.*[/\\]([0-9]+))[/\\]zoo\.cfg /.exec(readCommandLine(pid)) ?? [];
   return home !== undefined && isEnsemble(dirname(home)) ? { directory: dirname(home), id } : undefined;
 }
 
 /** @returns Resident memory of a process in bytes; null if the system does not report it. */
-export function rssBytesOf(pid: number): number | null {
+export function readRssBytes(pid: number): number | null {
   if (process.platform === "win32") return readWorkingSet(pid);
   const kilobytes = process.platform === "linux"
     ? /^VmRSS:\s+([0-9]+) kB$/m.exec(systemFile(`/proc/${pid}/status`))?.[1]

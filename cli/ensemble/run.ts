@@ -33,7 +33,7 @@ import type { EnsembleFlags } from "./flags.ts";
 import { Launcher } from "./launcher.ts";
 import { consolePortOf, hasDefaultPorts, type Layout } from "../lib/servers/layout.ts";
 import { endLeftovers } from "./leftovers.ts";
-import { checkSettings, findIgnoredSettings, settingsOf } from "./settings.ts";
+import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts";
 
 /**
  * Runs an ensemble until it is asked to stop, then ends the process.
@@ -51,7 +51,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     ? []
     : usedCertificates(dataDir, nodePaths(dataDir, before.nodes[0].id).config);
   const isSecure = flags.tls === true || used.length > 0;
-  const settings = [...(flags.tls === true ? tlsSettings(dataDir) : used), ...settingsOf(flags)];
+  const settings = [...(flags.tls === true ? tlsSettings(dataDir) : used), ...parseSettings(flags)];
   const ignored = findIgnoredSettings(settings);
   // Nobody reads the logs of a temporary ensemble, where the servers would warn.
   if (flags.temporary && ignored.length > 0) throw wrongUsage(ignored.join("\n"));

@@ -12,7 +12,7 @@ import { isOwnKey, newNodeConfig, type Setting } from "../lib/servers/node_confi
  *
  * @throws {CliError} If one is malformed, or the launcher sets it.
  */
-export function settingsOf(
+export function parseSettings(
   { tickTime, set = [] }: { readonly tickTime?: number; readonly set?: readonly string[] },
 ): Setting[] {
   const settings = set.map(readSetting);

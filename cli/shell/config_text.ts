@@ -30,7 +30,7 @@ export function clientConfigText(config: string): string {
  *
  * @throws {MembershipTextError} They do not form a valid ensemble.
  */
-export function membersOf(text: string): string {
+export function extractMemberLines(text: string): string {
   const lines = [...properties(text)].filter(({ key }) => isMemberKey(key));
   return membershipLines(parseMembershipText(lines.map(({ key, value }) => `${key}=${value}`).join("\n")))
     .join(

@@ -1,7 +1,7 @@
 /** Tells Tab what may follow in a command of the shell, both at its prompt and after `zoon shell`. */
 import { type Expected, offerWords } from "../lib/kit/expected_word.ts";
 import { findCommand } from "./find_command.ts";
-import { flagNames, flagOf, operandAt } from "./parse_call.ts";
+import { findFlag, flagNames, operandAt } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
 
 /**
@@ -19,13 +19,13 @@ export function expectAfter(
   if (command === null) return [];
   let operands = 0;
   for (let at = 1; at < before.length; at++) {
-    const flag = flagOf(command, before[at]);
+    const flag = findFlag(command, before[at]);
     if (flag?.value !== undefined && ++at === before.length) {
       return flag.value === "file" ? "file" : offerWords(flag.choices ?? []);
     }
     if (flag === null && !/^-\D/.test(before[at])) operands++;
   }
-  if (isFlag) return flagNames(command).map((word) => ({ word, about: flagOf(command, word)!.about }));
+  if (isFlag) return flagNames(command).map((word) => ({ word, about: findFlag(command, word)!.about }));
   const { kind = [], name = "" } = operandAt(command, operands) ?? {};
   if (kind === "command") return names;
   if (kind === "path" || kind === "place") return "path";

@@ -51,7 +51,7 @@ export function withoutSecret(commands: readonly ShellCommand[], line: string): 
 }
 
 export function unknownCommand(commands: readonly ShellCommand[], name: string): string {
-  const advice = meant(commands, name);
+  const advice = suggestCorrection(commands, name);
   return `Command not found ${name}${advice}${advice.startsWith(":") ? "" : " (help lists the commands)"}`;
 }
 
@@ -65,7 +65,7 @@ function isScript(name: string): boolean {
   }
 }
 
-function meant(commands: readonly ShellCommand[], name: string): string {
+function suggestCorrection(commands: readonly ShellCommand[], name: string): string {
   const [first, ...rest] = splitLine(name).words;
   if (rest.length > 0 && findCommand(commands, first.text) !== null) {
     return `: it is one word in quotes; type ${name} without them`;

@@ -1,5 +1,5 @@
 import type { FlagSpec, ShellCommand } from "./shell_command.ts";
-import { flagsOf, usageLine } from "./parse_call.ts";
+import { acceptedFlags, usageLine } from "./parse_call.ts";
 import { helpWidth, wrapIndented, wrapText } from "../lib/kit/text/wrap_text.ts";
 
 /** The help of one command: usage, flags, rules, examples. */
@@ -7,7 +7,7 @@ export function commandHelp(command: ShellCommand): string {
   const columns = helpWidth();
   const lines = [...wrapIndented(usageLine(command), columns), "", ...wrapText(`${command.about}.`, columns)];
   if (command.aliases !== undefined) lines.push(`Also: ${command.aliases.join(", ")}.`);
-  const flags = Object.entries(flagsOf(command))
+  const flags = Object.entries(acceptedFlags(command))
     .map(([long, spec]) => ({ names: flagText(long, spec), about: spec.about }));
   const width = Math.max(...flags.map(({ names }) => names.length)) + 2;
   if (flags.length > 0) {

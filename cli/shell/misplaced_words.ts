@@ -2,7 +2,7 @@
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
 import { formatTimeout, isTooShort } from "../lib/kit/text/timeouts.ts";
-import { flagOf, parseCall } from "./parse_call.ts";
+import { findFlag, parseCall } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import type { ShellOptions } from "./shell_options.ts";
 import { Word } from "./words.ts";
@@ -71,7 +71,7 @@ function flagForData(command: ShellCommand, words: readonly string[]): string | 
   if (!mayLackData || words.length < 3 || !last.startsWith("-") || words.at(-2)!.startsWith("-")) return null;
   try {
     const { call } = parseCall(command, words.slice(1).map((word) => new Word(word)));
-    if (call.operands.length > 1 || flagOf(command, last)?.value !== undefined) return null;
+    if (call.operands.length > 1 || findFlag(command, last)?.value !== undefined) return null;
     return `${last} is read as a flag, so ${
       call.text(0)
     } gets no data. Data that begins with - comes after --`;

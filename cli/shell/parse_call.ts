@@ -84,19 +84,19 @@ export function withFileData({ flags, operands, json, pending }: Call, bytes: Ui
 
 /** @returns Every name of the command's flags, as typed: `-s`, `--stat`. */
 export function flagNames(command: ShellCommand): string[] {
-  return Object.entries(flagsOf(command))
+  return Object.entries(acceptedFlags(command))
     .flatMap(([long, { short }]) => short === undefined ? [`--${long}`] : [`-${short}`, `--${long}`]);
 }
 
 /** @returns All flags that a command takes. */
-export function flagsOf(command: ShellCommand): FlagTable {
+export function acceptedFlags(command: ShellCommand): FlagTable {
   return command.literal === true ? {} : { ...command.flags, ...commonFlags };
 }
 
 /** @returns The flag that a word such as `-m` or `--mode` names; null if there is none. */
-export function flagOf(command: ShellCommand, word: string): FlagSpec | null {
-  const flags = flagsOf(command);
-  const name = nameOf(flags, word);
+export function findFlag(command: ShellCommand, word: string): FlagSpec | null {
+  const flags = acceptedFlags(command);
+  const name = findFlagName(flags, word);
   return name === null ? null : flags[name];
 }
 
@@ -110,12 +110,12 @@ export function operandAt(
 
 /** @returns The usage line, which Apache's shell prints if arguments are missing. */
 export function usageLine(command: ShellCommand): string {
-  return `${command.name} ${usageOf(command)}`.trimEnd();
+  return `${command.name} ${formatUsage(command)}`.trimEnd();
 }
 
 /** @returns The command's `usage`, followed by each flag that it leaves out. */
-export function usageOf({ usage, flags }: ShellCommand): string {
-  const named = flagsIn(usage).map((word) => nameOf(flags, word));
+export function formatUsage({ usage, flags }: ShellCommand): string {
+  const named = flagsIn(usage).map((word) => findFlagName(flags, word));
   const others = Object.entries(flags).filter(([long]) => !named.includes(long))
     .map(([long, { short, value }]) =>
       `[${short === undefined ? `--${long}` : `-${short}`}${value === undefined ? "" : ` ${value}`}]`
@@ -196,7 +196,7 @@ function looksLikeFlag(command: ShellCommand, { bare, text }: Word): boolean {
   if (bare.length < 2 || bare[0] !== "-") return false;
   // In a flag, only the value may come from a variable, as in --timeout=$time.
   if (bare !== text && !bare.includes("=")) return false;
-  return !/[0-9.]/.test(bare[1]) || nameOf(command.flags, bare.slice(0, 2)) !== null;
+  return !/[0-9.]/.test(bare[1]) || findFlagName(command.flags, bare.slice(0, 2)) !== null;
 }
 
 interface FlagUse {
@@ -207,11 +207,11 @@ interface FlagUse {
 }
 
 function readFlagWord(command: ShellCommand, { text }: Word): FlagUse[] {
-  const flags = flagsOf(command);
+  const flags = acceptedFlags(command);
   const equals = text.indexOf("=");
   const typed = equals < 0 ? text : text.slice(0, equals);
   // `ls -?` prints help in Apache's shell.
-  const name = text === "-?" ? "help" : nameOf(flags, typed);
+  const name = text === "-?" ? "help" : findFlagName(flags, typed);
   if (name === null) {
     return (text.startsWith("--") ? null : readCluster(flags, text)) ?? unknownFlag(command, text);
   }
@@ -223,7 +223,7 @@ function readFlagWord(command: ShellCommand, { text }: Word): FlagUse[] {
 function readCluster(flags: FlagTable, text: string): FlagUse[] | null {
   const uses: FlagUse[] = [];
   for (let at = 1; at < text.length; at++) {
-    const name = nameOf(flags, `-${text[at]}`);
+    const name = findFlagName(flags, `-${text[at]}`);
     if (name === null) return null;
     const spec = flags[name];
     const takesValue = spec.value !== undefined;
@@ -233,7 +233,7 @@ function readCluster(flags: FlagTable, text: string): FlagUse[] | null {
   return uses;
 }
 
-function nameOf(flags: FlagTable, word: string): string | null {
+function findFlagName(flags: FlagTable, word: string): string | null {
   if (word.startsWith("--")) return Object.hasOwn(flags, word.slice(2)) ? word.slice(2) : null;
   if (!word.startsWith("-")) return null;
   const short = word.slice(1);
@@ -300,7 +300,7 @@ function dataParts(
   flags: Call["flags"],
 ): Word[] {
   // As in `wait /a --data two words`.
-  const value = words.find((_, at) => at > 0 && flagOf(command, words[at - 1].text)?.value === "text");
+  const value = words.find((_, at) => at > 0 && findFlag(command, words[at - 1].text)?.value === "text");
   if (value !== undefined) {
     const excess = operands.slice(command.operands.length);
     return words[words.indexOf(value) + 1] === excess[0] ? [value, ...excess] : [];

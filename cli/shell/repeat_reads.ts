@@ -36,7 +36,7 @@ const rawReads: ReadonlySet<unknown> = new Set([
  *   the read is not repeated: it would see what a later line wrote.
  * @returns The client, with reads that outlast a lost connection.
  */
-export function repeatingReads(client: ZooKeeper, writesSent: () => number): ZooKeeper {
+export function withRepeatedReads(client: ZooKeeper, writesSent: () => number): ZooKeeper {
   return new Proxy(client, {
     get(_, name) {
       const member = Reflect.get(client, name);

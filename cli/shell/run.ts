@@ -1,7 +1,7 @@
 import { isatty } from "node:tty";
 import { ExitCode, wrongUsage } from "../lib/kit/errors.ts";
-import { failureOf } from "../lib/kit/error_text.ts";
-import { linesOf } from "../lib/kit/text/lines.ts";
+import { describeFailure } from "../lib/kit/error_text.ts";
+import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
 import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { type BatchHost, batchHost, runBatch } from "./batch.ts";
@@ -32,14 +32,14 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
   if (isZkCli) return await (await import("./zkcli/run.ts")).runZkCli(options, words);
   if (words.length > 0) return await runOneCommand(options, words);
   if (files.length === 0 && !checkOnly && !options.isStrict) {
-    return await runScripts(options, [{ name: "stdin", lines: linesOf(Bun.stdin.stream()) }]);
+    return await runScripts(options, [{ name: "stdin", lines: decodeLines(Bun.stdin.stream()) }]);
   }
   if (files.indexOf("-") !== files.lastIndexOf("-")) {
     throw wrongUsage("-f - can read standard input only once");
   }
   const scripts = await Promise.all((files.length === 0 ? ["-"] : files).map(async (file) => ({
     name: file === "-" ? "stdin" : file,
-    lines: await Array.fromAsync(linesOf([file === "-" ? await Bun.stdin.bytes() : readNamedFile(file)])),
+    lines: await Array.fromAsync(decodeLines([file === "-" ? await Bun.stdin.bytes() : readNamedFile(file)])),
   })));
   if (!await passesCheck(options, scripts)) return ExitCode.usage;
   return checkOnly ? ExitCode.done : await runScripts(options, scripts);
@@ -51,7 +51,7 @@ interface Script<Lines = AsyncIterable<string> | Iterable<string>> {
   readonly lines: Lines;
 }
 
-function sourceOf({ files }: ShellOptions): "file" | "stdin" {
+function chooseScriptSource({ files }: ShellOptions): "file" | "stdin" {
   return files.length === 0 || files.includes("-") ? "stdin" : "file";
 }
 
@@ -73,33 +73,38 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
 
 /** Runs scripts one after the other, in one session. */
 function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<number> {
-  return withShell(options, batchHost(sourceOf(options), options.json), ExitCode.failed, async (shell) => {
-    if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
-    let script: Script;
-    const onWarning = (message: string, line: number | null) => {
-      const text = findingText(script.name, { line, message, isMistake: false });
-      // The check of the script may have printed this warning already.
-      if (!printedWarnings.has(text)) shell.warn(text);
-    };
-    let mustExplainTimeout = options.hasTimeoutFlag;
-    // --strict does not refuse this: a script may well need a session timeout, and wait for ever.
-    const onRun = ({ command, call }: Statement, { number }: Line) => {
-      if (!mustExplainTimeout || command.name !== "wait" || call.flags.timeout !== undefined) return;
-      mustExplainTimeout = false;
-      onWarning(notWaitsTimeout, number);
-    };
-    const interpreter = new Interpreter(shell, { ...options, onWarning, onRun });
-    let result = 0;
-    for (script of scripts) {
-      interpreter.beginScript();
-      const run = options.keepGoing ? runAll : runUntilFailure;
-      const exitCode = await run(interpreter, script.lines, scripts.length > 1 ? script.name : undefined);
-      if (result === 0 || exitCode === ExitCode.unknown) result = exitCode;
-      if (exitCode !== 0 && (!options.keepGoing || interpreter.hasGivenUp)) return result;
-    }
-    interpreter.warnOfUnused();
-    return result;
-  });
+  return withShell(
+    options,
+    batchHost(chooseScriptSource(options), options.json),
+    ExitCode.failed,
+    async (shell) => {
+      if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
+      let script: Script;
+      const onWarning = (message: string, line: number | null) => {
+        const text = findingText(script.name, { line, message, isMistake: false });
+        // The check of the script may have printed this warning already.
+        if (!printedWarnings.has(text)) shell.warn(text);
+      };
+      let mustExplainTimeout = options.hasTimeoutFlag;
+      // --strict does not refuse this: a script may well need a session timeout, and wait for ever.
+      const onRun = ({ command, call }: Statement, { number }: Line) => {
+        if (!mustExplainTimeout || command.name !== "wait" || call.flags.timeout !== undefined) return;
+        mustExplainTimeout = false;
+        onWarning(notWaitsTimeout, number);
+      };
+      const interpreter = new Interpreter(shell, { ...options, onWarning, onRun });
+      let result = 0;
+      for (script of scripts) {
+        interpreter.beginScript();
+        const run = options.keepGoing ? runAll : runUntilFailure;
+        const exitCode = await run(interpreter, script.lines, scripts.length > 1 ? script.name : undefined);
+        if (result === 0 || exitCode === ExitCode.unknown) result = exitCode;
+        if (exitCode !== 0 && (!options.keepGoing || interpreter.hasGivenUp)) return result;
+      }
+      interpreter.warnOfUnused();
+      return result;
+    },
+  );
 }
 
 /** @param failureCode The exit code if `--wait-for-connection` finds no server. */
@@ -116,7 +121,7 @@ function withShell(
       // Scripts use `--wait-for-connection quit` to wait for a server.
       if (options.waitForConnection) await session.client();
     } catch (error) {
-      const { message, exitCode, json } = failureOf(error);
+      const { message, exitCode, json } = describeFailure(error);
       shell.warn(message);
       if (options.json) shell.printLine(JSON.stringify({ error: json }));
       return exitCode === ExitCode.failed ? failureCode : exitCode;
@@ -133,7 +138,7 @@ async function passesCheck(options: ShellOptions, scripts: readonly Script<strin
     scripts.map(({ lines }) => lines),
     commandTable,
     variables,
-    sourceOf(options),
+    chooseScriptSource(options),
   );
   const findings = scripts.flatMap(({ name }, at) => found[at].map((finding) => ({ name, ...finding })));
   for (const finding of findings) {

@@ -1,4 +1,4 @@
-import { isScreen, paintOf } from "../lib/kit/text/style.ts";
+import { choosePaint, isScreen } from "../lib/kit/text/style.ts";
 import type { Screen } from "./shell_command.ts";
 
 /** @returns The terminal at stdout; null if the results go to a pipe or file. */
@@ -8,6 +8,6 @@ export function currentScreen(): Screen | null {
     get columns() {
       return process.stdout.columns || 80;
     },
-    paint: paintOf(true),
+    paint: choosePaint(true),
   };
 }

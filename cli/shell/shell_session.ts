@@ -183,7 +183,7 @@ export class ShellSession {
         ...clientByteLimits(),
       });
     } catch (error) {
-      if (error instanceof BadArgumentsError) throw wrongUsage(capital(error.reason), error.message);
+      if (error instanceof BadArgumentsError) throw wrongUsage(capitalize(error.reason), error.message);
       // In the shell, a bad TLS file counts as a failed connection, not as wrong usage.
       throw isWrongUsage(error) ? failure(error.message) : error;
     }
@@ -200,7 +200,7 @@ export class ShellSession {
   }
 
   #onState(client: ZooKeeper, change: StateChange): void {
-    const notice = this.#noticeOf(client, change);
+    const notice = this.#describeStateChange(client, change);
     if (change.state === "authFailed") this.#closed = true;
     if (change.state === "expired") {
       this.#forget();
@@ -210,7 +210,7 @@ export class ShellSession {
     this.#host.onState?.(change);
   }
 
-  #noticeOf(client: ZooKeeper, { state, reason, server }: StateChange): string | null {
+  #describeStateChange(client: ZooKeeper, { state, reason, server }: StateChange): string | null {
     const why = reason === null ? "" : ` (${reason})`;
     const session = hex(client.sessionId);
     switch (state) {
@@ -225,7 +225,7 @@ export class ShellSession {
           : null;
       }
       case "disconnected":
-        return `${capital(reason ?? "the connection was lost")}. Reconnecting.`;
+        return `${capitalize(reason ?? "the connection was lost")}. Reconnecting.`;
       case "expired":
         return `Session ${session} has expired, and its ephemeral znodes and watches with it${why}`;
       case "authFailed":
@@ -244,6 +244,6 @@ export class ShellSession {
   }
 }
 
-function capital(sentence: string): string {
+function capitalize(sentence: string): string {
   return sentence.slice(0, 1).toUpperCase() + sentence.slice(1);
 }

@@ -15,7 +15,7 @@ import { interruptedTooLate, Interruption } from "../lib/kit/process/interruptio
 import { Progress } from "../lib/kit/text/progress.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
-import { repeatingReads } from "./repeat_reads.ts";
+import { withRepeatedReads } from "./repeat_reads.ts";
 import type { ParentsAhead } from "./script/parents_ahead.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
@@ -328,7 +328,7 @@ export class ShellState implements Shell {
   #use(plain: ZooKeeper | null): void {
     if (plain === null || plain === this.#client?.plain) return;
     // Apache's shell repeats nothing.
-    const used = this.host.isZkCli === true ? plain : repeatingReads(plain, () => this.#writesSent);
+    const used = this.host.isZkCli === true ? plain : withRepeatedReads(plain, () => this.#writesSent);
     this.#client = { plain, used };
   }
 

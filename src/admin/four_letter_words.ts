@@ -17,10 +17,10 @@ const commandsByWord: ReadonlyMap<string, AdminCommand> = new Map(
 export const fourLetterWords = [...commandsByWord.keys()].sort() as readonly FourLetterWord[];
 
 const wordsByCode: ReadonlyMap<number, FourLetterWord> = new Map(
-  fourLetterWords.map((word) => [codeOf(word), word]),
+  fourLetterWords.map((word) => [encodeWord(word), word]),
 );
 
-function codeOf(word: string): number {
+function encodeWord(word: string): number {
   return (word.charCodeAt(0) << 24) | (word.charCodeAt(1) << 16) | (word.charCodeAt(2) << 8) |
     word.charCodeAt(3);
 }
@@ -35,7 +35,7 @@ export function fourLetterCommand(firstFourBytes: number): FourLetterWord | unde
   return firstFourBytes < lowestWordCode ? undefined : wordsByCode.get(firstFourBytes);
 }
 
-const lowestWordCode = codeOf(fourLetterWords[0]);
+const lowestWordCode = encodeWord(fourLetterWords[0]);
 
 /**
  * Reads `4lw.commands.whitelist`.

@@ -18,7 +18,7 @@ export interface KeyedFigures {
  * @returns The gauges of a server, in a fixed order. Some exist only on a leader, and dashboards find the
  *   leader by them (ZooKeeperServer.registerMetrics).
  */
-export function gaugesOf(view: StatusView): Gauge[] {
+export function readGauges(view: StatusView): Gauge[] {
   const { metrics } = view;
   return [
     ["avg_latency", javaDouble(metrics.requestLatency.average)],

@@ -28,7 +28,7 @@ export class Access {
    * @returns The ids of a new connection: the client's address, and the subject of its certificate if it has
    *   one.
    */
-  firstIds(remoteAddress: string, certificate: Uint8Array | undefined): readonly AuthId[] {
+  makeInitialIds(remoteAddress: string, certificate: Uint8Array | undefined): readonly AuthId[] {
     const address = { scheme: "ip", id: remoteAddress };
     if (certificate === undefined) return [address];
     const own = this.#providers.get("x509")?.authenticate(noCredential, remoteAddress, certificate);
@@ -87,14 +87,14 @@ export class Access {
    *   - MARSHALLINGERROR if the list is too long for a txn and, as in Apache, for a `world` entry without an
    *     id
    */
-  storable(acl: readonly Acl[] | null, ids: readonly AuthId[]): readonly Acl[] | ErrorCode {
+  resolveAcl(acl: readonly Acl[] | null, ids: readonly AuthId[]): readonly Acl[] | ErrorCode {
     if (acl === null || acl.length === 0) return ErrorCode.invalidACL;
     const stored: Acl[] = [];
     const seen = acl.length > 1 ? new Set<string>() : null;
     for (let index = 0; index < acl.length; index++) {
       const entry = acl[index];
       if (seen !== null) {
-        const key = keyOf(entry);
+        const key = makeAclKey(entry);
         if (seen.has(key)) continue;
         seen.add(key);
       }
@@ -133,6 +133,6 @@ const resultsMax = 1000;
 const storedMax = 200_000;
 
 /** @returns A key for the entry. Different entries have different keys. */
-function keyOf({ perms, scheme, id }: Acl): string {
+function makeAclKey({ perms, scheme, id }: Acl): string {
   return `${perms} ${scheme?.length} ${scheme}${id === null ? "" : `:${id}`}`;
 }

@@ -12,7 +12,7 @@ export class IpAuth extends AuthProvider {
   }
 
   override matches(id: string, aclId: string): boolean {
-    const network = networkOf(aclId);
+    const network = parseNetwork(aclId);
     const address = addressBytes(id);
     if (network === null || address === null || network.bytes.length !== address.length) return false;
     const { bytes, bits } = network;
@@ -24,12 +24,12 @@ export class IpAuth extends AuthProvider {
   }
 
   isValidAclId(aclId: string): boolean {
-    return networkOf(aclId) !== null;
+    return parseNetwork(aclId) !== null;
   }
 }
 
 /** Reads `address` or `address/bits`. @returns Null for anything else. */
-function networkOf(aclId: string): { readonly bytes: readonly number[]; readonly bits: number } | null {
+function parseNetwork(aclId: string): { readonly bytes: readonly number[]; readonly bits: number } | null {
   const [, address = "", prefix] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(aclId) ?? [];
   const bytes = addressBytes(address);
   if (bytes === null) return null;

@@ -1,6 +1,6 @@
 import { isSubject } from "../base/subject.ts";
 import type { AuthId } from "../protocol/acl.ts";
-import { subjectOf } from "../tls/certificate.ts";
+import { readSubject } from "../tls/certificate.ts";
 import { AuthProvider } from "./auth_provider.ts";
 
 /**
@@ -25,7 +25,7 @@ export class X509Auth extends AuthProvider {
     certificate?: Uint8Array,
   ): readonly AuthId[] | null {
     if (certificate === undefined) return null;
-    const own = { scheme: this.scheme, id: subjectOf(certificate) };
+    const own = { scheme: this.scheme, id: readSubject(certificate) };
     return own.id === this.#superUser ? [{ scheme: "super", id: own.id }, own] : [own];
   }
 

@@ -11,15 +11,15 @@ const table0 = new Int32Array(256).map((_, byte) => {
   for (let bit = 0; bit < 8; bit++) value = (value >>> 1) ^ (0xedb88320 & -(value & 1));
   return value;
 });
-const table1 = tableAfter(table0);
-const table2 = tableAfter(table1);
-const table3 = tableAfter(table2);
-const table4 = tableAfter(table3);
-const table5 = tableAfter(table4);
-const table6 = tableAfter(table5);
-const table7 = tableAfter(table6);
+const table1 = makeNextTable(table0);
+const table2 = makeNextTable(table1);
+const table3 = makeNextTable(table2);
+const table4 = makeNextTable(table3);
+const table5 = makeNextTable(table4);
+const table6 = makeNextTable(table5);
+const table7 = makeNextTable(table6);
 
-function tableAfter(table: Int32Array): Int32Array {
+function makeNextTable(table: Int32Array): Int32Array {
   return table.map((value) => (value >>> 8) ^ table0[value & 0xff]);
 }
 

@@ -22,7 +22,7 @@ const reasons = {
 export type DiskErrorCode = keyof typeof reasons;
 
 /** @returns The code for errno's name. Errors that Zoon does not tell apart become EIO. */
-export function diskErrorCodeOf(name = "EIO"): DiskErrorCode {
+export function toDiskErrorCode(name = "EIO"): DiskErrorCode {
   return Object.hasOwn(reasons, name) ? name as DiskErrorCode : "EIO";
 }
 
@@ -35,7 +35,7 @@ export class DiskError extends Error {
   readonly isFromFsync: boolean;
 
   constructor(code: DiskErrorCode, path: string, what: string) {
-    super(`${what} ${path}: ${reasonOf(code)}`);
+    super(`${what} ${path}: ${describeDiskError(code)}`);
     this.code = code;
     this.path = path;
     this.isFromFsync = what === "fsync of";
@@ -43,11 +43,11 @@ export class DiskError extends Error {
 
   /** The cause in words, with the code, without the path. */
   get reason(): string {
-    return reasonOf(this.code);
+    return describeDiskError(this.code);
   }
 }
 
-export function reasonOf(code: DiskErrorCode): string {
+export function describeDiskError(code: DiskErrorCode): string {
   const text = reasons[code];
   return text === undefined ? code : `${text} (${code})`;
 }
@@ -58,7 +58,7 @@ export function isDiskFull(error: DiskError): boolean {
 }
 
 /** Makes disk calls that may fail without harm. @returns Their error; null if there is none. */
-export function diskErrorOf(calls: () => void): DiskError | null {
+export function catchDiskError(calls: () => void): DiskError | null {
   try {
     calls();
     return null;

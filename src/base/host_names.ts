@@ -67,7 +67,7 @@ export class HostNames {
   }
 
   /** @returns What is wrong with the lookups of a name; undefined if the last one succeeded in time. */
-  problemOf(host: string): string | undefined {
+  findProblem(host: string): string | undefined {
     const name = this.#names.get(host);
     if (name === undefined) return undefined;
     const { error, tookMs } = name;
@@ -137,7 +137,7 @@ export class HostNames {
         failures.map(({ message }) => message).join("; "),
       );
     }
-    const problem = this.problemOf(host) ?? `no answer within ${Math.round(timeoutMs)} ms`;
+    const problem = this.findProblem(host) ?? `no answer within ${Math.round(timeoutMs)} ms`;
     throw new Error(`Cannot connect to ${hostAndPort(host, port)}: the DNS lookup failed: ${problem}`);
   }
 

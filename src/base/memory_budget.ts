@@ -26,7 +26,7 @@ const sessionBytes = 256;
 const sessionsPerConnection = 8;
 
 /** @returns Bytes by which the tree may exceed `maxTreeBytes`: see `TreeLimit`. */
-export function reserveBytesOf(treeBytesMax: number): number {
+export function computeReserveBytes(treeBytesMax: number): number {
   return Math.max(Math.floor(treeBytesMax * reserveFraction), mebibyte);
 }
 
@@ -52,7 +52,7 @@ export function memoryShares(memoryBytes: number) {
   const rest = Object.values(others).reduce((left, bytes) => left - bytes, memoryBytes);
   const fitting = rest / (1 + reserveFraction) / (1 + wasteFraction);
   const tree = Math.floor(Math.max(fitting, memoryBytes / 8));
-  const reserve = reserveBytesOf(tree);
+  const reserve = computeReserveBytes(tree);
   return { tree, reserve, waste: Math.floor((tree + reserve) * wasteFraction), ...others };
 }
 

@@ -12,7 +12,7 @@ export interface SharedBytes {
    * @returns `head`, the shared bytes and `tail` in one piece, valid until the next call. Null if `head` or
    *   `tail` is too long for that.
    */
-  between(head: Uint8Array, tail: Uint8Array): Uint8Array | null;
+  wrapWith(head: Uint8Array, tail: Uint8Array): Uint8Array | null;
   retain(): void;
   release(): void;
 }

@@ -39,12 +39,12 @@ export function decodeText(bytes: Uint8Array): string {
  */
 export function plainBytes(bytes: Uint8Array): Uint8Array {
   if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) return bytes.subarray(3);
-  const encoding = encodingOf(bytes);
+  const encoding = detectEncoding(bytes);
   return encoding === "utf-8" ? bytes : new TextEncoder().encode(new TextDecoder(encoding).decode(bytes));
 }
 
 /** Recognises UTF-16 by its byte-order mark, or by the zero byte in its first character if that is ASCII. */
-export function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+export function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if (first === 0xff && second === 0xfe) return "utf-16le";
   if (first === 0xfe && second === 0xff) return "utf-16be";
   if (first === 0 && second > 0) return "utf-16be";

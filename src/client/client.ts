@@ -1,5 +1,5 @@
 import type { JuteWriter } from "../jute/writer.ts";
-import { type Acl, encodeAcl, impossibleId } from "../protocol/acl.ts";
+import { type Acl, encodeAcl, findIdProblem } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { writeMultiEnd, writeMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
@@ -120,7 +120,7 @@ export class Client extends ClientSession implements ZooKeeper {
   #checkIds(acl: readonly Acl[] | undefined): void {
     if (acl === undefined) return;
     for (const entry of acl) {
-      const problem = impossibleId(entry);
+      const problem = findIdProblem(entry);
       // Warn once per problem: a restored tree may have thousands of such entries.
       if (problem === undefined || this.#idWarnings.has(problem)) continue;
       this.#idWarnings.add(problem);

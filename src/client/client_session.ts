@@ -5,10 +5,10 @@ import { connectProblem, credentialsProblem, isFunction, isNumber } from "./argu
 import { formatServer, parseConnectionString } from "./connection_string.ts";
 import { argumentError, type Problem } from "./create_request.ts";
 import { type ClientEnvironment, closingKey, environmentKey, openedKey } from "./environment.ts";
-import { badArguments, ConnectionLossError, errorOf, type ZkError } from "./errors.ts";
+import { badArguments, ConnectionLossError, createZkError, type ZkError } from "./errors.ts";
 import { EventDelivery } from "./event_delivery.ts";
 import { PendingRequest, type RequestKind } from "./pending_request.ts";
-import { codeOfEnd, SessionLink } from "./session_link.ts";
+import { chooseEndCode, SessionLink } from "./session_link.ts";
 import type * as types from "./types.ts";
 import { type WatchKind, watchKinds, type WatchRegistry } from "./watch_registry.ts";
 
@@ -45,7 +45,7 @@ export class ClientSession {
     for (const { scheme, auth } of options.auth ?? []) {
       const problem = credentialsProblem(scheme, auth);
       if (problem !== null) throw badArguments("connect", null, problem);
-      this.#link.authenticate({ scheme, auth: bytesOf(auth), settle: null });
+      this.#link.authenticate({ scheme, auth: encodeAuth(auth), settle: null });
     }
     this.#link.start();
   }
@@ -115,7 +115,7 @@ export class ClientSession {
     const refusal = argumentError("connected", null, isNumber(timeoutMs, "timeoutMs"));
     if (refusal !== null) return Promise.reject(refusal);
     if (this.#link.machine.established) return Promise.resolve();
-    const death = this.#death("connect", null);
+    const death = this.#findEndError("connect", null);
     if (death !== null) return Promise.reject(death);
     return new Promise((resolve, reject) => {
       const timer = timeoutMs === Infinity ? null : this.#link.environment.clock.setTimer(timeoutMs, () => {
@@ -151,7 +151,7 @@ export class ClientSession {
     if (refusal !== null) return Promise.reject(refusal);
     return new Promise((resolve, reject) => {
       const settle = (error: ZkError | null) => error === null ? resolve() : reject(error);
-      this.#link.authenticate({ scheme, auth: bytesOf(auth), settle });
+      this.#link.authenticate({ scheme, auth: encodeAuth(auth), settle });
     });
   }
 
@@ -189,13 +189,14 @@ export class ClientSession {
 
   /** @returns The error for a request that is invalid or cannot be made now; otherwise null. */
   protected refusal(op: string, path: string | null, problem: Problem): ZkError | null {
-    return this.#death(op, path) ?? this.#link.pipe.overload(op, path) ?? argumentError(op, path, problem);
+    return this.#findEndError(op, path) ?? this.#link.pipe.overload(op, path) ??
+      argumentError(op, path, problem);
   }
 
-  #death(op: string, path: string | null): ZkError | null {
+  #findEndError(op: string, path: string | null): ZkError | null {
     if (this.#closing === null && !this.#link.machine.dead) return null;
     const reason = this.#deathReason ?? "the client was closed";
-    return errorOf(codeOfEnd(this.#link.state), { op, path, reason });
+    return createZkError(chooseEndCode(this.#link.state), { op, path, reason });
   }
 
   #onStateChange(change: types.StateChange): void {
@@ -216,13 +217,13 @@ export class ClientSession {
     this.#deathReason = reason;
     this.#delivery.tellWatches(watchKinds, state);
     this.watches.clear();
-    for (const settle of this.#connectionWaiters) settle(this.#death("connect", null));
+    for (const settle of this.#connectionWaiters) settle(this.#findEndError("connect", null));
     this.#onClosed?.();
   }
 }
 
 const textEncoder = new TextEncoder();
 
-function bytesOf(auth: string | Uint8Array): Uint8Array {
+function encodeAuth(auth: string | Uint8Array): Uint8Array {
   return typeof auth === "string" ? textEncoder.encode(auth) : Uint8Array.from(auth);
 }

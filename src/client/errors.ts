@@ -39,7 +39,7 @@ export class ZkError extends Error {
     this.code = code;
     this.op = details.op;
     this.path = details.path;
-    this.reason = details.reason ?? meaningOf(code, details.op);
+    this.reason = details.reason ?? explainCode(code, details.op);
   }
 }
 
@@ -213,8 +213,8 @@ export class MultiError extends ZkError {
   ) {
     const code = codes[index];
     const place = `operation ${index + 1} of ${codes.length} (${failed.op})`;
-    const reason = `nothing was done, as ${place} failed: ${failed.reason ?? meaningOf(code, failed.op)}`;
-    super(code, { op: "multi", path: failed.path, reason, cause: errorOf(code, failed) });
+    const reason = `nothing was done, as ${place} failed: ${failed.reason ?? explainCode(code, failed.op)}`;
+    super(code, { op: "multi", path: failed.path, reason, cause: createZkError(code, failed) });
     this.index = index;
     this.codes = codes;
   }
@@ -280,7 +280,7 @@ export function badArguments(op: string | null, path: string | null, reason: str
 }
 
 /** @returns The error of the class that belongs to `code`; a plain {@linkcode ZkError} for unknown ones. */
-export function errorOf(code: number, details: ZkErrorDetails): ZkError {
+export function createZkError(code: number, details: ZkErrorDetails): ZkError {
   if (code === ErrorCode.connectionLoss) return new ConnectionLossError(true, details);
   return new (kinds.get(code)?.[0] ?? ZkError)(code, details);
 }
@@ -313,11 +313,11 @@ export function describeRefusal<Path extends string | null>(
     ? `the parent of the chroot ${chroot} does not exist; connect without a chroot to create it`
     : missing === "/"
     ? `the chroot ${chroot} of the connection string does not exist; create("/") creates it`
-    : `${meaningOf(code, op)} below the chroot ${chroot}`;
+    : `${explainCode(code, op)} below the chroot ${chroot}`;
   return { op, path, reason };
 }
 
-function meaningOf(code: number, op: string | null): string {
+function explainCode(code: number, op: string | null): string {
   if (code === ErrorCode.noNode && op === "create") return "its parent does not exist";
   if (code === ErrorCode.connectionLoss) return "the connection was lost";
   return kinds.get(code)?.[1] ?? "the server refused";
@@ -325,10 +325,10 @@ function meaningOf(code: number, op: string | null): string {
 
 function sentence(code: number, { op, path, reason }: ZkErrorDetails): string {
   const what = op === null ? "ZooKeeper" : path === null ? op : `${op} ${JSON.stringify(path)}`;
-  return `${what}: ${reason ?? meaningOf(code, op)} (${nameOf(code)})`;
+  return `${what}: ${reason ?? explainCode(code, op)} (${formatCodeName(code)})`;
 }
 
-function nameOf(code: number): string {
+function formatCodeName(code: number): string {
   if (code === clientClosedCode) return "CLOSING";
   if (code === watchOverflowCode) return "WATCHOVERFLOW";
   return errorName(code);

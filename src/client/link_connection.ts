@@ -11,7 +11,7 @@ import {
 import { OpCode } from "../protocol/op_code.ts";
 import { noSession } from "../protocol/session_id.ts";
 import { formatServer } from "./connection_string.ts";
-import { type LoginOwner, SaslLogin } from "./sasl_login.ts";
+import { SaslLogin, type SaslLoginHost } from "./sasl_login.ts";
 import type { SessionLink } from "./session_link.ts";
 import type { Attempt } from "./session_machine.ts";
 import type { SaslMechanism } from "./types.ts";
@@ -24,7 +24,7 @@ const warnedOwners = new WeakSet<SessionLink>();
  * for it: first the ConnectResponse, then the replies to a login if there is one, then the replies to
  * requests. Once it is dropped, it tells the session machine nothing more.
  */
-export class LinkConnection implements SocketEvents, LoginOwner {
+export class LinkConnection implements SocketEvents, SaslLoginHost {
   readonly #attempt: Attempt;
   readonly #owner: SessionLink;
   readonly #dialing = new AbortController();

@@ -2,7 +2,7 @@ import { JuteError, type JuteReader } from "../jute/reader.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { withChroot } from "./connection_string.ts";
-import { ConnectionLossError, describeRefusal, errorOf, ZkError } from "./errors.ts";
+import { ConnectionLossError, createZkError, describeRefusal, ZkError } from "./errors.ts";
 import type { WatchListener } from "./types.ts";
 import type { WatchKind, WatchRegistry } from "./watch_registry.ts";
 
@@ -67,7 +67,7 @@ export class PendingRequest<T = unknown> {
       return this.#succeed(kind.ifMissing.value, kind.ifMissing.watch, watches);
     }
     if (code !== ErrorCode.ok) {
-      const error = errorOf(
+      const error = createZkError(
         code,
         describeRefusal(code, kind.op, path, kind.ignoresChroot ? "" : this.chroot),
       );
@@ -84,7 +84,7 @@ export class PendingRequest<T = unknown> {
   }
 
   fail(code: number, reason: string, cause?: unknown): void {
-    this.#reject?.(errorOf(code, { op: this.kind.op, path: this.path, reason, cause }));
+    this.#reject?.(createZkError(code, { op: this.kind.op, path: this.path, reason, cause }));
   }
 
   /** Fails with a `ConnectionLossError`. */

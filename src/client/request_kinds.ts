@@ -6,7 +6,7 @@ import { readMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../protocol/stat.ts";
 import { withoutChroot } from "./connection_string.ts";
-import { describeRefusal, errorOf, MultiError } from "./errors.ts";
+import { createZkError, describeRefusal, MultiError } from "./errors.ts";
 import { ReadContent } from "./node_content.ts";
 import type { RequestKind } from "./pending_request.ts";
 import type {
@@ -109,7 +109,7 @@ export function multiRead(reads: readonly ReadOp[]): RequestKind<ReadResult[]> {
       decodeParts(reader, reads, (type, { op, path }): ReadResult => {
         if (type === OpCode.error) {
           const code = reader.int();
-          return { op: "error", path, error: errorOf(code, describeRefusal(code, op, path, chroot)) };
+          return { op: "error", path, error: createZkError(code, describeRefusal(code, op, path, chroot)) };
         }
         if (type !== OpCode.getData) return { op: "getChildren", path, children: texts(reader) };
         return Object.assign(decodeContent(reader, { path }), { op: "getData" as const, path });
@@ -159,7 +159,7 @@ function decodeNodeAcl(reader: JuteReader): NodeAcl {
 }
 
 function decodeChildren(reader: JuteReader): NodeChildren {
-  return { children: namesBefore(reader, statBytes) ?? texts(reader), stat: decodeStat(reader) };
+  return { children: decodeNamesAtOnce(reader, statBytes) ?? texts(reader), stat: decodeStat(reader) };
 }
 
 function decodeRaw(reader: JuteReader, { zxid }: { readonly zxid: number }): RawReply {
@@ -186,7 +186,7 @@ function text(reader: JuteReader): string {
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
- * Longest list that {@link namesBefore} reads, in bytes. Each name may keep the text of the whole list in
+ * Longest list that {@link decodeNamesAtOnce} reads, in bytes. Each name may keep the text of the whole list in
  * memory.
  */
 const namesBytesMax = 16_384;
@@ -198,7 +198,7 @@ const namesBytesMax = 16_384;
  * @param rest Number of bytes after the list.
  * @returns Null for a list that is too long or has other characters than ASCII. Nothing was read then.
  */
-function namesBefore(reader: JuteReader, rest: number): string[] | null {
+function decodeNamesAtOnce(reader: JuteReader, rest: number): string[] | null {
   const start = reader.position;
   const length = reader.remaining - rest;
   if (length < 4 || length > namesBytesMax) return null;

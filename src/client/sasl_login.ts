@@ -17,7 +17,7 @@ import type { SaslMechanism, SaslOptions } from "./types.ts";
  * @returns The mechanism that the option `sasl` asks for; undefined if clients do not log in.
  * @throws {BadArgumentsError}
  */
-export function loginOf(
+export function chooseMechanism(
   { hasher, random }: Pick<ClientEnvironment, "hasher" | "random">,
   sasl: SaslOptions | SaslMechanism | undefined,
 ): SaslMechanism | undefined {
@@ -33,7 +33,7 @@ export function loginOf(
 }
 
 /** What a login tells its connection. */
-export interface LoginOwner {
+export interface SaslLoginHost {
   send(frame: Uint8Array): void;
   onLoggedIn(): void;
   /** Final: the next attempt would end the same way. The reason follows the server's name. */
@@ -45,12 +45,12 @@ export interface LoginOwner {
 }
 
 export class SaslLogin {
-  readonly #owner: LoginOwner;
+  readonly #owner: SaslLoginHost;
   #exchange: LoginExchange | null = null;
   #xid = 0;
   #awaitsReply = false;
 
-  constructor(owner: LoginOwner) {
+  constructor(owner: SaslLoginHost) {
     this.#owner = owner;
   }
 

@@ -20,7 +20,7 @@ export interface Candidate {
 }
 
 /** @returns The name of a server for messages. */
-export function nameOf({ server, address }: Candidate): string {
+export function formatCandidate({ server, address }: Candidate): string {
   return address === null ? formatServer(server) : `${formatServer(server)} (${address})`;
 }
 
@@ -103,7 +103,7 @@ export class ServerRotation {
 
   /** The server did not serve the session, or does not any more. */
   onFailed(candidate: Candidate, reason: string): void {
-    const name = nameOf(candidate);
+    const name = formatCandidate(candidate);
     this.#failures.delete(name);
     this.#failures.set(name, reason);
     for (const oldest of this.#failures.keys()) {
@@ -119,7 +119,7 @@ export class ServerRotation {
   }
 
   /** The server kept the connection for long enough to count as healthy. Resets the back-off. */
-  onServedWell(): void {
+  onStableConnection(): void {
     this.#attempts = 0;
     this.#rounds = 0;
   }

@@ -13,14 +13,14 @@ import { AddressChoice } from "./address_choice.ts";
 import { formatServer, type ServerAddress, shuffled } from "./connection_string.ts";
 import { dialProblem, isUnreachable } from "./dial_problem.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import { badArguments, clientClosedCode, errorOf } from "./errors.ts";
+import { badArguments, clientClosedCode, createZkError } from "./errors.ts";
 import type { EventDelivery } from "./event_delivery.ts";
 import { FreezeCheck } from "./freeze_check.ts";
 import { LinkConnection } from "./link_connection.ts";
 import { type Credential, RequestPipe } from "./request_pipe.ts";
-import { loginOf } from "./sasl_login.ts";
+import { chooseMechanism } from "./sasl_login.ts";
 import { type Question, questions, ServerProbe } from "./server_probe.ts";
-import { nameOf } from "./server_rotation.ts";
+import { formatCandidate } from "./server_rotation.ts";
 import { type Attempt, type SessionEffects, SessionMachine } from "./session_machine.ts";
 import { SrvServers } from "./srv_servers.ts";
 import type { ClientOptions, ClientState, FailedAttempt, SaslMechanism, StateChange } from "./types.ts";
@@ -91,7 +91,7 @@ export class SessionLink implements SessionEffects {
     const records = servers.find(({ isSrv }) => isSrv);
     this.#servers = records === undefined ? servers : [];
     this.#options = { tls, replyBytesMax, onAttemptFailed };
-    this.#login = loginOf(environment, options.sasl);
+    this.#login = chooseMechanism(environment, options.sasl);
     this.#delivery = delivery;
     this.#onStateChange = onStateChange;
     this.machine = new SessionMachine({
@@ -231,7 +231,7 @@ export class SessionLink implements SessionEffects {
 
   established(readOnly: boolean, attempt: Attempt): void {
     this.#connection = this.#connections.get(attempt)!;
-    if (!readOnly && this.machine.hasOtherServers) this.#freezeCheck = this.#freezeCheckOf(attempt);
+    if (!readOnly && this.machine.hasOtherServers) this.#freezeCheck = this.#createFreezeCheck(attempt);
     this.#lookupTimer = this.environment.clock.setTimer(lookUpOthersMs, () => {
       for (const { host } of this.#servers) if (host !== attempt.server.host) this.#names?.refresh(host);
     });
@@ -251,11 +251,15 @@ export class SessionLink implements SessionEffects {
   died(state: "expired" | "authFailed" | "closed", reason: string | null): void {
     this.#dropProbes();
     this.#srv?.stop();
-    const code = codeOfEnd(state);
+    const code = chooseEndCode(state);
     this.pipe.fail(code, reason ?? "the client was closed");
     for (const { settle, scheme } of this.#credentials.splice(0)) {
       settle?.(
-        errorOf(code, { op: "addAuth", path: null, reason: reason ?? `scheme ${scheme} was not tried` }),
+        createZkError(code, {
+          op: "addAuth",
+          path: null,
+          reason: reason ?? `scheme ${scheme} was not tried`,
+        }),
       );
     }
     this.#change(state, reason);
@@ -315,7 +319,7 @@ export class SessionLink implements SessionEffects {
     return probe;
   }
 
-  #freezeCheckOf(own: Attempt): FreezeCheck {
+  #createFreezeCheck(own: Attempt): FreezeCheck {
     const { machine, environment: { clock, network } } = this;
     return new FreezeCheck(clock, {
       awaitsReply: () => this.pipe.awaitsReply,
@@ -343,7 +347,7 @@ export class SessionLink implements SessionEffects {
           (address) =>
             onServing((silenceMs) => {
               this.#addresses.prefer(server.host, address);
-              const reason = `${nameOf(own)} has not answered for ${
+              const reason = `${formatCandidate(own)} has not answered for ${
                 Math.round(silenceMs)
               } ms, and another server does`;
               this.drive((machine, nowMs) => machine.moveToProbed(reason, nowMs));
@@ -419,7 +423,7 @@ export class SessionLink implements SessionEffects {
 }
 
 /** @returns The code with which requests fail once a client has ended, or is closing, in this state. */
-export function codeOfEnd(state: ClientState): number {
+export function chooseEndCode(state: ClientState): number {
   if (state === "expired") return ErrorCode.sessionExpired;
   return state === "authFailed" ? ErrorCode.authFailed : clientClosedCode;
 }

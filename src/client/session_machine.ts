@@ -23,7 +23,7 @@ import type { ConnectRequest, ConnectResponse } from "../protocol/connect.ts";
 import { noSession, type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { formatServer, type ServerAddress } from "./connection_string.ts";
-import { type Candidate, nameOf, ServerRotation } from "./server_rotation.ts";
+import { type Candidate, formatCandidate, ServerRotation } from "./server_rotation.ts";
 import type { FailedAttempt, SessionHandle } from "./types.ts";
 
 /** What a session machine starts with. */
@@ -211,7 +211,9 @@ export class SessionMachine {
   /** Why each server failed since the session was last served, for errors. */
   get failures(): string {
     const { failures } = this.#servers;
-    const silent = this.#attempts.map(nameOf).filter((name) => !failures.some((text) => text.includes(name)));
+    const silent = this.#attempts.map(formatCandidate).filter((name) =>
+      !failures.some((text) => text.includes(name))
+    );
     return [...failures, ...silent.map((name) => `no answer from ${name}`)].join("; ") ||
       (this.#servers.roundLength === 0
         ? "no answer to the lookup of the SRV records"
@@ -312,7 +314,10 @@ export class SessionMachine {
     const asked = this.#seenReadWrite ? this.#sessionId : noSession;
     const refused = response.timeoutMs <= 0 || response.sessionId === noSession;
     if (asked !== noSession && (refused || response.sessionId !== asked)) {
-      return this.#die("expired", `session ${sessionIdToHex(asked)} has expired, says ${nameOf(attempt)}`);
+      return this.#die(
+        "expired",
+        `session ${sessionIdToHex(asked)} has expired, says ${formatCandidate(attempt)}`,
+      );
     }
     const readOnly = response.readOnly === true;
     if (refused || (readOnly && !this.#config.readOnlyAllowed)) {
@@ -357,7 +362,7 @@ export class SessionMachine {
     if (!this.#attempts.includes(attempt)) return;
     if (this.#phase === "searching") return this.#attemptFailed(attempt, cutOff[attempt.step](reason), nowMs);
     if (this.#phase === "established") {
-      return this.#lose(`the connection to ${nameOf(attempt)} was lost: ${reason}`, nowMs);
+      return this.#lose(`the connection to ${formatCandidate(attempt)} was lost: ${reason}`, nowMs);
     }
     this.#attempts = [];
     this.#die("closed", null);
@@ -429,7 +434,7 @@ export class SessionMachine {
     if (nowMs >= this.#readEndMs()) {
       this.#effects.hangUp(this.#last!);
       const silenceMs = Math.round(nowMs - this.#heardAtMs);
-      this.#lose(`nothing heard from ${nameOf(this.#last!)} for ${silenceMs} ms`, nowMs);
+      this.#lose(`nothing heard from ${formatCandidate(this.#last!)} for ${silenceMs} ms`, nowMs);
       return;
     }
     if (nowMs >= this.#pingMs()) {
@@ -476,7 +481,7 @@ export class SessionMachine {
   }
 
   #noteFailure(failed: Candidate, problem: string): void {
-    const reason = `${nameOf(failed)}${problem}`;
+    const reason = `${formatCandidate(failed)}${problem}`;
     this.#servers.onFailed(failed, reason);
     this.#effects.attemptFailed({ server: formatServer(failed.server), address: failed.address, reason });
   }
@@ -485,7 +490,7 @@ export class SessionMachine {
     this.#attempts = [];
     this.#servers.onFailed(this.#last!, reason);
     // Otherwise a server that accepts and drops each connection would be dialled in a tight loop.
-    if (nowMs - this.#establishedAtMs >= shortLifeMs) this.#servers.onServedWell();
+    if (nowMs - this.#establishedAtMs >= shortLifeMs) this.#servers.onStableConnection();
     this.#phase = "searching";
     this.#attemptAtMs = nowMs + this.#servers.delayMs();
     this.#effects.lost(reason);

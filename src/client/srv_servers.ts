@@ -6,7 +6,7 @@ const refreshMs = 60_000;
 /** Interval of lookups while the client searches for a server, in ms. */
 const retryMs = 1_000;
 
-export interface SrvParts {
+export interface SrvServersOptions {
   readonly clock: Clock;
   /** @returns At least one server. @throws {Error} Its message says why there is none. */
   lookUp(signal: AbortSignal): Promise<readonly ServerAddress[]>;
@@ -20,7 +20,7 @@ export interface SrvParts {
  * runs at a time.
  */
 export class SrvServers {
-  readonly #parts: SrvParts;
+  readonly #parts: SrvServersOptions;
   readonly #stopped = new AbortController();
   /** Null during a lookup. */
   #timer: Timer | null = null;
@@ -28,7 +28,7 @@ export class SrvServers {
   #intervalMs = retryMs;
 
   /** Begins the first lookup. */
-  constructor(parts: SrvParts) {
+  constructor(parts: SrvServersOptions) {
     this.#parts = parts;
     this.#lookUp();
   }

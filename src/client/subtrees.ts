@@ -38,7 +38,7 @@ export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<vo
   for (let tries = 1;; tries++) {
     try {
       if (tries === 1) return await zk.delete(root);
-      const paths = await pathsFrom(zk, root);
+      const paths = await listSubtree(zk, root);
       return await inBatches(paths.reverse(), (path) => zk.delete(path).catch(ifMissing));
     } catch (error) {
       if (!(error instanceof NotEmptyError) || tries === triesMax) throw error;
@@ -47,7 +47,7 @@ export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<vo
 }
 
 /** @returns The paths of a subtree, parents before their children. */
-async function pathsFrom(zk: ZooKeeper, root: string): Promise<string[]> {
+async function listSubtree(zk: ZooKeeper, root: string): Promise<string[]> {
   const paths = [root];
   await inBatches(paths, async (path) => {
     const listed = await zk.getChildren(path).catch(ifMissing);

@@ -1,7 +1,7 @@
 import { digestBytes } from "../base/digest_algorithms.ts";
 import { isSubject } from "../base/subject.ts";
 import { commaList } from "../base/text.ts";
-import { type ConfigParts, entryOf, notice } from "./config_parts.ts";
+import { type ConfigParts, findEntry, notice } from "./config_parts.ts";
 import type { SaslConfig } from "./sasl.ts";
 import type { TlsConfig } from "./tls_config.ts";
 
@@ -56,7 +56,7 @@ function enforcedSchemes(parts: ConfigParts, available: readonly string[]): read
       ? "needs enforce.auth.schemes, such as digest"
       : `asks for scheme ${missing}, which is not available: ${schemeRemedies[missing] ?? ""}` +
         `take one of ${available.join(", ")}`;
-    parts.problems.push({ ...entryOf(parts, "enforce.auth.schemes", "enforce.auth.enabled"), rule });
+    parts.problems.push({ ...findEntry(parts, "enforce.auth.schemes", "enforce.auth.enabled"), rule });
   }
   return schemes;
 }

@@ -24,12 +24,12 @@ export function readText(path: string, files: ConfigFiles): string | undefined {
   try {
     bytes = files.readFile(path);
   } catch (error) {
-    throw new ConfigError([{ where: path, rule: reasonOf(error) }]);
+    throw new ConfigError([{ where: path, rule: describeReadError(error) }]);
   }
   return bytes === undefined ? undefined : plainText(bytes);
 }
 
-function reasonOf(error: unknown): string {
+function describeReadError(error: unknown): string {
   const { code, message } = error as { code?: string; message?: string };
   if (code === "EISDIR") return "this is a directory: name the file in it, such as zoo.cfg";
   return `cannot be read: ${message ?? String(error)}`;

@@ -40,14 +40,14 @@ export interface ConfigParts {
 }
 
 /** @returns The entry of the first key that is set, to name it in a message; the file if none is. */
-export function entryOf(parts: ConfigParts, ...keys: KnownKey[]): Omit<ConfigProblem, "rule"> {
+export function findEntry(parts: ConfigParts, ...keys: KnownKey[]): Omit<ConfigProblem, "rule"> {
   const key = keys.find((each) => parts.whereOf.has(each));
   return key === undefined ? { where: parts.file ?? "flags" } : parts.whereOf.get(key)!;
 }
 
 /** Notes that the value of a key breaks a rule. */
 export function refuse(parts: ConfigParts, key: KnownKey, rule: string): undefined {
-  parts.problems.push({ ...entryOf(parts, key), rule });
+  parts.problems.push({ ...findEntry(parts, key), rule });
 }
 
 /**

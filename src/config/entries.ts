@@ -1,4 +1,4 @@
-import { isFileOnly, isJavaOnly, knownKeyOf, withoutPrefix } from "./keys.ts";
+import { findKnownKey, isFileOnly, isJavaOnly, withoutPrefix } from "./keys.ts";
 
 /** One key and its value, from a file or from a flag. */
 export interface ConfigEntry {
@@ -30,7 +30,7 @@ export function isReadByApache({ key, isJavaFlag, isHiddenFromApache, override }
 export function lastOfEachKey(entries: readonly ConfigEntry[]): ConfigEntry[] {
   const byKey = new Map<string, ConfigEntry>();
   for (const entry of entries) {
-    const key = knownKeyOf(entry.key) ?? entry.key;
+    const key = findKnownKey(entry.key) ?? entry.key;
     const before = byKey.get(key);
     byKey.delete(key);
     // Of two entries with the same value, the one that Apache reads, too, is kept.

@@ -1,6 +1,6 @@
 /** Finds the files that Apache's and Debian's start scripts source, such as `java.env`, and reads them. */
 import { type ConfigFiles, readText } from "./config_file.ts";
-import { ShellScript, textOf } from "./shell_script.ts";
+import { resolveText, ShellScript } from "./shell_script.ts";
 
 /** Values of the environment's variables. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -70,7 +70,7 @@ function readDirectory(
   if (directory === undefined) return { apache, debian };
   apache.source(directory + zookeeperEnv);
   // The file just sourced may have set ZOOCFGDIR to another directory.
-  const named = textOf(apache.valueOf("ZOOCFGDIR") ?? []);
+  const named = resolveText(apache.valueOf("ZOOCFGDIR") ?? []);
   if (named === ZOOCFGDIR || named === undefined || !apache.source(`${named}/${javaEnv}`)) {
     apache.source(directory + javaEnv, named === ZOOCFGDIR);
   }

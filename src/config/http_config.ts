@@ -53,7 +53,7 @@ function adminPort(parts: ConfigParts): HttpPort | undefined {
   const needsCertificate = values["admin.needClientAuth"];
   const isAsked = parts.whereOf.has("admin.serverPort") || host !== undefined || hasTls || needsCertificate;
   if (!(values["admin.enableServer"] ?? isAsked)) return undefined;
-  const plain = { host: hostOr(host, parts), port };
+  const plain = { host: chooseHost(host, parts), port };
   if (!hasTls) {
     if (needsCertificate) {
       refuse(
@@ -77,7 +77,7 @@ function adminPort(parts: ConfigParts): HttpPort | undefined {
 function metricsPorts(parts: ConfigParts): { plain?: HttpPort; secure?: HttpPort } {
   const { values } = parts;
   if (values["metricsProvider.className"] !== prometheusProvider) return {};
-  const host = hostOr(values["metricsProvider.httpHost"], parts);
+  const host = chooseHost(values["metricsProvider.httpHost"], parts);
   const port = values["metricsProvider.httpPort"], securePort = values["metricsProvider.httpsPort"];
   if (securePort === undefined) return { plain: { host, port } };
   const clientAuth = values["metricsProvider.ssl.need.client.auth"]
@@ -97,6 +97,6 @@ function metricsPorts(parts: ConfigParts): { plain?: HttpPort; secure?: HttpPort
 }
 
 /** Without a zoo.cfg, clients on other machines are served only if a flag says so. */
-function hostOr(configured: string | undefined, { file, values }: ConfigParts): string {
+function chooseHost(configured: string | undefined, { file, values }: ConfigParts): string {
   return anyAddress(configured ?? (file === undefined ? values.clientPortAddress : undefined));
 }

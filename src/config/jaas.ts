@@ -35,7 +35,7 @@ export interface KerberosSection {
 }
 
 /** @returns undefined if the section does not ask for Kerberos. */
-export function kerberosOf(modules: readonly LoginModule[]): KerberosSection | undefined {
+export function findKerberosSection(modules: readonly LoginModule[]): KerberosSection | undefined {
   const found = modules.find(({ module }) => module.endsWith("Krb5LoginModule"));
   if (found === undefined) return undefined;
   const { options } = found;
@@ -52,7 +52,7 @@ export type JaasUser =
   | { readonly problem: string };
 
 /** @returns The user of a section for a login to others, such as `Client`. */
-export function userOf(modules: readonly LoginModule[]): JaasUser {
+export function findLoginUser(modules: readonly LoginModule[]): JaasUser {
   for (const { options } of modules) {
     const [username, password] = [options.get("username"), options.get("password")];
     if (username !== undefined && username !== "" && password !== undefined) return { username, password };

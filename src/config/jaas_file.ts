@@ -1,7 +1,7 @@
 /** What logins of clients and logins between servers both take from the JAAS file. */
 import { LineError } from "../base/text.ts";
 import { ConfigError } from "./config_error.ts";
-import { type ConfigParts, entryOf } from "./config_parts.ts";
+import { type ConfigParts, findEntry } from "./config_parts.ts";
 import { type JaasConfig, type LoginModule, parseJaas } from "./jaas.ts";
 import type { KnownKey } from "./keys.ts";
 
@@ -11,7 +11,7 @@ export const jaasKey = "java.security.auth.login.config";
 const userPrefix = "user_";
 
 export function keyError(parts: ConfigParts, key: KnownKey, rule: string): ConfigError {
-  return new ConfigError([{ ...entryOf(parts, key), rule }]);
+  return new ConfigError([{ ...findEntry(parts, key), rule }]);
 }
 
 /**
@@ -54,7 +54,7 @@ export function refuseUnderFips(parts: ConfigParts): void {
 }
 
 /** @returns The passwords of a section that lists users who may log in, by user. */
-export function passwordsOf(modules: readonly LoginModule[]): Record<string, string> {
+export function readPasswords(modules: readonly LoginModule[]): Record<string, string> {
   const passwords: Record<string, string> = {};
   for (const { options } of modules) {
     for (const [key, value] of options) {

@@ -5,7 +5,7 @@ import type { ConfigEntry } from "./entries.ts";
 import { directoryOf, type EnvFiles, envFilesVariable, type Environment, readEnvFiles } from "./env_files.ts";
 import { prometheusProvider } from "./key_rows/monitoring.ts";
 import { isAboutSecurity, isJavaOnly } from "./keys.ts";
-import { type Piece, type ShellScript, textOf, type Value } from "./shell_script.ts";
+import { type Piece, resolveText, type ShellScript, type Value } from "./shell_script.ts";
 
 /** Variables with JVM flags. Java reads the first two and the last itself. A later one wins. */
 export const apacheVariables = [
@@ -111,9 +111,11 @@ class FlagReader implements JavaFlags {
     for (const piece of script.unread) this.#reportFlags(piece);
     // Apache's start script opens this port.
     const jmxPort = script.valueOf("JMXPORT") ?? [];
-    if (textOf(jmxPort) !== "") this.#reportMonitoring(`JMXPORT=${written(jmxPort)}`, jmxPort[0].where);
+    if (resolveText(jmxPort) !== "") {
+      this.#reportMonitoring(`JMXPORT=${formatAsWritten(jmxPort)}`, jmxPort[0].where);
+    }
     const [autocreate] =
-      script.valueOf("ZOO_DATADIR_AUTOCREATE_DISABLE")?.filter((each) => textOf([each]) !== "") ?? [];
+      script.valueOf("ZOO_DATADIR_AUTOCREATE_DISABLE")?.filter((each) => resolveText([each]) !== "") ?? [];
     if (autocreate !== undefined) {
       const uncertainty = autocreate.uncertainty && "conditional";
       this.#read(
@@ -139,8 +141,8 @@ class FlagReader implements JavaFlags {
   }
 
   #read(flags: Value, isHiddenFromApache: boolean): void {
-    for (const word of wordsOf(flags)) {
-      const flag = written(word).replace(/(?<![^=])(["'])(.*?)\1/gs, "$2");
+    for (const word of splitWords(flags)) {
+      const flag = formatAsWritten(word).replace(/(?<![^=])(["'])(.*?)\1/gs, "$2");
       const [, key, value = ""] = /^-D([^=]+)(?:=(.*))?$/s.exec(flag) ?? [];
       const { where } = word[0];
       const uncertain = word.find(isExpression) ?? word.find(({ uncertainty }) => uncertainty);
@@ -174,10 +176,10 @@ class FlagReader implements JavaFlags {
 
   /** Reports a word with an uncertain piece, unless it is only for Java, as `-Xmx$(…)` is. */
   #reportWord(word: Value, uncertain: Piece): void {
-    const [name, value = ""] = written(word).split(/=(.*)/s);
+    const [name, value = ""] = formatAsWritten(word).split(/=(.*)/s);
     // The part before the first change of certainty shows which kind of flag this is.
     const end = word.findIndex((each) => isExpression(each) || each.uncertainty !== word[0].uncertainty);
-    const head = (end < 0 ? `${name}=` : written(word.slice(0, end))).replace(/^["']/, "");
+    const head = (end < 0 ? `${name}=` : formatAsWritten(word.slice(0, end))).replace(/^["']/, "");
     const [, key] = /^-D([^=]+)=/.exec(head) ?? [];
     if (key !== undefined) this.#reportFlag(key, value, uncertain);
     else if (/^(?:@|-D|-$)/.test(head)) {
@@ -220,12 +222,12 @@ function isExpression({ uncertainty }: Piece): boolean {
   return uncertainty === "unknown" || uncertainty === "missing";
 }
 
-function written(value: Value): string {
+function formatAsWritten(value: Value): string {
   return value.map(({ text }) => text).join("");
 }
 
 /** Splits a value at its blanks. In the result, each character and each expression is a piece. */
-function wordsOf(value: Value): Value[] {
+function splitWords(value: Value): Value[] {
   const pieces = value.flatMap((piece) =>
     isExpression(piece) ? [piece] : piece.text.split("").map((text) => ({ ...piece, text }))
   );

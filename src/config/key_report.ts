@@ -5,7 +5,14 @@ import { type ConfigNotice, notice } from "./config_parts.ts";
 import type { ConfigEntry } from "./entries.ts";
 import { isSuperUserKey } from "./sasl.ts";
 import type { KeyRow, Refusal } from "./key_row.ts";
-import { familyOf, guardsAccess, type KnownKey, knownKeyOf, knownKeys, type KnownValues } from "./keys.ts";
+import {
+  findKeyFamily,
+  findKnownKey,
+  guardsAccess,
+  type KnownKey,
+  knownKeys,
+  type KnownValues,
+} from "./keys.ts";
 
 /** What is wrong or remarkable about the keys of a configuration, apart from their values. */
 export interface KeyReport {
@@ -40,17 +47,17 @@ function isProviderKey(key: string): boolean {
 
 /** @returns True for all keys that some version of ZooKeeper has. */
 export function isKnown(key: string): boolean {
-  return knownKeyOf(key) !== undefined || isSuperUserKey(key) || isProviderKey(key) || isMemberKey(key) ||
+  return findKnownKey(key) !== undefined || isSuperUserKey(key) || isProviderKey(key) || isMemberKey(key) ||
     key === "version" ||
-    familyOf(key) !== undefined;
+    findKeyFamily(key) !== undefined;
 }
 
 /** @returns Why a server would ignore this line as a mistake; undefined if it would not. */
 export function explainIgnored(key: string, value: string): string | undefined {
-  const known = knownKeyOf(key);
+  const known = findKnownKey(key);
   if (known !== undefined) return rows[known].isIgnored?.(value) ? `${key} must be yes or no` : undefined;
   if (isKnown(key)) return undefined;
-  const meant = meantBy(key);
+  const meant = guessIntendedKey(key);
   return `${key} is not a key of zoo.cfg${meant === undefined ? "" : `. Did you mean ${meant}?`}`;
 }
 
@@ -63,7 +70,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   const unknown: string[] = [];
   const unknownGuards: string[] = [];
   for (const entry of entries) {
-    const key = knownKeyOf(entry.key);
+    const key = findKnownKey(entry.key);
     if (entry.replaces !== undefined) {
       notices.push(notice("A key is set twice: the last line counts", {
         key: entry.key,
@@ -77,12 +84,12 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
         const fields = { key, value: entry.value, expected: row.expected };
         notices.push(notice("A key has a value that changes nothing", fields));
       }
-      const leftOut = row.leftOut?.(entry.value) ?? [];
+      const leftOut = row.listUnusedItems?.(entry.value) ?? [];
       if (leftOut.length > 0) {
         notices.push(notice("Zoon leaves out these obsolete values", { key, values: leftOut.join(", ") }));
       }
       if (row.isMissed === undefined || !row.isMissed(values[key])) continue;
-      if (row.refusal !== undefined) problems.push(problemOf(entry, row.refusal));
+      if (row.refusal !== undefined) problems.push(describeRefusal(entry, row.refusal));
       // If the HTTP server is off, its other keys need no warning.
       else if (!key.startsWith("admin.") || values["admin.enableServer"] !== false) unused.push(entry.key);
     } else if (isSuperUserKey(entry.key)) {
@@ -90,14 +97,14 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       if (values["java.security.auth.login.config"] === undefined) unused.push(entry.key);
     } else if (isProviderKey(entry.key)) {
       if (entry.value === "" || apacheProviders.test(entry.value)) unused.push(entry.key);
-      else problems.push(problemOf(entry, ownProvider));
+      else problems.push(describeRefusal(entry, ownProvider));
     } else if (!isMemberKey(entry.key) && entry.key !== "version") {
-      const family = familyOf(entry.key);
+      const family = findKeyFamily(entry.key);
       // Without a value it may be the end of a secret that was broken into two lines.
       const name = entry.value === "" ? entry.where : entry.key;
       if (family === "unused") unused.push(name);
       if (family !== undefined) continue;
-      const meant = meantBy(entry.key);
+      const meant = guessIntendedKey(entry.key);
       (guardsAccess(entry.key) ? unknownGuards : unknown).push(
         meant === undefined ? name : `${name} (${meant}?)`,
       );
@@ -125,7 +132,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   return { problems, notices, misspelt };
 }
 
-function problemOf(entry: ConfigEntry, { protection, instead }: Refusal): ConfigProblem {
+function describeRefusal(entry: ConfigEntry, { protection, instead }: Refusal): ConfigProblem {
   return { ...entry, rule: `asks for ${protection}, which Zoon does not have. Replace the line: ${instead}` };
 }
 
@@ -141,17 +148,17 @@ function losesProtection(meant: string, value: string): boolean {
  * @returns The key that an unknown one resembles in its letters or, as `logDataDir` does, in its words; or
  *   whose end it is.
  */
-function meantBy(name: string): string | undefined {
+function guessIntendedKey(name: string): string | undefined {
   const key = name.replace(/^zookeeper\./i, "");
   const [, kind, id] = /^(server|group|weight)[-_. ]*([0-9]+)$/i.exec(key) ?? [];
   if (kind !== undefined) return `${kind.toLowerCase()}.${id}`;
   const keys = Object.keys(knownKeys) as KnownKey[];
-  const words = wordsOf(key);
+  const words = sortWords(key);
   const longer = keys.filter((known) => known.toLowerCase().endsWith(`.${key.toLowerCase()}`));
-  return keys.find((known) => wordsOf(known) === words) ?? nearest(key, keys) ??
+  return keys.find((known) => sortWords(known) === words) ?? nearest(key, keys) ??
     (longer.length === 1 ? longer[0] : undefined);
 }
 
-function wordsOf(key: string): string {
+function sortWords(key: string): string {
   return key.replace(/([a-z])([A-Z])/g, "$1 $2").toLowerCase().split(/[^a-z0-9]+/).sort().join(" ");
 }

@@ -116,7 +116,7 @@ const otherNames: Readonly<Record<string, KnownKey>> = { "observer.syncEnabled":
 /**
  * @returns The known key with this name, with or without `zookeeper.` before it; undefined if there is none.
  */
-export function knownKeyOf(key: string): KnownKey | undefined {
+export function findKnownKey(key: string): KnownKey | undefined {
   const bare = withoutPrefix(key);
   if (Object.hasOwn(otherNames, bare)) return otherNames[bare];
   return Object.hasOwn(knownKeys, bare) ? bare as KnownKey : undefined;
@@ -152,7 +152,7 @@ export function isAboutSecurity(name: string): boolean {
  * @returns "unused" if keys that begin like this have no effect here, "clients" if they are for clients;
  *   undefined for others.
  */
-export function familyOf(key: string): "unused" | "clients" | undefined {
+export function findKeyFamily(key: string): "unused" | "clients" | undefined {
   const bare = withoutPrefix(key);
   // A later release may add a key that protects the server, so only a whole name counts here.
   const isGuard = guardsAccess(bare);

@@ -20,7 +20,7 @@ const lostBackslash = /(?<!\\)(?:\\\\)*\\(?!u[0-9a-fA-F]{4})[A-Za-z0-9_]/;
  * @param isWindows True on Windows; undefined if the system is unknown.
  * @returns What is wrong, for a message in which it follows key and value; undefined if nothing is.
  */
-export function mistakeIn(
+export function findMistake(
   { value, raw = value }: ConfigEntry,
   { isPath, isWindows }: { isPath: boolean; isWindows: boolean | undefined },
 ): string | undefined {

@@ -7,7 +7,7 @@ import { shownValue } from "./config_error.ts";
 import { type ConfigNotice, notice } from "./config_parts.ts";
 import { type ConfigEntry, isReadByApache } from "./entries.ts";
 import type { KeyRow } from "./key_row.ts";
-import { isJavaOnly, knownKeyOf, knownKeys, withoutPrefix } from "./keys.ts";
+import { findKnownKey, isJavaOnly, knownKeys, withoutPrefix } from "./keys.ts";
 import { isSuperUserKey } from "./sasl.ts";
 
 export const onlyInZoon = "This setting takes effect in Zoon, but Apache ZooKeeper ignores it";
@@ -18,7 +18,7 @@ export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[
   const flags: string[] = [];
   for (const entry of entries) {
     const { key, value, where, isJavaFlag, override } = entry;
-    const name = withoutPrefix(key), known = knownKeyOf(key);
+    const name = withoutPrefix(key), known = findKnownKey(key);
     const row = known && knownKeys[known] as KeyRow<unknown>;
     const hasEffect = row === undefined
       ? isSuperUserKey(key)

@@ -1,8 +1,8 @@
 /** SASL between servers: the keys `quorum.auth.*`, and two sections of the JAAS file (QuorumAuth). */
 import { ConfigError } from "./config_error.ts";
 import type { ConfigParts } from "./config_parts.ts";
-import { kerberosOf, type KerberosSection, type LoginModule, userOf } from "./jaas.ts";
-import { jaasKey, keyError, noSection, passwordsOf, readJaasFile, refuseUnderFips } from "./jaas_file.ts";
+import { findKerberosSection, findLoginUser, type KerberosSection, type LoginModule } from "./jaas.ts";
+import { jaasKey, keyError, noSection, readJaasFile, readPasswords, refuseUnderFips } from "./jaas_file.ts";
 import type { KnownKey } from "./keys.ts";
 
 /** A server that logs in to others by Kerberos. */
@@ -59,22 +59,22 @@ export function readQuorumSasl(parts: ConfigParts): QuorumSaslConfig | undefined
   const sectionError = (name: string, problem: string) =>
     new ConfigError([{ where: values[jaasKey]!, rule: `section ${name} ${problem}` }]);
   const target = values["quorum.auth.kerberos.servicePrincipal"];
-  const ticket = kerberosOf(learner.modules);
-  const user = ticket === undefined ? userOf(learner.modules) : { ...ticket, target };
+  const ticket = findKerberosSection(learner.modules);
+  const user = ticket === undefined ? findLoginUser(learner.modules) : { ...ticket, target };
   if ("problem" in user) throw sectionError(learner.name, user.problem);
-  const accepted = acceptedBy(server.modules);
+  const accepted = readAcceptedLogins(server.modules);
   if ("problem" in accepted) throw sectionError(server.name, accepted.problem);
   if (ticket === undefined || accepted.kerberos === undefined) refuseUnderFips(parts);
   return { logsIn: values[learnerKey], user, demandsLogin: values[serverKey], ...accepted };
 }
 
 /** @returns Who may log in by a section, or what it lacks. */
-function acceptedBy(
+function readAcceptedLogins(
   modules: readonly LoginModule[],
 ): Pick<QuorumSaslConfig, "passwords" | "kerberos"> | { readonly problem: string } {
-  const section = kerberosOf(modules);
+  const section = findKerberosSection(modules);
   if (section === undefined) {
-    const passwords = passwordsOf(modules);
+    const passwords = readPasswords(modules);
     if (Object.keys(passwords).length > 0) return { passwords, kerberos: undefined };
     return { problem: 'has no user: write one as user_NAME="password"' };
   }

@@ -1,7 +1,7 @@
 import type { PrincipalRule } from "./auth_to_local.ts";
 import type { ConfigParts } from "./config_parts.ts";
-import { kerberosOf } from "./jaas.ts";
-import { jaasKey, keyError, noSection, passwordsOf, readJaasFile, refuseUnderFips } from "./jaas_file.ts";
+import { findKerberosSection } from "./jaas.ts";
+import { jaasKey, keyError, noSection, readJaasFile, readPasswords, refuseUnderFips } from "./jaas_file.ts";
 
 /** Clients log in by Kerberos (a `Server` section with Krb5LoginModule). */
 export interface KerberosConfig {
@@ -60,7 +60,7 @@ export function readSasl(parts: ConfigParts): SaslConfig | undefined {
     anyUserId: values.letAnySaslUserDoX,
     allowsFailed: values.allowSaslFailedClients,
   };
-  const kerberos = kerberosOf(modules);
+  const kerberos = findKerberosSection(modules);
   if (kerberos !== undefined) {
     const { principal, keyTab } = kerberos;
     if (principal === undefined) throw keyError(parts, jaasKey, `has no principal="…" in section ${section}`);
@@ -69,7 +69,7 @@ export function readSasl(parts: ConfigParts): SaslConfig | undefined {
     const rules = values["security.auth_to_local"];
     return { ...shared, passwords: {}, kerberos: { principal, keyTab, removesHost, removesRealm, rules } };
   }
-  const passwords = passwordsOf(modules);
+  const passwords = readPasswords(modules);
   const superPassword = values["SASLAuthenticationProvider.superPassword"];
   if (superPassword !== undefined) passwords.super = superPassword;
   if (Object.keys(passwords).length === 0) {

@@ -2,11 +2,11 @@
  * The configuration of a server, built from the values of its keys. A key's type, default and text are its
  * row in `key_rows/`.
  */
-import { plainAmongProtected, plainPortWarning } from "../quorum/membership.ts";
+import { findPlaintextMembers, plainPortWarning } from "../quorum/membership.ts";
 import { buildAuth } from "./auth_config.ts";
 import { clientAddress } from "./client_address.ts";
 import { ConfigError, shownValue } from "./config_error.ts";
-import { type ConfigParts, entryOf, missing, noteUnused, notice, refuse } from "./config_parts.ts";
+import { type ConfigParts, findEntry, missing, noteUnused, notice, refuse } from "./config_parts.ts";
 import { buildEnsemble } from "./ensemble_config.ts";
 import { isReadByApache } from "./entries.ts";
 import { buildHttp } from "./http_config.ts";
@@ -46,7 +46,7 @@ export function buildServerConfig(parts: ConfigParts) {
   const sasl = readSasl(parts);
   checkNeededKeys(parts);
   const membership = readServerList(parts);
-  if (problems.length > 0) throw refusalOf(parts);
+  if (problems.length > 0) throw makeConfigError(parts);
 
   const tickMs = values.tickTime;
   const ensemble = buildEnsemble(parts, membership, tickMs);
@@ -58,7 +58,7 @@ export function buildServerConfig(parts: ConfigParts) {
   const client = clientAddress(parts, membership, "client");
   const tls = buildTls(parts, clientAddress(parts, membership, "secureClient"));
   if (tls?.port !== undefined && values.clientPort === undefined) {
-    for (const member of plainAmongProtected(membership)) {
+    for (const member of findPlaintextMembers(membership)) {
       notices.push(notice("A port is open to everybody", { reason: plainPortWarning(member) }));
     }
   }
@@ -66,16 +66,16 @@ export function buildServerConfig(parts: ConfigParts) {
     const { where, key, rule } = missing(parts, "clientPort", "2181");
     notices.push(notice(noClients, { cause: `${where}: ${key} ${rule}` }));
   }
-  const minSessionTimeoutMs = timeoutOr(values.minSessionTimeout, 2 * tickMs);
-  const maxSessionTimeoutMs = timeoutOr(values.maxSessionTimeout, 20 * tickMs);
+  const minSessionTimeoutMs = timeoutOrDefault(values.minSessionTimeout, 2 * tickMs);
+  const maxSessionTimeoutMs = timeoutOrDefault(values.maxSessionTimeout, 20 * tickMs);
   if (minSessionTimeoutMs > maxSessionTimeoutMs) {
     const rule =
       `makes the shortest session timeout (${minSessionTimeoutMs} ms) longer than the longest (${maxSessionTimeoutMs} ms)`;
-    problems.push({ ...entryOf(parts, "minSessionTimeout", "maxSessionTimeout", "tickTime"), rule });
+    problems.push({ ...findEntry(parts, "minSessionTimeout", "maxSessionTimeout", "tickTime"), rule });
   }
   const auth = buildAuth(parts, sasl, tls);
   const storage = buildStorage(parts);
-  if (problems.length > 0) throw refusalOf(parts);
+  if (problems.length > 0) throw makeConfigError(parts);
 
   return {
     /** Path of the zoo.cfg; undefined without one. */
@@ -136,7 +136,7 @@ export function buildServerConfig(parts: ConfigParts) {
 }
 
 /** If a problem asks for a key, and a line has that key misspelt, the message names the line. */
-function refusalOf({ problems, misspelt }: ConfigParts): ConfigError {
+function makeConfigError({ problems, misspelt }: ConfigParts): ConfigError {
   return new ConfigError(problems.map((problem) => {
     const [key, line] = [...misspelt].find(([meant]) => problem.rule.includes(` ${meant}=`)) ?? [];
     if (line === undefined) return problem;
@@ -163,7 +163,7 @@ function readIpVersions({ values }: ConfigParts): IpVersions {
   return prefersIpv6 === "true" ? "IPv6 first" : prefersIpv6 === "system" ? "system's order" : "IPv4 first";
 }
 
-function timeoutOr(given: number | undefined, otherwise: number): number {
+function timeoutOrDefault(given: number | undefined, otherwise: number): number {
   return given === undefined || given === -1 ? otherwise : given;
 }
 
@@ -224,7 +224,7 @@ function buildTree(parts: ConfigParts, isEnsemble: boolean) {
      * agree and may be Apache's.
      */
     extendedTypes: values.extendedTypesEnabled ?? !isEnsemble,
-    ttlCreation: ttlCreationOf(parts, isEnsemble),
+    ttlCreation: chooseTtlCreation(parts, isEnsemble),
     /** Read TTLs as 3.5.3 wrote them. */
     emulate353Ttl: values.emulate353TTLNodes,
     /** Refuse writes that exceed a hard quota. */
@@ -257,7 +257,7 @@ function buildTree(parts: ConfigParts, isEnsemble: boolean) {
  */
 export type TtlCreation = "configured" | "without zoo.cfg" | "where some exist" | "never";
 
-function ttlCreationOf({ values, file }: ConfigParts, isEnsemble: boolean): TtlCreation {
+function chooseTtlCreation({ values, file }: ConfigParts, isEnsemble: boolean): TtlCreation {
   if (values.extendedTypesEnabled === true) return "configured";
   if (values.extendedTypesEnabled === false || isEnsemble) return "never";
   return file === undefined ? "without zoo.cfg" : "where some exist";

@@ -8,7 +8,7 @@
  * not add to the list: the scripts of `zoon install-links` use a real shell.
  */
 import { LineError } from "../base/text.ts";
-import { afterClosing, parseShell, type Statement } from "./shell_syntax.ts";
+import { parseShell, skipEnclosed, type Statement } from "./shell_syntax.ts";
 
 /** A part of a variable's value. */
 export interface Piece {
@@ -26,12 +26,12 @@ export interface Piece {
 export type Value = readonly Piece[];
 
 /** @returns The text that a shell would have; undefined if only a shell can tell. */
-export function textOf(value: Value): string | undefined {
+export function resolveText(value: Value): string | undefined {
   const pieces = value.filter(({ uncertainty }) => uncertainty !== "missing");
   return pieces.some(({ uncertainty }) => uncertainty) ? undefined : pieces.map(({ text }) => text).join("");
 }
 
-export interface ShellWorld {
+export interface ShellScriptHost {
   /** @returns An environment variable. */
   variable(name: string): string | undefined;
   /** @returns undefined if there is no such file. @throws If it cannot be read. */
@@ -62,7 +62,7 @@ export class ShellScript {
   readonly exported = new Set<string>();
   /** File and line of the last assignment to each variable. */
   readonly assignedAt = new Map<string, string>();
-  readonly #world: ShellWorld;
+  readonly #world: ShellScriptHost;
   readonly #values = new Map<string, Value | undefined>();
   readonly #readOnly = new Set<string>();
   readonly #functions = new Map<string, Statement[]>();
@@ -74,7 +74,7 @@ export class ShellScript {
   #where = "";
   #isCertain = true;
 
-  constructor(world: ShellWorld) {
+  constructor(world: ShellScriptHost) {
     this.#world = world;
   }
 
@@ -152,7 +152,7 @@ export class ShellScript {
     const words = written.slice(start), line = words.join(" ");
     if (/^(?:export|readonly|declare|typeset|local|unset) /.test(line)) return this.#declare(words);
     const values = words.map((word) => this.#expand(word));
-    const name = textOf(values[0]);
+    const name = resolveText(values[0]);
     const body = this.#functions.get(name ?? "");
     if (body !== undefined) this.#enter({ kind: "list", body }, this.#call.path, false);
     else if (name === "." || name === "source") this.#include(values[1] ?? [], words[1]);
@@ -198,20 +198,23 @@ export class ShellScript {
     const value = [...(plus && this.valueOf(name)) || [], ...this.#expand(word)];
     return () => {
       this.#assign(name, value);
-      return textOf(value) !== undefined || undefined;
+      return resolveText(value) !== undefined || undefined;
     };
   }
 
   #assign(name: string, value: Value | undefined): void {
     const isCertain = this.#isCertain && !this.#readOnly.has(name);
-    this.#values.set(name, isCertain ? value : this.#either(this.valueOf(name) ?? [], value ?? []));
+    this.#values.set(
+      name,
+      isCertain ? value : this.#mergeAlternatives(this.valueOf(name) ?? [], value ?? []),
+    );
     this.assignedAt.set(name, this.#where);
   }
 
   /**
    * @returns A value that stands for one of two. If the second only adds to the first, the first is certain.
    */
-  #either(first: Value, second: Value): Value {
+  #mergeAlternatives(first: Value, second: Value): Value {
     const conditional = (piece: Piece) => piece.uncertainty ? piece : this.#piece(piece.text, "conditional");
     // Even if both are empty, it is uncertain whether the variable is set.
     const mark = this.#piece("", "conditional");
@@ -224,7 +227,7 @@ export class ShellScript {
   }
 
   #include(value: Value, written: string): void {
-    const path = this.#pathOf(textOf(value));
+    const path = this.#resolvePath(resolveText(value));
     if (path === undefined) this.unread.push(this.#piece(written, "unknown"));
     else if (!this.source(path, this.#isCertain)) {
       this.unread.push(this.#piece(`${written} (no such file)`, "missing"));
@@ -232,7 +235,7 @@ export class ShellScript {
   }
 
   /** @returns undefined if only a shell can tell which file is meant. */
-  #pathOf(text: string | undefined): string | undefined {
+  #resolvePath(text: string | undefined): string | undefined {
     return /[*?[{]/.test(text ?? "") || (this.#hasChangedDirectory && text?.[0] !== "/") ? undefined : text;
   }
 
@@ -240,7 +243,7 @@ export class ShellScript {
   #test(words: readonly string[], isBash: boolean): Truth {
     if (words[0] === "!" && words.length > 1) return not(this.#test(words.slice(1), isBash));
     const texts = words.map((word) => {
-      const text = textOf(this.#expand(word));
+      const text = resolveText(this.#expand(word));
       const isOneWord = /^"[^"]*"$/.test(word) || (isBash ? /^[^*?[]*$/ : /^[^\s*?[]+$/).test(text ?? "");
       return isOneWord ? text : undefined;
     });
@@ -250,7 +253,7 @@ export class ShellScript {
     if (texts.length === 3 && /^[=!]?=$/.test(second)) return (first === third) === (second !== "!=");
     if (texts.length !== 2) return undefined;
     if (first === "-n" || first === "-z") return (second === "") === (first === "-z");
-    if (!/^-[defrs]$/.test(first) || this.#pathOf(second) === undefined) return undefined;
+    if (!/^-[defrs]$/.test(first) || this.#resolvePath(second) === undefined) return undefined;
     if (this.#world.isDirectory(second)) return first !== "-f";
     // Reading a device could block.
     if (second.startsWith("/dev/")) return undefined;
@@ -270,7 +273,7 @@ export class ShellScript {
       const [opening] = (isQuoted ? /^(?:\$[({]|["`])/ : /^(?:\$[({'"]|["'`])/).exec(rest) ?? [];
       part = opening === undefined
         ? /^(?:\\.|\$[A-Za-z_]\w*|\$[\d@*#?$![-]|.[^\\$"'`]*)/s.exec(rest)![0]
-        : rest.slice(0, afterClosing(rest, opening.length - 1));
+        : rest.slice(0, skipEnclosed(rest, opening.length - 1));
       if (opening === "'") value.push(this.#piece(part.slice(1, -1)));
       else if (opening === '"') value.push(...this.#expand(part.slice(1, -1), true));
       else if (opening !== undefined || /^\$[\w@*#?$![-]/.test(part)) {
@@ -287,12 +290,12 @@ export class ShellScript {
     const value = this.valueOf(name);
     if (operator === undefined) return value ?? [this.#piece(written, "missing")];
     const hasText = value?.some(({ text, uncertainty }) => text !== "" && !uncertainty);
-    const isKnown = hasText || textOf(value ?? []) !== undefined;
+    const isKnown = hasText || resolveText(value ?? []) !== undefined;
     const isSet = !isKnown ? undefined : colon === "" ? value !== undefined : hasText === true;
     const [usesWord, otherwise] = operator === "+" ? [isSet, []] : [not(isSet), value ?? []];
     if (usesWord === false) return otherwise;
     const expanded = this.#expand(word, isQuoted);
-    const result = usesWord ? expanded : this.#either(otherwise, expanded);
+    const result = usesWord ? expanded : this.#mergeAlternatives(otherwise, expanded);
     if (operator === "=") this.#assign(name, result);
     return result;
   }

@@ -11,7 +11,7 @@ export type Statement =
 
 /** @throws {LineError} If the syntax is wrong, or unknown here. */
 export function parseShell(text: string): Statement {
-  return new Parser(tokensOf(text)).listUpTo(endOfFile);
+  return new Parser(tokenize(text)).listUpTo(endOfFile);
 }
 
 const closers: Readonly<Record<string, string>> = { "'": "'", '"': '"', "`": "`", "(": ")", "{": "}" };
@@ -20,7 +20,7 @@ const closers: Readonly<Record<string, string>> = { "'": "'", '"': '"', "`": "`"
  * @param at Position of a quote, a backtick or an opening bracket.
  * @returns The position after its counterpart; Infinity if there is none.
  */
-export function afterClosing(text: string, at: number): number {
+export function skipEnclosed(text: string, at: number): number {
   const opener = text[at++];
   while (at < text.length) {
     const char = text[at];
@@ -28,8 +28,8 @@ export function afterClosing(text: string, at: number): number {
     if (opener === "'") at++;
     else if (char === "\\") at += 2;
     else if (opener === "`") at++;
-    else if (char === "$" && "({".includes(text[at + 1])) at = afterClosing(text, at + 1);
-    else if (char === "`" || (opener !== '"' && `'"(`.includes(char))) at = afterClosing(text, at);
+    else if (char === "$" && "({".includes(text[at + 1])) at = skipEnclosed(text, at + 1);
+    else if (char === "`" || (opener !== '"' && `'"(`.includes(char))) at = skipEnclosed(text, at);
     else at++;
   }
   return Infinity;
@@ -45,7 +45,7 @@ const operator = /^(?:;;&?|;&|&&|\|[|&]|[\n;&|)]|\((?!\())/;
 const redirection = /^(?:\d*(?:<<<|<<-?|[<>][>&|]?)|&>>?)(?!\()[ \t]*/;
 
 /** @returns Words and operators, without comments, redirections and here-documents. */
-function tokensOf(script: string): Token[] {
+function tokenize(script: string): Token[] {
   const tokens: Token[] = [];
   const hereDocuments: string[] = [];
   let rest = script, line = 1;
@@ -72,11 +72,11 @@ function tokensOf(script: string): Token[] {
 }
 
 function wordLength(text: string): number {
-  if (text.startsWith("((")) return afterClosing(text, 0);
+  if (text.startsWith("((")) return skipEnclosed(text, 0);
   let at = 0;
   while (at < text.length) {
-    if (/^(?:[$=<>]\(|\$\{)/.test(text.slice(at, at + 2))) at = afterClosing(text, at + 1);
-    else if ("'\"`".includes(text[at])) at = afterClosing(text, at);
+    if (/^(?:[$=<>]\(|\$\{)/.test(text.slice(at, at + 2))) at = skipEnclosed(text, at + 1);
+    else if ("'\"`".includes(text[at])) at = skipEnclosed(text, at);
     else if (/[ \t\r\n;&|()<>]/.test(text[at])) break;
     else at += text[at] === "\\" ? 2 : 1;
   }

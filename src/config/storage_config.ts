@@ -29,7 +29,7 @@ export function buildStorage(parts: ConfigParts) {
     /**
      * Maximum number of txns between two snapshots. The actual number is random, from half of this to all.
      */
-    snapshotEveryTxns: raised(parts, "snapCount", values.snapCount, 2),
+    snapshotEveryTxns: raiseToMinimum(parts, "snapCount", values.snapCount, 2),
     /** Maximum log bytes between two snapshots, randomized in the same way; undefined for no limit. */
     snapshotEveryBytes: snapshotEveryKb > 0 ? snapshotEveryKb * 1024 : undefined,
     /** Maximum size of a log file; undefined for no limit. */
@@ -47,7 +47,7 @@ export function buildStorage(parts: ConfigParts) {
     /** Write the last processed zxid into snapshots. */
     serializeLastProcessedZxid: values["serializeLastProcessedZxid.enabled"],
     /** Committed txns in memory for learners that lag. */
-    committedTxnsKept: raised(parts, "commitLogCount", values.commitLogCount, 500),
+    committedTxnsKept: raiseToMinimum(parts, "commitLogCount", values.commitLogCount, 500),
     /**
      * A learner that lags gets txns from the log instead of a snapshot, if they have at most this share of
      * its size. Below 0 never.
@@ -59,7 +59,7 @@ export function buildStorage(parts: ConfigParts) {
 }
 
 /** Raises a value to its minimum, with a notice, as Apache does. */
-function raised(parts: ConfigParts, key: KnownKey, value: number, minimum: number): number {
+function raiseToMinimum(parts: ConfigParts, key: KnownKey, value: number, minimum: number): number {
   if (value >= minimum) return value;
   parts.notices.push(notice("A value is too small; the minimum is used", { key, value, minimum }));
   return minimum;
@@ -94,7 +94,7 @@ function buildPurge(parts: ConfigParts): PurgeConfig | undefined {
   const { values } = parts;
   const everyMs = values["autopurge.purgeInterval"];
   const kept = values["autopurge.snapRetainCount"];
-  const keepSnapshots = raised(parts, "autopurge.snapRetainCount", kept, 3);
+  const keepSnapshots = raiseToMinimum(parts, "autopurge.snapRetainCount", kept, 3);
   const keepDays = values["autopurge.snapRetainDays"];
   const keepMs = keepDays === undefined ? undefined : keepDays * 24 * hourMs;
   const isConfigured = parts.whereOf.has("autopurge.purgeInterval") || undefined;

@@ -1,5 +1,5 @@
 import type { ClientAddress } from "../quorum/membership.ts";
-import { type ConfigParts, entryOf, noteUnused, refuse } from "./config_parts.ts";
+import { type ConfigParts, findEntry, noteUnused, refuse } from "./config_parts.ts";
 import type { TlsVersion } from "./key_rows/tls.ts";
 import type { KnownKey, KnownValues } from "./keys.ts";
 
@@ -107,10 +107,10 @@ export function buildTls(parts: ConfigParts, address: ClientAddress | undefined)
     noteUnused(parts, (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."), message);
     return undefined;
   }
-  const entry = entryOf(parts, "secureClientPort", "client.portUnification");
+  const entry = findEntry(parts, "secureClientPort", "client.portUnification");
   const subject = entry.key === undefined ? "the port for TLS in this server's line " : "";
   const report = (rule: string) => void parts.problems.push({ ...entry, rule: subject + rule });
-  const shared = settingsOf(parts, "ssl.", report);
+  const shared = buildTlsSettings(parts, "ssl.", report);
   if (shared === undefined) return undefined;
   const settings = withSingleUsage(values, "ssl.", shared);
   const { trustStore } = settings;
@@ -137,7 +137,7 @@ export function buildQuorumTls(parts: ConfigParts): QuorumTlsConfig | undefined 
   const { sslQuorum: dials, portUnification: takesPlain } = values;
   if (!dials && !takesPlain) return undefined;
   const report = (rule: string) => refuse(parts, dials ? "sslQuorum" : "portUnification", rule);
-  const settings = settingsOf(parts, "ssl.quorum.", report);
+  const settings = buildTlsSettings(parts, "ssl.quorum.", report);
   if (settings === undefined) return undefined;
   // Servers that connect to this one may need no certificate. Those that it connects to always have one,
   // which it must check.
@@ -171,7 +171,7 @@ export function buildHttpTls(
   use: Pick<HttpTlsConfig, "takesPlain" | "clientAuth">,
 ): HttpTlsConfig | undefined {
   const report = (rule: string) => refuse(parts, key, rule);
-  const settings = settingsOf(parts, prefix, report);
+  const settings = buildTlsSettings(parts, prefix, report);
   if (settings === undefined) return undefined;
   if (settings.trustStore === undefined && use.clientAuth !== "none") {
     return report(
@@ -187,7 +187,7 @@ export function anyAddress(host: string | undefined): string {
 }
 
 /** @param report Called with a message if a setting is missing. */
-function settingsOf(
+function buildTlsSettings(
   parts: ConfigParts,
   prefix: TlsPrefix,
   report: (rule: string) => undefined,

@@ -14,7 +14,7 @@ export interface ValueType<T> {
   /** True for a value that Apache ignores. It changes nothing, and a warning names it. */
   isIgnored?(text: string): boolean;
   /** @returns The items of a list that Zoon does not use. A warning names them. */
-  leftOut?(text: string): readonly string[];
+  listUnusedItems?(text: string): readonly string[];
   /** @returns A value as it is written in zoo.cfg, if `String` does not give that. */
   format?(value: T): string;
 }
@@ -47,14 +47,14 @@ const decimalPattern = /^[+-]?[0-9]+$/;
 const decodePattern = /^[+-]?(?:0[xX][0-9a-fA-F]+|#[0-9a-fA-F]+|[0-9]+)$/;
 
 /** A whole number in decimal, as Integer.parseInt reads it. */
-export function whole(options: WholeOptions = {}): ValueType<number> {
+export function decimalInteger(options: WholeOptions = {}): ValueType<number> {
   return wholeNumber(options, decimalPattern, Number);
 }
 
 /**
  * A whole number in decimal, hexadecimal (`0x10`, `#10`) or octal (`010`), as Integer.getInteger reads it.
  */
-export function decoded(options: WholeOptions = {}): ValueType<number> {
+export function javaInteger(options: WholeOptions = {}): ValueType<number> {
   return wholeNumber(options, decodePattern, decode);
 }
 
@@ -105,7 +105,7 @@ export function word(only: "yes" | "no"): ValueType<boolean | undefined> {
 }
 
 /** A TCP port. 0 stands for any free one. */
-export const port: ValueType<number> = whole({ min: 0, max: 65535 });
+export const port: ValueType<number> = decimalInteger({ min: 0, max: 65535 });
 
 /** Any text, even an empty one. */
 export const text: ValueType<string> = { schema: () => z.string(), expected: "text" };

@@ -20,14 +20,14 @@ import { readJavaFlags } from "./java_flags.ts";
 import { reportKeys } from "./key_report.ts";
 import type { KeyRow } from "./key_row.ts";
 import {
+  findKnownKey,
   type KnownKey,
-  knownKeyOf,
   knownKeys,
   type KnownValues,
   withDefaults,
   withoutPrefix,
 } from "./keys.ts";
-import { mistakeIn } from "./mistakes.ts";
+import { findMistake } from "./mistakes.ts";
 import { reportOnlyInZoon } from "./only_in_zoon.ts";
 import { buildServerConfig, type ServerConfig } from "./server_config.ts";
 
@@ -80,17 +80,17 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
   // As in Apache zoo.cfg wins over -D flags, and a key over the same one with `zookeeper.` before it.
   const order = file === undefined
     ? [...fromFile, ...fromJava.entries]
-    : [...fromJava.entries, ...fromFile.toSorted(byPrefix)];
+    : [...fromJava.entries, ...fromFile.toSorted(compareByPrefix)];
   const propertyOf: JavaProperties = (name) =>
     fromFile.find(({ key }) => `zookeeper.${key}` === name)?.value ?? fromJava.properties.get(name) ??
       sources.builtInProperty?.(name);
   const entries = lastOfEachKey([...order, ...overrides]).map((entry) =>
-    knownKeyOf(entry.key) === jaasKey ? { ...entry, value: jaasPath(entry.value, propertyOf) } : entry
+    findKnownKey(entry.key) === jaasKey ? { ...entry, value: jaasPath(entry.value, propertyOf) } : entry
   );
 
   const { values, whereOf, problems } = checkEntries(entries, sources);
   // An uncertain flag does not matter if zoo.cfg or an option overrides it.
-  const nameOf = ({ key = "" }: { key?: string }) => knownKeyOf(key) ?? withoutPrefix(key);
+  const nameOf = ({ key = "" }: { key?: string }) => findKnownKey(key) ?? withoutPrefix(key);
   const overridden = new Set([...fromFile, ...overrides].map(nameOf).filter((name) => name !== ""));
   if (!sources.isOffline) problems.push(...fromJava.problems.filter((each) => !overridden.has(nameOf(each))));
   if (problems.length > 0) throw new ConfigError(problems);
@@ -108,7 +108,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
     whereOf,
     misspelt: report.misspelt,
     serverList,
-    keptBeside: keptBeside(entries, sources),
+    keptBeside: findConfigToRewrite(entries, sources),
     lastSeen: values.dynamicConfigFile === undefined ? undefined : readLastSeen(sources),
     serverId: sources.serverId ??
       readMyId(values.dataDir, sources, serverList.entries.some(({ key }) => isMemberKey(key))),
@@ -132,10 +132,10 @@ export function lenientValues(sources: ConfigSources): KnownValues {
   if (text === undefined) throw new ConfigError([{ where, rule: "there is no such file" }]);
   const lines = Array.from(lenientProperties(text), ([key, value]) => ({ key, value, where }));
   const flags = readJavaFlags(undefined, sources.environment ?? {}, { readFile: () => undefined }).entries;
-  return checkEntries([...flags, ...lines.toSorted(byPrefix)], sources).values;
+  return checkEntries([...flags, ...lines.toSorted(compareByPrefix)], sources).values;
 }
 
-function byPrefix(left: ConfigEntry, right: ConfigEntry): number {
+function compareByPrefix(left: ConfigEntry, right: ConfigEntry): number {
   return Number(right.key.startsWith("zookeeper.")) - Number(left.key.startsWith("zookeeper."));
 }
 
@@ -147,7 +147,7 @@ function checkEntries(
   const whereOf = new Map<KnownKey, ConfigEntry>();
   const problems: ConfigProblem[] = [];
   for (const entry of entries) {
-    const key = knownKeyOf(entry.key);
+    const key = findKnownKey(entry.key);
     if (key === undefined) continue;
     whereOf.set(key, entry);
     const row: KeyRow<unknown> = knownKeys[key] as KeyRow<unknown>;
@@ -156,7 +156,7 @@ function checkEntries(
     // A password may have any characters.
     const odd = entry.override || isSecret(key)
       ? undefined
-      : mistakeIn(entry, { isPath, isWindows: sources.isWindows });
+      : findMistake(entry, { isPath, isWindows: sources.isWindows });
     const mistake = odd !== undefined && isPath && isInUse(value, sources) ? undefined : odd;
     const result = mistake === undefined ? row.schema().safeParse(value) : undefined;
     const rule = mistake ?? `must be ${row.expected}`;
@@ -207,7 +207,10 @@ function readDynamicFile(
  * @returns The zoo.cfg beside which a changed membership is written; undefined if flags list the servers and
  *   would win.
  */
-function keptBeside(entries: readonly ConfigEntry[], { file, absolute }: ConfigSources): string | undefined {
+function findConfigToRewrite(
+  entries: readonly ConfigEntry[],
+  { file, absolute }: ConfigSources,
+): string | undefined {
   if (file === undefined) return undefined;
   for (const { key, override } of entries) {
     if (override && (isMemberKey(key) || key === "dynamicConfigFile")) return undefined;

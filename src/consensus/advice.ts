@@ -6,7 +6,7 @@ import { timeouts } from "../base/timeouts.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { bestOf } from "./data_order.ts";
+import { chooseBestData } from "./data_order.ts";
 import { hasAllTxns, lacksCommitted, lacksDecision, newestTxnOf } from "./history.ts";
 import { type ElectionInput, hasQuorum, isLeftBehind, otherVoters } from "./election_input.ts";
 
@@ -75,7 +75,7 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
       ? hasLedOtherHistory
       : vote.state === "LEADING" && rules.refuses(vote);
     if (isRefused || server === elsewhere) {
-      return adviseBeside(input, server, vote.data, server === elsewhere);
+      return adviseUnableToJoin(input, server, vote.data, server === elsewhere);
     }
   }
   const heard = [...present.values()];
@@ -119,7 +119,7 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
  * @param other The data of that server, if it tells.
  * @param isUnlisted That server's list of members lacks this one.
  */
-function adviseBeside(
+function adviseUnableToJoin(
   { data, membership }: ElectionInput,
   server: ServerId,
   other: DataSummary | undefined,
@@ -145,21 +145,21 @@ function decide(voters: readonly Voter[], isQuorum: boolean): Step {
   const on = (action: Step["action"], some: readonly Voter[]) =>
     some.length === 0 ? wait : { action, servers: some.map(({ id }) => id) };
   const candidates = voters.filter(({ mayLead }) => mayLead).sort((one, other) => other.id - one.id);
-  const best = bestOf(candidates);
+  const best = chooseBestData(candidates);
   if (best === undefined) return wait;
   if (!isQuorum) return best.zxid > 0 ? on("recover quorum", [best]) : wait;
   const whole = candidates.filter(({ state }) => state === "whole");
   const rivalsOf = (one: Voter) => whole.filter((other) => !hasAllTxns(one, other));
   // Of two histories, prefer the one that more servers can accept.
   const fewest = Math.min(...whole.map((one) => rivalsOf(one).length));
-  const chosen = bestOf(whole.filter((one) => rivalsOf(one).length === fewest));
+  const chosen = chooseBestData(whole.filter((one) => rivalsOf(one).length === fewest));
   const rivals = chosen === undefined
     ? []
     : rivalsOf(chosen).filter((rival) =>
       rival.currentEpoch >= chosen.currentEpoch || lacksCommitted(chosen, rival)
     );
   if (rivals.length > 0) return on("move away", rivals);
-  const damaged = bestOf(candidates.filter(({ state }) => state === "damaged"));
+  const damaged = chooseBestData(candidates.filter(({ state }) => state === "damaged"));
   if (damaged && whole.every((one) => newestTxnOf(one) < newestTxnOf(damaged))) {
     return on("repair", [damaged]);
   }

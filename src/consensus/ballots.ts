@@ -9,7 +9,7 @@ import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { Rank } from "./data_order.ts";
 import { type ElectionInput, otherVoters } from "./election_input.ts";
-import { abstains, beats, isLaterRound, type Vote, voteOf } from "./vote.ts";
+import { abstains, beats, copyVote, isLaterRound, type Vote } from "./vote.ts";
 
 export type Votes = ReadonlyMap<ServerId, Notification>;
 
@@ -29,7 +29,7 @@ export interface Ballots {
   readonly certainFromMs: number;
 }
 
-export function ballotsOf({ membership, heard }: ElectionInput, votes: Votes): Ballots {
+export function countBallots({ membership, heard }: ElectionInput, votes: Votes): Ballots {
   const voters = otherVoters(membership);
   const weightOf = (server: ServerId) => membership.weightOf(server);
   const cast = new Map(
@@ -51,7 +51,7 @@ export function ballotsOf({ membership, heard }: ElectionInput, votes: Votes): B
     if (abstains(vote) || vote.leader === membership.self || !tellsOfData(vote)) continue;
     const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
       (vote.electionEpoch === best.electionEpoch && beats(vote, best, weightOf));
-    if (isBetter) best = voteOf(vote);
+    if (isBetter) best = copyVote(vote);
   }
   const absent = voters.filter((voter) => !tellsOfData(cast.get(voter)));
   return {
@@ -70,7 +70,9 @@ export interface Had extends Rank {
   readonly isExact: boolean;
 }
 
-export function hadOf({ peerEpoch, sender, data }: Pick<Notification, "peerEpoch" | "sender" | "data">): Had {
+export function summarizePastData(
+  { peerEpoch, sender, data }: Pick<Notification, "peerEpoch" | "sender" | "data">,
+): Had {
   const lost = data?.state === "whole" ? undefined : data;
   const max = lost?.isDeclaredNew ? lost.zxid : sender?.acknowledgedMax ?? null;
   // A new server never had the txn `hadAtLeast`: it has only heard of it.

@@ -60,14 +60,14 @@ export class CommittedLog {
 
   /** Takes a copy of the entry of txn `zxid`; see {@link appendKept}. */
   append(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
-    if (!this.#isNews(zxid)) return;
+    if (!this.#isNew(zxid)) return;
     if (this.#countMax === 0) this.#base = this.#newest = zxid;
     else this.appendKept({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
   }
 
   /** Appends an entry whose bytes nobody changes. Ignored unless it is newer than all others. */
   appendKept(entry: LoggedEntry): void {
-    if (!this.#isNews(entry.zxid)) return;
+    if (!this.#isNew(entry.zxid)) return;
     this.#bytes += entry.end - entry.start;
     this.#entries.push(entry);
     this.#newest = entry.zxid;
@@ -96,7 +96,7 @@ export class CommittedLog {
     this.#bytes = 0;
   }
 
-  #isNews(zxid: Zxid): boolean {
+  #isNew(zxid: Zxid): boolean {
     return zxid > this.#base && zxid > this.#newest;
   }
 

@@ -4,7 +4,7 @@
  * - {@link compare} is ZAB's order: the later current epoch, then the higher zxid. Elections use it.
  * - {@link hasMoreThan} overrides that order if one server has all txns of the other, and more committed ones
  *   (`eligibility.ts`, rule 5a).
- * - {@link bestOf} picks the data that an operator should go on with, which may be damaged. The advice to
+ * - {@link chooseBestData} picks the data that an operator should go on with, which may be damaged. The advice to
  *   operators (`advice.ts`) and `zoon recover-quorum` both use it, so they agree.
  */
 import type { DataSummary } from "../protocol/data_summary.ts";
@@ -37,12 +37,12 @@ export function hasMoreThan(other: DataSummary, one: DataSummary): boolean {
 /**
  * @returns The data that an operator should go on with; of equal ones the first. Undefined if there is none.
  */
-export function bestOf<Data extends DataSummary>(all: readonly Data[]): Data | undefined {
+export function chooseBestData<Data extends DataSummary>(all: readonly Data[]): Data | undefined {
   const sorted = all.toSorted((one, other) =>
-    qualityOf(other) - qualityOf(one) || compare(unrepairedRankOf(other), unrepairedRankOf(one)) ||
+    scoreData(other) - scoreData(one) || compare(rankBeforeRepair(other), rankBeforeRepair(one)) ||
     +isRepaired(one) - +isRepaired(other)
   );
-  const rivals = sorted.filter((one) => qualityOf(one) === qualityOf(sorted[0]));
+  const rivals = sorted.filter((one) => scoreData(one) === scoreData(sorted[0]));
   // The history of damaged or repaired data names txns that it no longer has.
   const forfeits = (one: Data) =>
     rivals.some((other) => other.state === "whole" && !isRepaired(other) && hasMoreThan(other, one));
@@ -50,12 +50,12 @@ export function bestOf<Data extends DataSummary>(all: readonly Data[]): Data | u
 }
 
 /** Data with txns comes first, and then whole data: damage may have taken any part of the tree. */
-function qualityOf(data: DataSummary): number {
+function scoreData(data: DataSummary): number {
   return (newestTxnOf(data) > 0 ? 3 : 0) + ["empty", "damaged", "whole"].indexOf(data.state);
 }
 
 /** The epoch of damaged or repaired data says nothing about the txns that are left in it. */
-function unrepairedRankOf(data: DataSummary): Rank {
+function rankBeforeRepair(data: DataSummary): Rank {
   const zxid = newestTxnOf(data);
   return data.state === "whole" && !isRepaired(data) ? rankOf(data) : { peerEpoch: epochOf(zxid), zxid };
 }

@@ -9,6 +9,7 @@ import { LookingServers } from "./looking_servers.ts";
 import { isQuorum, saysItLeads, type Votes } from "./tally.ts";
 import {
   beats,
+  copyVote,
   type HeardVote,
   isLaterRound,
   nextRound,
@@ -16,7 +17,6 @@ import {
   sameVote,
   untrustedZxid,
   type Vote,
-  voteOf,
 } from "./vote.ts";
 import { VoterLinks } from "./voter_links.ts";
 
@@ -97,7 +97,7 @@ export class Election {
     this.#effects = effects;
     this.#times = times;
     this.#membership = membership;
-    this.#voters = votersOf(membership);
+    this.#voters = collectVoters(membership);
   }
 
   /** What this server does. LOOKING also before the first {@link look} and after {@link leave}. */
@@ -224,7 +224,7 @@ export class Election {
   /** Another configuration was committed or proposed. A server that looks begins a new round with it. */
   setMembership(membership: ElectionMembership, nowMs: number): void {
     this.#membership = membership;
-    this.#voters = votersOf(membership);
+    this.#voters = collectVoters(membership);
     this.#links.setVoters(this.#voters);
     if (this.#initial !== undefined) {
       this.#settled.clear();
@@ -298,7 +298,7 @@ export class Election {
     if (!isLooking) return;
     this.#looking.add(from);
     this.#sendResult(from);
-    if (this.#state === "LEADING") this.#effects.peerLooking(from, voteOf(notification));
+    if (this.#state === "LEADING") this.#effects.peerLooking(from, copyVote(notification));
   }
 
   /**
@@ -327,7 +327,7 @@ export class Election {
     // that the others know of may have given it a vote, which they then need.
     if (this.#observes) return;
     if (notification.zxid === untrustedZxid) return this.#onAbstention(from, notification, nowMs);
-    const vote = asLooking(voteOf(notification));
+    const vote = asLooking(copyVote(notification));
     if (!this.#initial!.isCandidate) return this.#onVoteWhileNoCandidate(from, vote, nowMs);
     const isLater = isLaterRound(vote.electionEpoch, this.#round);
     if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLooking(from, nowMs);
@@ -354,7 +354,7 @@ export class Election {
     }
     this.#received.set(from, vote);
     // The sender ignored this server's vote while it had a leader, so send the vote again.
-    if (hadLeader && !isLater && !isBetter && !sameVote(vote, this.#heardProposal())) {
+    if (hadLeader && !isLater && !isBetter && !sameVote(vote, this.#proposalAsHeardVote())) {
       this.#sendProposal(from);
     }
     this.#evaluate(nowMs);
@@ -392,7 +392,7 @@ export class Election {
   #onSettledVote(from: ServerId, notification: Notification, nowMs: number): void {
     if (!this.#voters.has(notification.leader)) return;
     const vote: HeardVote = {
-      ...voteOf(notification),
+      ...copyVote(notification),
       state: notification.state,
       version: notification.version,
     };
@@ -405,7 +405,7 @@ export class Election {
       this.#notifyAtMs = Math.min(this.#notifyAtMs, nowMs + this.#times.notificationMsMin);
     }
     this.#settled.set(from, vote);
-    if (this.#isDecisive(this.#settledWithOwn(vote, nowMs), vote)) {
+    if (this.#isDecisive(this.#settledVotesWithOwn(vote, nowMs), vote)) {
       this.#round = vote.electionEpoch;
       return this.#decide(vote);
     }
@@ -413,7 +413,7 @@ export class Election {
   }
 
   /** Only a server that knows every txn it has acknowledged may help a leader reach a quorum. */
-  #settledWithOwn(vote: HeardVote, nowMs: number): Votes {
+  #settledVotesWithOwn(vote: HeardVote, nowMs: number): Votes {
     const { isCandidate, peerEpoch, awaitsAllUntilMs } = this.#initial!;
     const { self } = this.#membership;
     const mayJoin = isCandidate && 0 < peerEpoch && peerEpoch <= vote.peerEpoch && vote.leader !== self;
@@ -441,7 +441,7 @@ export class Election {
   /** Decides for the proposal, now or later, if a quorum of this round agrees with it. */
   #evaluate(nowMs: number): void {
     if (this.#initial === undefined) return;
-    if (this.#abstains || !isQuorum(this.#received, this.#heardProposal(), this.#membership.quorums)) {
+    if (this.#abstains || !isQuorum(this.#received, this.#proposalAsHeardVote(), this.#membership.quorums)) {
       this.#agreedSinceMs = undefined;
       this.#decideAtMs = Infinity;
       return;
@@ -465,7 +465,7 @@ export class Election {
     const vote = this.#received.get(voter);
     if (vote === undefined) return false;
     // A server without weight may vote for itself for ever.
-    return sameVote(vote, this.#heardProposal()) || this.#membership.weightOf(voter) === 0;
+    return sameVote(vote, this.#proposalAsHeardVote()) || this.#membership.weightOf(voter) === 0;
   }
 
   #decide({ leader, zxid, electionEpoch, peerEpoch }: Vote): void {
@@ -519,7 +519,7 @@ export class Election {
     this.#agreedSinceMs = undefined;
     const { self } = this.#membership;
     if (!this.#observes && !this.#abstains) {
-      this.#received.set(self, this.#heardProposal());
+      this.#received.set(self, this.#proposalAsHeardVote());
     }
     this.#sendToAll(nowMs);
   }
@@ -583,7 +583,7 @@ export class Election {
     };
   }
 
-  #heardProposal(): HeardVote {
+  #proposalAsHeardVote(): HeardVote {
     return asLooking(this.#proposal);
   }
 
@@ -598,6 +598,6 @@ function asLooking(vote: Vote): HeardVote {
   return { ...vote, state: "LOOKING", version: 0 };
 }
 
-function votersOf(membership: ElectionMembership): ReadonlySet<ServerId> {
+function collectVoters(membership: ElectionMembership): ReadonlySet<ServerId> {
   return new Set(membership.quorums.flatMap((quorum) => quorum.voters));
 }

@@ -111,7 +111,7 @@ export class ReceivedVotes {
   }
 
   /** The last vote of this server no longer counts. */
-  outdate(server: ServerId): void {
+  markOutdated(server: ServerId): void {
     this.#change(server, { isCurrent: false });
   }
 
@@ -170,7 +170,7 @@ export function isLeftBehind(
 
 /** True if this server and the sender of a vote each have a committed txn that the other one lacks. */
 export function isOtherHistory(own: DataSummary, vote: Notification): boolean {
-  if (!lacksCommitted(historyOf(vote), own)) return false;
+  if (!lacksCommitted(historyFromVote(vote), own)) return false;
   return vote.data === undefined || (vote.data.state === "whole" && lacksCommitted(own, vote.data));
 }
 
@@ -179,7 +179,7 @@ export function isOtherHistory(own: DataSummary, vote: Notification): boolean {
  *   Apache's servers nothing.
  * @param zxid That of a vote for this server.
  */
-export function historyOf(vote: Notification | undefined, zxid?: Zxid): HistoryUpTo {
+export function historyFromVote(vote: Notification | undefined, zxid?: Zxid): HistoryUpTo {
   if (vote?.data !== undefined) {
     return { history: vote.data.history, zxid: Math.max(vote.data.zxid, zxid ?? 0) };
   }

@@ -14,14 +14,14 @@ export interface ElectionResult {
 }
 
 /** @returns Why this server has just won. */
-export function resultOf(
+export function explainElectionResult(
   { membership, heard, data }: Pick<ElectionInput, "membership" | "heard" | "data">,
 ): ElectionResult {
   const winner = membership.self;
   const present = otherVoters(membership).filter((id) => heard.get(id)?.isCurrent);
   const voters = [winner, ...present.filter((id) => heard.get(id)!.vote.leader === winner)];
   const own = rankOf(data);
-  const rivals = present.flatMap((id) => candidateRankOf(heard.get(id)!) ?? []);
+  const rivals = present.flatMap((id) => rankCandidate(heard.get(id)!) ?? []);
   const decidedBy = rivals.some((rival) => compare(rival, own) === 0)
     ? "id"
     : rivals.some(({ peerEpoch }) => peerEpoch === own.peerEpoch)
@@ -33,7 +33,7 @@ export function resultOf(
 }
 
 /** @returns Undefined if the voter is not a candidate, or has not shown its data. */
-function candidateRankOf({ vote: { data, sender }, ownVote }: Heard): Rank | undefined {
+function rankCandidate({ vote: { data, sender }, ownVote }: Heard): Rank | undefined {
   if (sender?.isNew === false) return undefined;
   return data === undefined ? ownVote : rankOf(data);
 }

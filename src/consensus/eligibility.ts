@@ -25,15 +25,15 @@ import type { Notification, SenderData } from "../protocol/notification.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { type Advice, advise } from "./advice.ts";
-import { type Ballots, ballotsOf, hadOf, isNew, type Votes } from "./ballots.ts";
+import { type Ballots, countBallots, isNew, summarizePastData, type Votes } from "./ballots.ts";
 import { compare, hasMoreThan, rankOf } from "./data_order.ts";
 import type { InitialVote } from "./election_host.ts";
-import { allCommitted, hasAllTxns, lacksCommitted, replaces } from "./history.ts";
+import { asFullyCommitted, hasAllTxns, lacksCommitted, replaces } from "./history.ts";
 import {
   dataOfVoters,
   type ElectionInput,
   hasQuorum,
-  historyOf,
+  historyFromVote,
   isLeftBehind,
   isOtherHistory,
   otherVoters,
@@ -86,22 +86,28 @@ export interface OwnVote extends InitialVote {
 }
 
 /** Applies all the rules. This function changes nothing, and reads no clock. */
-export function eligibilityOf(input: ElectionInput, last: Progress): Eligibility {
-  const first = candidacyOf(input);
+export function decideEligibility(input: ElectionInput, last: Progress): Eligibility {
+  const first = decideCandidacy(input);
   const accepted = acceptedVotes(input, first);
-  const ballots = ballotsOf(input, accepted);
-  const { candidacy, waitsSinceMs, candidateAtMs } = afterWaiting(input, first, accepted, ballots, last);
-  const own = ownVoteOf(input, candidacy);
-  const choice = own.isCandidate ? null : choiceOf(input, candidacy, own, ballots);
+  const ballots = countBallots(input, accepted);
+  const { candidacy, waitsSinceMs, candidateAtMs } = applyCandidacyWait(
+    input,
+    first,
+    accepted,
+    ballots,
+    last,
+  );
+  const own = makeOwnVote(input, candidacy);
+  const choice = own.isCandidate ? null : chooseVote(input, candidacy, own, ballots);
   const votesFor = choice !== null && input.nowMs >= choice.fromMs ? choice.vote : null;
   const dueMs = Math.min(candidateAtMs, choice === null || votesFor !== null ? Infinity : choice.fromMs);
-  const votes = forElection(accepted, own);
+  const votes = toElectionVotes(accepted, own);
   // The advice is computed on demand, since most inputs of an election need none.
   const advice = () =>
     advise(input, {
       refuses: (vote) => refuses(input, candidacy, vote),
       isBootstrapping: own.isCandidate && input.data.state === "empty" && highestZxidSeen(input) === 0,
-      areAllNew: (present) => candidacy === "lacks data" && areAllNew(input, ballotsOf(input, present)),
+      areAllNew: (present) => candidacy === "lacks data" && areAllNew(input, countBallots(input, present)),
     });
   const eligibility = {
     candidacy,
@@ -136,10 +142,10 @@ function assertInvariants(
     votesFor === null || candidacy !== "ineligible" || compare(votesFor, rankOf(data)) >= 0,
     "the vote of a whole server says that the candidate has all of its txns",
   );
-  const demand = demandOf(data, candidacy);
+  const demand = requiredHistory(data, candidacy);
   assert(
     votesFor === null ||
-      !lacksCommitted(historyOf(input.heard.get(votesFor.leader)?.vote, votesFor.zxid), demand),
+      !lacksCommitted(historyFromVote(input.heard.get(votesFor.leader)?.vote, votesFor.zxid), demand),
     "it votes for no server that lacks a committed txn",
   );
   assert(
@@ -148,7 +154,7 @@ function assertInvariants(
   );
   const leaders = [...votes.values()].filter(({ state, zxid }) => state === "LEADING" && zxid >= 0);
   assert(
-    leaders.every((vote) => vote.leader === self || !lacksCommitted(historyOf(vote), demand)),
+    leaders.every((vote) => vote.leader === self || !lacksCommitted(historyFromVote(vote), demand)),
     "no leader counts that lacks a committed txn",
   );
   assert(dueMs > nowMs, "a wait ends in the future");
@@ -156,7 +162,7 @@ function assertInvariants(
 
 // Is this server a candidate?
 
-function candidacyOf(input: ElectionInput): Candidacy {
+function decideCandidacy(input: ElectionInput): Candidacy {
   const { data, state } = input;
   // Only a decision deposes a leader, not a later epoch: its own followers would show it one.
   if (isLeftBehind(input, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "left behind";
@@ -203,7 +209,7 @@ function isDiverged({ data, heard, nowMs }: ElectionInput): boolean {
 }
 
 /** Rules 4 and 8: this server becomes a candidate after a wait, and stays one until the search ends. */
-function afterWaiting(
+function applyCandidacyWait(
   input: ElectionInput,
   candidacy: Candidacy,
   votes: Votes,
@@ -287,7 +293,7 @@ function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots):
   return isAnyAwaited ? timeouts.election.finalizeMs : 0;
 }
 
-function ownVoteOf(
+function makeOwnVote(
   { data, zxid, acknowledgedMax, ineligibleReason, startEndsMs }: ElectionInput,
   candidacy: Candidacy,
 ): OwnVote {
@@ -322,8 +328,8 @@ export function withholdsData(candidacy: Candidacy): boolean {
 }
 
 /** @returns What a leader's history must contain. Under rules 5 and 6 a server gives up no txn at all. */
-export function demandOf(data: DataSummary, candidacy: Candidacy): DataSummary {
-  return withholdsData(candidacy) ? allCommitted(data) : data;
+export function requiredHistory(data: DataSummary, candidacy: Candidacy): DataSummary {
+  return withholdsData(candidacy) ? asFullyCommitted(data) : data;
 }
 
 // Which server may this server vote for?
@@ -358,10 +364,12 @@ function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification)
   if (vote.zxid < 0 || (isLooking && abstains(vote))) return false;
   if (vote.leader === membership.self) return isLeftBehind(input, vote.peerEpoch, data);
   const told = vote.state === "LEADING" ? vote : heard.get(vote.leader)?.vote;
-  const candidate = historyOf(told, isLooking ? vote.zxid : undefined);
+  const candidate = historyFromVote(told, isLooking ? vote.zxid : undefined);
   if (isLeftBehind(input, vote.peerEpoch, told && candidate)) return true;
   // A follower's vote elects nobody without its leader's vote.
-  if (!isLooking) return vote.state === "LEADING" && lacksCommitted(candidate, demandOf(data, candidacy));
+  if (!isLooking) {
+    return vote.state === "LEADING" && lacksCommitted(candidate, requiredHistory(data, candidacy));
+  }
   if (data.state === "whole" && !withholdsData(candidacy)) {
     // A candidate behind this server loses anyway.
     if (compare(vote, rankOf(data)) < 0) return false;
@@ -376,12 +384,12 @@ function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification)
   const opposed = dataOfVoters(input).filter((other) =>
     other.data.state === "damaged" || (other.vote.leader !== vote.leader && !abstains(other.vote))
   );
-  return [demandOf(data, candidacy), ...opposed.map(({ data }) => data)]
+  return [requiredHistory(data, candidacy), ...opposed.map(({ data }) => data)]
     .some((each) => lacksCommitted(candidate, each));
 }
 
 /** Rules 3 and 8. @returns The vote that a server which is not a candidate may cast, and from when on. */
-function choiceOf(
+function chooseVote(
   input: ElectionInput,
   candidacy: Candidacy,
   own: OwnVote,
@@ -394,7 +402,7 @@ function choiceOf(
   if (candidacy === "ineligible") {
     return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
   }
-  const had = hadOf({ ...own, data });
+  const had = summarizePastData({ ...own, data });
   // Rule 3a.
   if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 
@@ -403,7 +411,7 @@ function choiceOf(
     return null;
   }
   const abstaining = [...ballots.cast].filter(([, vote]) => abstains(vote));
-  const others = abstaining.map(([id, vote]) => ({ id, ...hadOf(vote) }));
+  const others = abstaining.map(([id, vote]) => ({ id, ...summarizePastData(vote) }));
   const mayHaveHadMore = new Set([
     membership.self,
     ...ballots.absent,
@@ -421,7 +429,7 @@ function waitsForAbsent({ data }: ElectionInput, { isAnyAbsent }: Ballots): bool
 }
 
 /** In Apache's terms only zxid -1 abstains. New servers vote as usual once all are new. */
-function forElection(votes: Votes, own: OwnVote): Votes {
+function toElectionVotes(votes: Votes, own: OwnVote): Votes {
   if (own.isCandidate && own.sender?.isNew) return votes;
   return new Map([...votes].map(([server, vote]) => [
     server,

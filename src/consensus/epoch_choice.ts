@@ -64,7 +64,7 @@ export class EpochChoice {
    * @returns The epoch that this server should accept before it steps down, so that its next leadership
    *   begins above `epoch`, or as near to it as is allowed; undefined if it has done so.
    */
-  toAcceptFor(epoch: number): number | undefined {
+  epochToAcceptFor(epoch: number): number | undefined {
     const next = Math.min(epoch, this.#accepted + epochJumpMax);
     return next > this.#accepted ? next : undefined;
   }

@@ -51,7 +51,7 @@ export type Answer =
   | "lacks";
 
 /** @returns Whether a server with the data `own` may vote for `other`, and take its data. */
-export function answerOf(own: DataSummary, other: HistoryUpTo): Answer {
+export function compareHistories(own: DataSummary, other: HistoryUpTo): Answer {
   const replacesIf = (isSo: boolean) => isSo ? "replaces" : "lacks";
   const unused = unusedDecision({ history: own.history, zxid: own.hadAtLeast });
   if (unused !== undefined && !has(other.history, unused)) {
@@ -68,26 +68,26 @@ export function answerOf(own: DataSummary, other: HistoryUpTo): Answer {
   if (isRepair && own.state === "whole" && own.zxid >= decision.follows) return "lacks";
   // A decision is no election: it does not show that a txn was never committed. So it has to cover all of
   // them.
-  return replacesIf(contains(other, own.history, allCommitted(own).committed));
+  return replacesIf(contains(other, own.history, asFullyCommitted(own).committed));
 }
 
 /** True if `other` lacks a txn that the server with the data `own` knows was committed. */
 export function lacksCommitted(other: HistoryUpTo, own: DataSummary): boolean {
-  return answerOf(own, other) === "lacks";
+  return compareHistories(own, other) === "lacks";
 }
 
 /** True if `other` has every txn of `own`, committed or not, or a decision that covers them. */
 export function hasAllTxns(other: HistoryUpTo, own: DataSummary): boolean {
-  return !lacksCommitted(other, allCommitted(own));
+  return !lacksCommitted(other, asFullyCommitted(own));
 }
 
 /** True if `other` has a decision that covers every txn of `own`. */
 export function replaces(other: HistoryUpTo, own: DataSummary): boolean {
-  return answerOf(allCommitted(own), other) === "replaces";
+  return compareHistories(asFullyCommitted(own), other) === "replaces";
 }
 
 /** @returns The same data, as if all its txns were known to be committed. */
-export function allCommitted(data: DataSummary): DataSummary {
+export function asFullyCommitted(data: DataSummary): DataSummary {
   return { ...data, committed: Math.max(data.committed, data.zxid) };
 }
 
@@ -95,10 +95,10 @@ export function allCommitted(data: DataSummary): DataSummary {
  * @returns The txns of `own` that `other` has not, as the zxids before the first and of the last; null if
  *   there are none.
  */
-export function givenUp(own: DataSummary, other: HistoryUpTo): { after: Zxid; upTo: Zxid } | null {
+export function findLostTxns(own: DataSummary, other: HistoryUpTo): { after: Zxid; upTo: Zxid } | null {
   const upTo = own.hadAtLeast;
   if (unusedDecision({ history: own.history, zxid: upTo }) !== undefined) return null;
-  const after = decisionAfter(own, other)?.decision?.from ?? endOf(other, epochOf(upTo));
+  const after = decisionAfter(own, other)?.decision?.from ?? lastZxidInEpoch(other, epochOf(upTo));
   return after < upTo ? { after, upTo } : null;
 }
 
@@ -127,11 +127,11 @@ function contains(other: HistoryUpTo, history: History, zxid: Zxid): boolean {
     if (fingerprint !== otherFingerprint) return false;
     break;
   }
-  return zxid <= endOf(other, epochOf(zxid));
+  return zxid <= lastZxidInEpoch(other, epochOf(zxid));
 }
 
 /** @returns The newest txn up to the end of an epoch; a later zxid if that is unknown. */
-function endOf({ history, zxid }: HistoryUpTo, epoch: number): Zxid {
+function lastZxidInEpoch({ history, zxid }: HistoryUpTo, epoch: number): Zxid {
   return history.find((entry) => entry.epoch > epoch)?.follows ?? zxid;
 }
 

@@ -73,7 +73,7 @@ export class LeaderProtocol {
     this.check = new QuorumCheck({
       followers: () => this.#followers,
       ping: (follower) => this.#ping(follower),
-      isQuorumWith: (followers) => !this.#isOver && this.#isQuorum(idsOf(followers)),
+      isQuorumWith: (followers) => !this.#isOver && this.#isQuorum(collectServerIds(followers)),
       confirmed: (round) => effects.confirmed(round),
     });
   }
@@ -97,7 +97,7 @@ export class LeaderProtocol {
   /** True if the leader does not serve yet, and the connected voters are not a quorum. */
   get isWithoutFollowers(): boolean {
     if (this.#phase === "epoch" || this.#phase === "broadcast") return this.#phase === "epoch";
-    return !this.#isQuorum(idsOf(this.#learners.all().filter((learner) => this.#votes(learner))));
+    return !this.#isQuorum(collectServerIds(this.#learners.all().filter((learner) => this.#votes(learner))));
   }
 
   /** True from W1 on: a quorum has connected, whether or not it has stayed. */
@@ -323,7 +323,7 @@ export class LeaderProtocol {
   get #needsAnotherEpoch(): boolean {
     if (this.#phase !== "history" || this.isWithoutFollowers) return false;
     const awaited = this.#learners.all().filter((one) => one.isIntroducing && this.#votes(one));
-    return !this.#mayBeginWith(this.#accepted.union(idsOf(awaited)));
+    return !this.#mayBeginWith(this.#accepted.union(collectServerIds(awaited)));
   }
 
   #checkSilence(learner: LearnerProgress, nowMs: number): void {
@@ -357,7 +357,7 @@ export class LeaderProtocol {
   #isTooLate(learner: LearnerProgress, nowMs: number): boolean {
     const isInTime = (one: LearnerProgress) => one.ackLagMs(nowMs) <= this.#syncMs;
     if (learner.phase !== "broadcast" || isInTime(learner)) return false;
-    return !learner.isSick || !this.#isQuorum(idsOf(this.#followers.filter(isInTime)));
+    return !learner.isSick || !this.#isQuorum(collectServerIds(this.#followers.filter(isInTime)));
   }
 
   /**
@@ -370,7 +370,7 @@ export class LeaderProtocol {
     if (this.#isOver || this.#phase !== "broadcast") return;
     this.#dueMs = nowMs + this.#options.tickMs;
     // Learners that are being synchronized count: under another leader they would have to start over.
-    const present = idsOf(
+    const present = collectServerIds(
       this.#learners.all().filter((one) =>
         !one.isIntroducing && !one.isObserver &&
         nowMs <= Math.min(one.deadlineMs, one.heardMs + 2 * one.heartbeatTimeoutMs)
@@ -518,7 +518,7 @@ export class LeaderProtocol {
     if (!needsEpoch(learner)) return false;
     if (this.#isWriting || !this.#votes(learner)) return true;
     const voters = this.#learners.all().filter((one) => needsEpoch(one) && this.#votes(one));
-    return !this.#isQuorum(this.#synced.union(idsOf(voters)));
+    return !this.#isQuorum(this.#synced.union(collectServerIds(voters)));
   }
 
   /** Synchronizes the members that need not wait any longer. */
@@ -550,7 +550,7 @@ export class LeaderProtocol {
 
   /** Makes the next leadership of this server begin above `epoch`. */
   #acceptUpTo(epoch: number): void {
-    const next = this.#choice.toAcceptFor(epoch);
+    const next = this.#choice.epochToAcceptFor(epoch);
     if (next !== undefined) this.#effects.skipToEpoch(next);
   }
 
@@ -576,6 +576,6 @@ export class LeaderProtocol {
   }
 }
 
-function idsOf(learners: Iterable<LearnerProgress>): Set<ServerId> {
+function collectServerIds(learners: Iterable<LearnerProgress>): Set<ServerId> {
   return new Set([...learners].map(({ serverId }) => serverId));
 }

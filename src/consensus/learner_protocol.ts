@@ -6,7 +6,7 @@ import { txnHeaderBytes, txnZxidOf } from "../protocol/txn.ts";
 import { txnProblem } from "../protocol/txn_check.ts";
 import { counterOf, epochMax, epochOf, makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { LoggedEntry } from "./committed_log.ts";
-import { answerOf } from "./history.ts";
+import { compareHistories } from "./history.ts";
 
 export interface LearnerProtocolOptions {
   readonly isObserver: boolean;
@@ -243,7 +243,7 @@ export class LearnerProtocol {
     const { isObserver, lastZxid, currentEpoch, data, hasVouched = !this.#options.wantsSnapshot } =
       this.#options;
     const leaderData = decodeLeaderInfo(packet)?.data;
-    const answer = data && leaderData && answerOf(data, leaderData);
+    const answer = data && leaderData && compareHistories(data, leaderData);
     if (answer === "lacks") return this.#leaveDiverged();
     this.#leader = { data: leaderData, replaces: answer === "replaces" };
     const wantsSnapshot = this.wantsSnapshot;
@@ -252,7 +252,7 @@ export class LearnerProtocol {
     // until there is a later one.
     const oldest = !isObserver ? this.#acceptedEpoch : this.#leader.replaces ? 0 : currentEpoch;
     if (epoch < oldest) {
-      if (epoch < currentEpoch && !wantsSnapshot) return this.#leave(olderThanData(epoch, currentEpoch));
+      if (epoch < currentEpoch && !wantsSnapshot) return this.#leave(describeStaleEpoch(epoch, currentEpoch));
       return this.#leave(
         `its epoch ${epoch} is lower than epoch ${oldest}, which this server has accepted from another leader`,
         "later epoch",
@@ -354,7 +354,7 @@ export class LearnerProtocol {
         return this.#keepInform(packet, 0);
       case PacketType.commitAndActivate: {
         const entry = this.#proposed[this.#committed];
-        if (entry?.zxid !== packet.zxid) return this.#leaveUndue(packet.zxid, entry?.zxid);
+        if (entry?.zxid !== packet.zxid) return this.#leaveOnUnexpectedCommit(packet.zxid, entry?.zxid);
         this.#effects.onActivate(packet.zxid, packet.data().longNumber(), entry);
         return this.#keepCommit(packet.zxid);
       }
@@ -390,7 +390,7 @@ export class LearnerProtocol {
 
   #keepCommit(zxid: Zxid): void {
     const entry = this.#proposed[this.#committed];
-    if (entry?.zxid !== zxid) return this.#leaveUndue(zxid, entry?.zxid);
+    if (entry?.zxid !== zxid) return this.#leaveOnUnexpectedCommit(zxid, entry?.zxid);
     if (this.#isUnlogged) {
       this.#proposed.shift();
       this.#sync.applyUnlogged(entry);
@@ -460,7 +460,7 @@ export class LearnerProtocol {
         return this.#commit(zxid);
       case PacketType.commitAndActivate: {
         const due = this.#outstanding.peek();
-        if (due !== zxid) return this.#leaveUndue(zxid, due);
+        if (due !== zxid) return this.#leaveOnUnexpectedCommit(zxid, due);
         this.#effects.onActivate(zxid, packet.data().longNumber(), null);
         return this.#commit(zxid);
       }
@@ -511,7 +511,7 @@ export class LearnerProtocol {
 
   #commit(zxid: Zxid): void {
     const due = this.#outstanding.peek();
-    if (due !== zxid) return this.#leaveUndue(zxid, due);
+    if (due !== zxid) return this.#leaveOnUnexpectedCommit(zxid, due);
     this.#outstanding.shift();
     this.#effects.onCommit(zxid);
   }
@@ -551,7 +551,7 @@ export class LearnerProtocol {
     return epochOf(zxid) > epochOf(before) && counterOf(zxid) === 1;
   }
 
-  #leaveUndue(zxid: Zxid, due: Zxid | undefined): void {
+  #leaveOnUnexpectedCommit(zxid: Zxid, due: Zxid | undefined): void {
     const expected = due === undefined ? "nothing was outstanding" : `0x${zxidToHex(due)} is next`;
     this.#leave(`it committed 0x${zxidToHex(zxid)}, but ${expected}`);
   }
@@ -566,7 +566,7 @@ export class LearnerProtocol {
   }
 }
 
-function olderThanData(epoch: number, currentEpoch: number): string {
+function describeStaleEpoch(epoch: number, currentEpoch: number): string {
   return `its epoch ${epoch} is lower than epoch ${currentEpoch} of the data here. Either the other servers have lost ` +
     `their data, or this server belongs to another ensemble. The files here are kept`;
 }

@@ -56,7 +56,7 @@ export function abstains(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender
   return zxid === untrustedZxid || (zxid === 0 && peerEpoch === 0 && sender?.isNew === true);
 }
 
-export function voteOf({ leader, zxid, electionEpoch, peerEpoch }: Vote): Vote {
+export function copyVote({ leader, zxid, electionEpoch, peerEpoch }: Vote): Vote {
   return { leader, zxid, electionEpoch, peerEpoch };
 }
 

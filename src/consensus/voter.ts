@@ -3,11 +3,11 @@ import type { Zxid } from "../protocol/zxid.ts";
 import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import { Election } from "./election.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes } from "./election_host.ts";
-import { type ElectionResult, resultOf } from "./election_result.ts";
+import { type ElectionResult, explainElectionResult } from "./election_result.ts";
 import {
   type Candidacy,
+  decideEligibility,
   type Eligibility,
-  eligibilityOf,
   noProgress,
   type OwnVote,
   type Progress,
@@ -33,7 +33,7 @@ export interface VoterTimes extends ElectionTimes {
 
 /**
  * Connects a member's {@link Election} to the rules of `eligibility.ts`. It is a pure state machine, and has
- * no rules of its own. After each input it calls {@link eligibilityOf}, and passes the votes that may count
+ * no rules of its own. After each input it calls {@link decideEligibility}, and passes the votes that may count
  * on to the election.
  */
 export class Voter {
@@ -64,14 +64,18 @@ export class Voter {
       send: (to, vote) => host.send(to, { ...vote, sender: this.#own?.sender, data: host.self().data }),
       decided: (vote, state) => {
         this.victory = state === "LEADING"
-          ? resultOf({ ...host.self(), membership: this.#membership, heard: this.#received.heard })
+          ? explainElectionResult({
+            ...host.self(),
+            membership: this.#membership,
+            heard: this.#received.heard,
+          })
           : undefined;
         this.#onSettled();
         host.decided(vote, state);
       },
       configSeen: (from, text) => {
         const isNewer = host.configSeen(from, text);
-        if (isNewer) this.#received.outdate(from);
+        if (isNewer) this.#received.markOutdated(from);
         return isNewer;
       },
       leaderLeft: () => {
@@ -115,7 +119,7 @@ export class Voter {
   }
 
   eligibility(nowMs: number): Eligibility {
-    return eligibilityOf(this.#input(nowMs), this.#progress);
+    return decideEligibility(this.#input(nowMs), this.#progress);
   }
 
   /** Begins to search for a leader. */
@@ -161,7 +165,7 @@ export class Voter {
 
   /** There is a new connection. The server sends its vote again. */
   onLinkUp(server: ServerId, nowMs: number): void {
-    this.#received.outdate(server);
+    this.#received.markOutdated(server);
     this.#election.onLinkUp(server, nowMs);
   }
 
@@ -182,7 +186,7 @@ export class Voter {
     this.#counted.delete(from);
     this.review(nowMs, from);
     // A server that finds its leader tells nobody. So a vote from before a search is outdated in it.
-    if (this.#phase === "settled") this.#received.outdate(from);
+    if (this.#phase === "settled") this.#received.markOutdated(from);
   }
 
   /** A client that was refused has seen this txn. */
@@ -255,7 +259,7 @@ export class Voter {
   #onSettled(): void {
     this.#phase = "settled";
     this.#dueMs = Infinity;
-    for (const server of this.#received.heard.keys()) this.#received.outdate(server);
+    for (const server of this.#received.heard.keys()) this.#received.markOutdated(server);
   }
 
   #input(nowMs: number): ElectionInput {

@@ -38,16 +38,18 @@ export async function findBun(
   { packageRoot, cache, executables }: BunPlaces,
   notice: (message: string) => void,
 ): Promise<string> {
-  if (isEnough(process.versions.bun, version)) return process.execPath;
+  if (isCompatibleVersion(process.versions.bun, version)) return process.execPath;
   const installed = installedBun([packageRoot, process.cwd()]);
-  if (installed !== undefined && isEnough(versionOf(installed), version)) return installed;
+  if (installed !== undefined && isCompatibleVersion(readVersion(installed), version)) return installed;
   const home = join(cache, `bun-${version}`);
   const cached = executableIn(join(home, "node_modules", "bun"));
   if (existsSync(cached)) return cached;
-  const found = ["bun", ...executables].find((executable) => isEnough(versionOf(executable), version));
+  const found = ["bun", ...executables].find((executable) =>
+    isCompatibleVersion(readVersion(executable), version)
+  );
   if (found !== undefined) return found;
   const [npm, ...npmWords] = npmCommand();
-  if (versionOf(npm, npmWords) === undefined) {
+  if (readVersion(npm, npmWords) === undefined) {
     throw new Error(
       `Zoon's servers need Bun ${version} or a later ${
         version.split(".")[0]
@@ -84,8 +86,8 @@ async function fetchBun(home: string, version: string): Promise<void> {
     await run(npmCommand(), ["install", "--prefix", partial, ...flags, `bun@${version}`]);
     const bun = join(partial, "node_modules", "bun");
     // Where npm runs no install scripts, the executable is not in its place yet.
-    if (versionOf(executableIn(bun)) !== version) await run(["node"], [join(bun, "install.js")], bun);
-    if (versionOf(executableIn(bun)) !== version) {
+    if (readVersion(executableIn(bun)) !== version) await run(["node"], [join(bun, "install.js")], bun);
+    if (readVersion(executableIn(bun)) !== version) {
       throw new Error(
         `Bun ${version} does not run on this machine (${process.platform} ${process.arch}). ` +
           `Install it yourself, so that "bun --version" works, and try again.`,
@@ -133,14 +135,14 @@ function executableIn(bunPackage: string): string {
 }
 
 /** @returns Undefined if the executable cannot be run. */
-function versionOf(executable: string, words: readonly string[] = []): string | undefined {
+function readVersion(executable: string, words: readonly string[] = []): string | undefined {
   const env = { ...process.env, ...actAsBun };
   return spawnSync(executable, [...words, "--version"], { encoding: "utf8", env }).stdout?.trim() ||
     undefined;
 }
 
 /** True if `version` is the wanted one, or a later one with the same major number. */
-function isEnough(version: string | undefined, wanted: string): boolean {
+function isCompatibleVersion(version: string | undefined, wanted: string): boolean {
   const [major, minor = 0, patch = 0] = (version ?? "").split(".").map(Number.parseFloat);
   const [wantedMajor, wantedMinor, wantedPatch] = wanted.split(".").map(Number);
   return major === wantedMajor && (minor > wantedMinor || (minor === wantedMinor && patch >= wantedPatch));

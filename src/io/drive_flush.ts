@@ -33,7 +33,7 @@ export class DriveFlush {
 
   /** Blocks. @throws {Error} With the `code` of errno. */
   now(descriptor: number): void {
-    const error = errorOf(this.#call?.(descriptor, this.#command));
+    const error = makeFlushError(this.#call?.(descriptor, this.#command));
     if (error !== null) throw error;
   }
 
@@ -51,18 +51,18 @@ export class DriveFlush {
     thread.onmessage = ({ data: errno }) => {
       const done = this.#waiting.shift()!;
       if (this.#waiting.length === 0) thread.unref();
-      done(errorOf(errno));
+      done(makeFlushError(errno));
     };
     thread.onerror = () => {
       this.#thread = null;
-      for (const done of this.#waiting.splice(0)) done(errorOf(undefined));
+      for (const done of this.#waiting.splice(0)) done(makeFlushError(undefined));
     };
     return thread;
   }
 }
 
 /** @param errno Undefined if the call could not be made. Nothing may count as durable then. */
-function errorOf(errno: number | undefined): Error | null {
+function makeFlushError(errno: number | undefined): Error | null {
   if (errno === 0 || (errno !== undefined && unsupported.includes(errno))) return null;
   const [code] = Object.entries(constants.errno).find(([, number]) => number === errno) ?? ["EIO"];
   return Object.assign(new Error(`F_FULLFSYNC failed: ${code}`), { code });

@@ -78,7 +78,7 @@ function load(): void {
 }
 
 /** @returns A copy of what the library wrote into a buffer. Frees the library's memory. */
-function taken({ struct }: Buffer): Uint8Array {
+function takeBytes({ struct }: Buffer): Uint8Array {
   const length = Number(struct[0]);
   const bytes = length === 0
     ? new Uint8Array(0)
@@ -93,7 +93,7 @@ function check(status: number, minor: Memory, what: string): void {
   const words = [[status, 1], [Number(minor[0] & 0xffffffffn), 2]].map(([code, kind]) => {
     const message = new Buffer();
     gss.gss_display_status(cell(), code, kind, 0n, cell(), message.struct);
-    return new TextDecoder().decode(taken(message));
+    return new TextDecoder().decode(takeBytes(message));
   });
   throw new GssError(`${what}: ${words.filter((word) => word !== "").join(", ")}`);
 }
@@ -111,11 +111,11 @@ function importName(principal: string): Memory {
 }
 
 /** @returns A name as text. Frees the library's memory. */
-function takenName(name: Memory): string {
+function takeName(name: Memory): string {
   const shown = new Buffer();
   gss.gss_display_name(cell(), name[0], shown.struct, 0n);
   gss.gss_release_name(cell(), name);
-  return new TextDecoder().decode(taken(shown));
+  return new TextDecoder().decode(takeBytes(shown));
 }
 
 /** A principal, and where its key comes from. */
@@ -178,14 +178,14 @@ abstract class Context implements GssContext {
     const [minor, input, output] = [cell(), new Buffer(message), new Buffer()];
     const status = gss.gss_wrap(minor, this.context[0], 0, 0, input.struct, 0n, output.struct);
     check(status, minor, "cannot wrap a message");
-    return taken(output);
+    return takeBytes(output);
   }
 
   unwrap(token: Uint8Array): Uint8Array {
     const [minor, input, output] = [cell(), new Buffer(token), new Buffer()];
     const status = gss.gss_unwrap(minor, this.context[0], input.struct, output.struct, 0n, 0n);
     check(status, minor, "a message of the login is not genuine");
-    return taken(output);
+    return takeBytes(output);
   }
 
   close(): void {
@@ -220,10 +220,10 @@ class AcceptingContext extends Context {
       0n,
       0n,
     );
-    const reply = taken(output);
+    const reply = takeBytes(output);
     check(status, minor, "Kerberos refuses the client");
     this.isEstablished = (status & continueNeeded) === 0;
-    if (name[0] !== 0n) this.peer = takenName(name);
+    if (name[0] !== 0n) this.peer = takeName(name);
     return reply;
   }
 }
@@ -260,7 +260,7 @@ export class InitiatingContext extends Context {
       0n,
       lifetime,
     );
-    const next = taken(output);
+    const next = takeBytes(output);
     check(status, minor, `no ticket for ${this.peer}`);
     this.isEstablished = (status & continueNeeded) === 0;
     this.lifetimeSeconds = Number(lifetime[0] & 0xffffffffn);
@@ -284,7 +284,7 @@ export function kerberosAcceptor(identity: Identity): () => GssContext {
   load();
   const credential = acquire(identity, forAccepting);
   // The library adds the system's realm to a principal without one.
-  const [, realm = ""] = /@([^@]*)$/.exec(takenName(importName(identity.principal))) ?? [];
+  const [, realm = ""] = /@([^@]*)$/.exec(takeName(importName(identity.principal))) ?? [];
   return () => new AcceptingContext(credential, realm);
 }
 

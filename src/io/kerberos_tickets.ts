@@ -46,8 +46,8 @@ export function kerberosPeer(target: string, { principal, keyTab }: KerberosSect
     },
     async step(token) {
       if (context === null) {
-        await ticketFor(JSON.stringify({ target, principal, keyTab }));
-        context = kerberosInitiator(target, { principal, keyTab }, cacheOf(target, principal));
+        await ensureTicket(JSON.stringify({ target, principal, keyTab }));
+        context = kerberosInitiator(target, { principal, keyTab }, makeCacheKey(target, principal));
       }
       return context.step(token);
     },
@@ -61,7 +61,7 @@ export function kerberosPeer(target: string, { principal, keyTab }: KerberosSect
 export function getTicket(order: string): z.infer<typeof answerSchema> {
   const { target, principal, keyTab } = orderSchema.parse(JSON.parse(order));
   try {
-    const context = kerberosInitiator(target, { principal, keyTab }, cacheOf(target, principal));
+    const context = kerberosInitiator(target, { principal, keyTab }, makeCacheKey(target, principal));
     context.step(new Uint8Array(0));
     context.close();
     return { lifetimeSeconds: context.lifetimeSeconds };
@@ -75,12 +75,12 @@ export function getTicket(order: string): z.infer<typeof answerSchema> {
  * One cache for each target. Its tickets were got at the same time, so none of them expires before the
  * target's.
  */
-function cacheOf(target: string, principal: string | undefined): string {
+function makeCacheKey(target: string, principal: string | undefined): string {
   return `${principal} ${target}`;
 }
 
 /** @throws {GssError} If there is no ticket. */
-function ticketFor(order: string): Promise<void> {
+function ensureTicket(order: string): Promise<void> {
   const known = tickets.get(order);
   if (known !== undefined && performance.now() < known.goodUntilMs) return known.ready;
   // Logins that begin before the ticket arrives wait for this one.

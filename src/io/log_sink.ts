@@ -196,19 +196,19 @@ export class LineWriter {
     }
     if (this.#waitingBytes === 0) return this.#onDrained();
     this.#writing = this.#takeWaiting();
-    this.#writeOn();
+    this.#continueWriting();
   }
 
-  #writeOn(): void {
+  #continueWriting(): void {
     const bytes = this.#writing!;
     this.#file.write(bytes, (error, written) => {
       if (error?.code === "EAGAIN" || error?.code === "EINTR") {
-        return this.#file.later(retryMs, () => this.#writeOn());
+        return this.#file.later(retryMs, () => this.#continueWriting());
       }
       if (error !== null) return this.#giveUp(error);
       if (written === bytes.length) return this.#writeWaiting();
       this.#writing = bytes.subarray(written);
-      this.#writeOn();
+      this.#continueWriting();
     });
   }
 

@@ -35,10 +35,10 @@ import {
   type CallDone,
   type Disk,
   DiskError,
-  diskErrorCodeOf,
   type DiskFile,
   type FileCall,
   type OpenMode,
+  toDiskErrorCode,
   type WriteCall,
 } from "../base/disk.ts";
 import { DriveFlush, fullFsync } from "./drive_flush.ts";
@@ -299,5 +299,5 @@ function attempt<T>(path: string, what: string, call: () => T): T {
 }
 
 function diskError(error: object, path: string, what: string): DiskError {
-  return new DiskError(diskErrorCodeOf((error as NodeJS.ErrnoException).code), path, what);
+  return new DiskError(toDiskErrorCode((error as NodeJS.ErrnoException).code), path, what);
 }

@@ -27,7 +27,7 @@ export async function serve(
   logger: Logger,
   { workers, takesFaults, stopAsked, onRole }: ServeOptions = {},
 ): Promise<RunningServer> {
-  const certificates = expiryOf(config, logger);
+  const certificates = makeExpiryWarnings(config, logger);
   const { tls, ensemble, http: ports } = config;
   // The code for TLS, HTTP and workers is loaded only where it is wanted, as it makes a start slower.
   const identity = tls && new (await import("./tls/tls_identity.ts")).TlsIdentity(tls, logger, certificates);
@@ -52,7 +52,10 @@ export async function serve(
 }
 
 /** @returns The warnings before certificates expire; undefined without TLS. */
-function expiryOf({ tls, ensemble, http }: ServerConfig, logger: Logger): ExpiryWarnings | undefined {
+function makeExpiryWarnings(
+  { tls, ensemble, http }: ServerConfig,
+  logger: Logger,
+): ExpiryWarnings | undefined {
   if ((tls ?? ensemble?.tls ?? http.admin?.tls ?? http.secureMetrics) === undefined) return undefined;
   const warnings = new ExpiryWarnings(logger, Date.now);
   // New connections cause checks, too, but there may be none for weeks.

@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { findBun } from "./bun_runtime.ts";
 
 /** The folder of this package: that of its package.json. */
-const packageRoot = rootAbove(dirname(fileURLToPath(import.meta.url)));
+const packageRoot = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
 
 /**
  * @param notice Called with a message for the user before Bun is fetched.
@@ -55,7 +55,7 @@ function cacheDirectory(packageRoot: string): string {
   }
 }
 
-function rootAbove(directory: string): string {
+function findPackageRoot(directory: string): string {
   if (existsSync(join(directory, "package.json")) || dirname(directory) === directory) return directory;
-  return rootAbove(dirname(directory));
+  return findPackageRoot(dirname(directory));
 }

@@ -67,18 +67,18 @@ const nothing = new Uint8Array(0);
  * the same one, or alternate between a request and its txn.
  */
 export class LastView {
-  #last = viewed(nothing);
+  #last = withDataView(nothing);
   #before = this.#last;
 
   of(bytes: Uint8Array): DataView {
     const last = this.#last;
     if (bytes === last.bytes) return last.view;
-    this.#last = bytes === this.#before.bytes ? this.#before : viewed(bytes);
+    this.#last = bytes === this.#before.bytes ? this.#before : withDataView(bytes);
     this.#before = last;
     return this.#last.view;
   }
 }
 
-function viewed(bytes: Uint8Array) {
+function withDataView(bytes: Uint8Array) {
   return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength) };
 }

@@ -132,7 +132,7 @@ export class FrameSplitter {
   /** Ignores all further input, and frees the buffer as soon as no handler reads it. */
   close(): void {
     this.#broken = true;
-    if (!this.#splitting) this.#held.useUpTo(this.#held.end);
+    if (!this.#splitting) this.#held.consumeUpTo(this.#held.end);
   }
 
   /** Pauses until {@link resume}. A handler pauses by its return value instead. */
@@ -154,7 +154,7 @@ export class FrameSplitter {
     const held = this.#held;
     if (this.#broken || held.length === 0) return;
     const rest = this.#split(held.bytes, held.start, held.end, handler);
-    held.useUpTo(this.#broken ? held.end : rest);
+    held.consumeUpTo(this.#broken ? held.end : rest);
   }
 
   /** @returns The start of the first byte that the handler did not get. */

@@ -46,7 +46,7 @@ export class HeldBytes {
   }
 
   /** Drops all bytes before `start`. */
-  useUpTo(start: number): void {
+  consumeUpTo(start: number): void {
     this.start = start;
     if (start < this.end) return;
     this.start = 0;

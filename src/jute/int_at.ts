@@ -4,10 +4,10 @@ export function int32At(bytes: Uint8Array, at: number): number {
 }
 
 export function int64At(bytes: Uint8Array, at: number): bigint {
-  return int64Of(int32At(bytes, at), int32At(bytes, at + 4));
+  return int64FromHalves(int32At(bytes, at), int32At(bytes, at + 4));
 }
 
 /** @returns The signed 64-bit value of two halves. */
-export function int64Of(high: number, low: number): bigint {
+export function int64FromHalves(high: number, low: number): bigint {
   return (BigInt(high) << 32n) | BigInt(low >>> 0);
 }

@@ -174,7 +174,7 @@ export class JuteWriter {
   }
 
   /** Writes the content of another writer, without a length. */
-  rawOf(other: JuteWriter): void {
+  rawFromWriter(other: JuteWriter): void {
     this.rawRun(other.bytes, other.dataView, 0, other.length);
   }
 

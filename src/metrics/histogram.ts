@@ -103,7 +103,7 @@ export class Histogram extends Summary {
   }
 
   override share(): SummaryShare {
-    const buckets = filledOf(this.#buckets);
+    const buckets = listFilledBuckets(this.#buckets);
     return { ...super.share(), sumOfSquares: this.#sumOfSquares, buckets };
   }
 
@@ -119,7 +119,7 @@ export class Histogram extends Summary {
     if (this.count === 0) return;
     const newest = this.#buckets.slice();
     for (const period of this.#periods) addTo(newest, period, -1);
-    this.#periods.push(filledOf(newest));
+    this.#periods.push(listFilledBuckets(newest));
     if (this.#periods.length > periodsKept) addTo(this.#buckets, this.#periods.shift()!, -1);
   }
 
@@ -177,7 +177,7 @@ export class Histogram extends Summary {
 }
 
 /** @returns Index and count of each bucket that is not empty, alternating. */
-function filledOf(buckets: Float64Array): number[] {
+function listFilledBuckets(buckets: Float64Array): number[] {
   const filled: number[] = [];
   for (let bucket = 0; bucket < buckets.length; bucket++) {
     if (buckets[bucket] > 0) filled.push(bucket, buckets[bucket]);

@@ -30,7 +30,7 @@ export class TreeTraffic {
   readonly #freeNumbers: number[] = [];
 
   constructor() {
-    this.numberOf("");
+    this.findOrAssignNumber("");
   }
 
   /** @returns Traffic of the namespace with this number. */
@@ -39,7 +39,7 @@ export class TreeTraffic {
   }
 
   /** @returns The number of a namespace, or {@link ignoredNumber}. */
-  numberOf(name: string): number {
+  findOrAssignNumber(name: string): number {
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
     if (this.#numbers.size > namespacesMax) return ignoredNumber;
@@ -75,7 +75,7 @@ export class TreeTraffic {
 
   /** Adds what was recorded elsewhere. */
   add(direction: Direction, shares: readonly (readonly [name: string, SummaryShare])[]): void {
-    for (const [name, share] of shares) this.at(this.numberOf(name))[direction].add(share);
+    for (const [name, share] of shares) this.at(this.findOrAssignNumber(name))[direction].add(share);
   }
 
   reset(): void {

@@ -213,15 +213,15 @@ export class ServerMetrics {
   }
 
   #counter(name: string): Counter {
-    return listed(this.counters, name, new Counter());
+    return register(this.counters, name, new Counter());
   }
 
   #summary(name: string): Histogram {
-    return listed(this.summaries, name, new Histogram());
+    return register(this.summaries, name, new Histogram());
   }
 
   #histogram(name: string): Histogram {
-    return listed(this.histograms, name, new Histogram());
+    return register(this.histograms, name, new Histogram());
   }
 
   #shared<T extends Metric>(metric: T): T {
@@ -230,7 +230,7 @@ export class ServerMetrics {
   }
 }
 
-function listed<T>(list: [string, T][], name: string, metric: T): T {
+function register<T>(list: [string, T][], name: string, metric: T): T {
   list.push([name, metric]);
   return metric;
 }

@@ -13,7 +13,7 @@ import { MembershipTextError, parseMembershipText } from "../quorum/membership_t
 import type { RequestPath } from "./request_path.ts";
 
 /** The facts about a server that its {@link KeeperZnodes} show. */
-export interface KeeperZnodesParts {
+export interface KeeperZnodesOptions {
   abilities(): KeeperAbilities;
   /** Largest write from a client, in bytes. */
   readonly requestBytesMax: number;
@@ -26,12 +26,12 @@ export interface KeeperZnodesParts {
 type PathBytes = Pick<RequestPath, "bytes" | "start" | "length">;
 
 /** The data of each znode; undefined if this server does not have it. */
-const dataOf: Readonly<Record<string, (server: KeeperZnodesParts) => string | Uint8Array | undefined>> = {
+const dataOf: Readonly<Record<string, (server: KeeperZnodesOptions) => string | Uint8Array | undefined>> = {
   "/keeper/feature_flags": ({ abilities }) => encodeKeeperFeatures(abilities()),
   "/keeper/api_version": ({ abilities }) => String(keeperApiVersion(keeperFeatures(abilities()))),
   "/keeper/max_request_size": ({ requestBytesMax }) => String(requestBytesMax),
   "/keeper/availability_zone": ({ availabilityZone }) => availabilityZone,
-  "/keeper/config": ({ membership }) => membersOf(membership()),
+  "/keeper/config": ({ membership }) => formatKeeperMembers(membership()),
 };
 
 const textEncoder = new TextEncoder();
@@ -45,9 +45,9 @@ const folder = textEncoder.encode("/keeper/");
  * see the real ones. Only ClickHouse gets the virtual ones, while it connects.
  */
 export class KeeperZnodes {
-  readonly #parts: KeeperZnodesParts;
+  readonly #parts: KeeperZnodesOptions;
 
-  constructor(parts: KeeperZnodesParts) {
+  constructor(parts: KeeperZnodesOptions) {
     this.#parts = parts;
   }
 
@@ -84,7 +84,7 @@ export function isReserved({ bytes, start, length }: PathBytes): boolean {
 }
 
 /** @returns The error of a write to a znode that the tree does not have. */
-export function missing(path: PathBytes): ErrorCode {
+export function missingZnodeError(path: PathBytes): ErrorCode {
   return isReserved(path) ? ErrorCode.badArguments : ErrorCode.noNode;
 }
 
@@ -94,7 +94,7 @@ function pathBelowKeeper(bytes: Uint8Array, start: number, length: number): stri
 }
 
 /** @returns The members as ClickHouse Keeper lists them: `server.1=host:port;participant;priority`. */
-function membersOf(membership: string): string {
+function formatKeeperMembers(membership: string): string {
   try {
     const lines = parseMembershipText(membership).servers.map(({ id, addresses: [address], observer }) => {
       const { host, quorumPort } = address;

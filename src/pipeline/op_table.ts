@@ -69,6 +69,6 @@ const table: (Op | undefined)[] = new Array<Op | undefined>(codeMax).fill(undefi
 for (const op of ops) if (op.code >= 0) table[op.code] = op;
 
 /** @returns The operation with this opcode; undefined if no client may send it. */
-export function opOf(code: number): Op | undefined {
+export function findOp(code: number): Op | undefined {
   return code >= 0 && code < codeMax ? table[code] : code === closeSession.code ? closeSession : undefined;
 }

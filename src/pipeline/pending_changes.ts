@@ -90,7 +90,7 @@ export class PendingChanges {
   }
 
   /** Znodes that pending txns change, and that exist. */
-  *changed(): Iterable<PendingZnode> {
+  *changedZnodes(): Iterable<PendingZnode> {
     for (let index = 0; index < this.#queue.length; index++) {
       const znode = this.#queue.at(index)!;
       if (znode.exists) yield znode;
@@ -101,7 +101,7 @@ export class PendingChanges {
    * @param ref A znode in the tree.
    * @returns Its state after all pending txns: the changed znode; "deleted"; or "same".
    */
-  changeOf(ref: ZnodeRef): PendingZnode | "deleted" | "same" {
+  findChange(ref: ZnodeRef): PendingZnode | "deleted" | "same" {
     const znode = this.#pendingAt(ref);
     if (znode !== null) return znode.exists ? znode : "deleted";
     const { bytes, dataView, length } = this.#refPath;
@@ -130,7 +130,7 @@ export class PendingChanges {
     znode.exists = true;
     znode.contentCrc = null;
     this.#removeFromOwner(znode);
-    znode.beNew(zxid, timeMs, owner);
+    znode.setCreated(zxid, timeMs, owner);
     if (owner !== noSession) this.#addToOwner(znode);
     return znode;
   }
@@ -205,7 +205,7 @@ export class PendingChanges {
     };
     const parents: ZnodeRef[] = [];
     for (const ref of tree.ephemerals.refsOf(session)) {
-      const change = this.changeOf(ref);
+      const change = this.findChange(ref);
       if (typeof change !== "string") deletePending(change);
       if (change !== "same") continue;
       onDelete(ref);

@@ -137,7 +137,7 @@ export class PendingZnode {
   }
 
   /** Sets the stat of a znode that txn `zxid` creates. */
-  beNew(zxid: Zxid, timeMs: number, owner: SessionId): void {
+  setCreated(zxid: Zxid, timeMs: number, owner: SessionId): void {
     const view = this.#view;
     setLongNumber(view, statAt.czxid, zxid);
     setLongNumber(view, statAt.mzxid, zxid);

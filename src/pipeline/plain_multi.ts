@@ -77,7 +77,7 @@ export class PlainMulti {
   }
 
   /** @param results The leader's reply to the plain multi. @returns What failed there, or null. */
-  failureIn(results: JuteWriter): Failure | null {
+  findFailure(results: JuteWriter): Failure | null {
     const reader = new JuteReader(results.bytes, 0, results.length);
     for (const [part, { count }] of this.#parts.entries()) {
       for (let index = 0; index < count; index++) {
@@ -214,7 +214,7 @@ function isKeeperWrite(type: number): boolean {
 }
 
 /** @returns The types of such writes in the request. @throws {JuteError} If a multi cannot be decoded. */
-export function keeperWritesIn(op: WriteOp, body: JuteReader): readonly number[] {
+export function findKeeperWrites(op: WriteOp, body: JuteReader): readonly number[] {
   if (op !== multi) return isKeeperWrite(op.code) ? [op.code] : [];
   const { position } = body;
   const types: number[] = [];

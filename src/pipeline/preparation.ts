@@ -286,12 +286,12 @@ export class Preparation {
   countDeletion(znode: PendingZnode | ZnodeRef): void {
     const { store } = this.tree;
     this.treeLimit.growth -= typeof znode === "number"
-      ? this.treeBytesOf(store.pathLengthOf(znode), store.dataLengthOf(znode), store.ownerOf(znode))
-      : this.treeBytesOf(znode.pathLength, znode.dataLength, znode.owner);
+      ? this.countTreeBytes(store.pathLengthOf(znode), store.dataLengthOf(znode), store.ownerOf(znode))
+      : this.countTreeBytes(znode.pathLength, znode.dataLength, znode.owner);
   }
 
   /** @returns What a znode counts towards `maxTreeBytes`, without its ACL. */
-  treeBytesOf(pathLength: number, dataLength: number, owner: bigint): number {
+  countTreeBytes(pathLength: number, dataLength: number, owner: bigint): number {
     const isEphemeral = ownerKind(owner, this.settings.ownerRules) === "ephemeral";
     return znodeBytes(pathLength, dataLength) + (isEphemeral ? ephemeralBytes(pathLength) : 0);
   }

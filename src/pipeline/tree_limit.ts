@@ -12,7 +12,7 @@
  */
 import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
-import { reserveBytesOf } from "../base/memory_budget.ts";
+import { computeReserveBytes } from "../base/memory_budget.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
@@ -46,7 +46,7 @@ export class TreeLimit {
   constructor(tree: CountedTree, bytesMax: number) {
     this.#tree = tree;
     this.#bytesMax = bytesMax;
-    this.#reserveBytes = reserveBytesOf(bytesMax);
+    this.#reserveBytes = computeReserveBytes(bytesMax);
     this.#reserveFrom = tree.bytes > bytesMax + this.#reserveBytes ? tree.bytes : bytesMax;
   }
 

@@ -30,7 +30,7 @@ const digestId = /^[^:]*:(?:[\w+/]{22}==|[\w+/]{27}=|[\w+/]{38}==|[\w+/]{43}=|[\
  * @returns Why no client can have the id of an ACL entry; undefined if one may have it. Never repeats the id,
  *   as it may be a password.
  */
-export function impossibleId({ scheme, id }: AuthId): string | undefined {
+export function findIdProblem({ scheme, id }: AuthId): string | undefined {
   if (scheme === "digest" && !digestId.test(id ?? "")) {
     return "an id of scheme digest is the user and the hash of the password, which `zoon shell digest user:password` prints";
   }

@@ -32,7 +32,7 @@ const otherFrames: ReadonlyMap<number, string> = new Map([
  * @returns The setting of ClickHouse that asks for other frames than ZooKeeper's; undefined if the client
  *   does not.
  */
-export function otherFramesSetting(reader: JuteReader): string | undefined {
+export function findUnsupportedFraming(reader: JuteReader): string | undefined {
   return reader.remaining < 4 ? undefined : otherFrames.get(reader.dataView.getInt32(reader.position));
 }
 

@@ -129,7 +129,7 @@ export function encodeNotification(notification: Notification): Uint8Array {
 }
 
 function writeOwn(sender: SenderData | undefined, fingerprints: readonly EpochFingerprint[]): void {
-  writeLong(sender === undefined ? usableData : numberOf(sender));
+  writeLong(sender === undefined ? usableData : encodeSenderData(sender));
   writer.int(fingerprints.length);
   for (const { epoch, fingerprint } of fingerprints) {
     writer.int(epoch);
@@ -143,11 +143,11 @@ function readFingerprints(): EpochFingerprint[] {
   return Array.from({ length: count }, () => ({ epoch: reader.int(), fingerprint: reader.int() >>> 0 }));
 }
 
-function numberOf({ acknowledgedMax, isNew }: SenderData): number {
+function encodeSenderData({ acknowledgedMax, isNew }: SenderData): number {
   return isNew ? newServer : acknowledgedMax ?? unknownData;
 }
 
-function senderDataOf(number: number): SenderData | undefined {
+function decodeSenderData(number: number): SenderData | undefined {
   if (number < newServer) return undefined;
   return { acknowledgedMax: number < 0 ? null : number, isNew: number === newServer };
 }
@@ -179,7 +179,7 @@ export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.len
   if (configLength < 0 || configLength > reader.remaining) return null;
   const configText = utf8Text.decode(bytes.subarray(reader.position, reader.position + configLength));
   reader.reset(bytes, reader.position + configLength, end);
-  const sender = reader.remaining < 8 ? undefined : senderDataOf(reader.longNumber());
+  const sender = reader.remaining < 8 ? undefined : decodeSenderData(reader.longNumber());
   const fingerprints = readFingerprints();
   const data = readDataSummary(reader);
   return {
@@ -257,7 +257,7 @@ export function decodeHandshake(bytes: Uint8Array): HandshakeResult {
   reader.reset(bytes);
   const protocol = reader.long();
   // Servers before 3.5 send their sid and nothing else.
-  if (protocol >= 0n) return doneWith(protocol, [], 8);
+  if (protocol >= 0n) return finishHandshake(protocol, [], 8);
   if (protocol !== oneAddress && protocol !== severalAddresses) {
     return { kind: "bad", reason: `unknown protocol version ${protocol}` };
   }
@@ -275,10 +275,10 @@ export function decodeHandshake(bytes: Uint8Array): HandshakeResult {
     if (address === undefined) return { kind: "bad", reason: `the address ${JSON.stringify(word)}` };
     if (!isWildcard(address.host)) addresses.push(address);
   }
-  return doneWith(sid, addresses, 20 + length);
+  return finishHandshake(sid, addresses, 20 + length);
 }
 
-function doneWith(sid: bigint, addresses: readonly ElectionAddress[], size: number): HandshakeResult {
+function finishHandshake(sid: bigint, addresses: readonly ElectionAddress[], size: number): HandshakeResult {
   if (sid === anonymousSid) return { kind: "done", handshake: { sid: undefined, addresses }, size };
   const number = Number(sid);
   if (!Number.isSafeInteger(number) || number < 0) return { kind: "bad", reason: `the server id ${sid}` };

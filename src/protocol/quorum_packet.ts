@@ -211,7 +211,7 @@ export class PacketSplitter {
       return;
     }
     held.add(chunk, 0);
-    held.useUpTo(this.#split(held.bytes, held.start, held.end, handler));
+    held.consumeUpTo(this.#split(held.bytes, held.start, held.end, handler));
   }
 
   /** @returns The start of the incomplete packet at the end. */
@@ -225,7 +225,7 @@ export class PacketSplitter {
           if (!this.#raw.done) return at;
           this.#raw = null;
         }
-        const packetEnd = this.#endOf(bytes, at, end);
+        const packetEnd = this.#findPacketEnd(bytes, at, end);
         if (packetEnd < 0) return at;
         const start = at;
         at = packetEnd;
@@ -244,7 +244,7 @@ export class PacketSplitter {
    * @returns The end of the packet at `at`; -1 if it is incomplete.
    * @throws {JuteError} If it is malformed.
    */
-  #endOf(bytes: Uint8Array, at: number, end: number): number {
+  #findPacketEnd(bytes: Uint8Array, at: number, end: number): number {
     if (end - at < headBytes) return -1;
     let next = at + headBytes + checkedLength(int32At(bytes, at + 12), this.#dataBytesMax);
     if (next - at > this.packetBytesMax) throw new JuteError(`unreasonable packet of ${next - at} bytes`);
@@ -302,7 +302,7 @@ export function writePacketWithIds(
   out.int(type);
   out.longNumber(zxid);
   out.int(data.length);
-  out.rawOf(data);
+  out.rawFromWriter(data);
   out.vector(authIds, (writer, id) => {
     writer.string(id.scheme);
     writer.string(id.id);

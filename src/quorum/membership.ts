@@ -1,4 +1,4 @@
-import { bracketed, ipv6Groups } from "../base/host.ts";
+import { bracketIpv6, ipv6Groups } from "../base/host.ts";
 import { Hierarchical } from "./hierarchical.ts";
 import { Majority } from "./majority.ts";
 import type { Quorum, ServerId } from "./quorum.ts";
@@ -56,7 +56,7 @@ export function votersOf(membership: Membership): EnsembleMember[] {
   return membership.servers.filter((server) => !server.observer);
 }
 
-export function serverOf(membership: Membership, id: ServerId): EnsembleMember | undefined {
+export function findMember(membership: Membership, id: ServerId): EnsembleMember | undefined {
   return membership.servers.find((server) => server.id === id);
 }
 
@@ -66,7 +66,7 @@ export function serverOf(membership: Membership, id: ServerId): EnsembleMember |
  * @returns 0 for observers and non-members, whatever their line says.
  */
 export function weightOf(membership: Membership, id: ServerId): number {
-  const server = serverOf(membership, id);
+  const server = findMember(membership, id);
   if (server === undefined || server.observer) return 0;
   return membership.groups === undefined ? 1 : membership.weights.get(id) ?? 1;
 }
@@ -75,7 +75,7 @@ export function weightOf(membership: Membership, id: ServerId): number {
  * @returns The rule for a quorum: a majority of the voters or, with groups, of the groups.
  *   (QuorumPeerConfig.createQuorumVerifier)
  */
-export function quorumOf(membership: Membership): Quorum {
+export function makeQuorum(membership: Membership): Quorum {
   const voters = votersOf(membership).map((server) => server.id);
   if (membership.groups === undefined) return new Majority(voters);
   return new Hierarchical(voters, membership.groups, membership.weights);
@@ -136,23 +136,23 @@ export function membershipLines(membership: Membership): string[] {
   const lines = membership.servers.map((server) => `server.${server.id}=${serverText(server)}`);
   if (membership.groups === undefined) return lines;
   const members = new Map<number, ServerId[]>();
-  for (const id of ascending(membership.groups.keys())) {
+  for (const id of sortAscending(membership.groups.keys())) {
     const group = membership.groups.get(id)!;
     const list = members.get(group);
     if (list === undefined) members.set(group, [id]);
     else list.push(id);
   }
-  for (const group of ascending(members.keys())) {
+  for (const group of sortAscending(members.keys())) {
     lines.push(`group.${group}=${members.get(group)!.join(":")}`);
   }
   const voters = votersOf(membership).map((server) => server.id);
-  for (const id of ascending(new Set([...voters, ...membership.weights.keys()]))) {
+  for (const id of sortAscending(new Set([...voters, ...membership.weights.keys()]))) {
     lines.push(`weight.${id}=${membership.weights.get(id) ?? 1}`);
   }
   return lines;
 }
 
-function ascending(numbers: Iterable<number>): number[] {
+function sortAscending(numbers: Iterable<number>): number[] {
   return [...numbers].sort((left, right) => left - right);
 }
 
@@ -163,11 +163,11 @@ function ascending(numbers: Iterable<number>): number[] {
 export function serverText(server: EnsembleMember): string {
   const addresses = server.addresses
     .toSorted((left, right) => left.host < right.host ? -1 : left.host > right.host ? 1 : 0)
-    .map(({ host, quorumPort, electionPort }) => `${bracketed(host)}:${quorumPort}:${electionPort}`)
+    .map(({ host, quorumPort, electionPort }) => `${bracketIpv6(host)}:${quorumPort}:${electionPort}`)
     .join("|");
   const role = server.observer ? "observer" : "participant";
   const clients = [server.client, server.secureClient]
-    .map((each) => each === undefined ? ";" : `;${bracketed(each.host || "0.0.0.0")}:${each.port}`);
+    .map((each) => each === undefined ? ";" : `;${bracketIpv6(each.host || "0.0.0.0")}:${each.port}`);
   return `${addresses}:${role}${clients.join("").replace(/;+$/, "")}`;
 }
 
@@ -177,12 +177,12 @@ export function serverText(server: EnsembleMember): string {
  *
  * @returns The members with such a port. None if all have one: then it is intended.
  */
-export function plainAmongProtected({ servers }: Membership): EnsembleMember[] {
+export function findPlaintextMembers({ servers }: Membership): EnsembleMember[] {
   const plain = servers.filter(({ client }) => client !== undefined);
   return plain.length === servers.length ? [] : plain;
 }
 
-/** @returns The warning about a member that {@link plainAmongProtected} found. */
+/** @returns The warning about a member that {@link findPlaintextMembers} found. */
 export function plainPortWarning({ id, client }: EnsembleMember): string {
   return `server.${id} opens port ${
     client!.port

@@ -4,8 +4,8 @@ import {
   comparableHost,
   type EnsembleMember,
   isWildcard,
+  makeQuorum,
   type Membership,
-  quorumOf,
   votersOf,
 } from "./membership.ts";
 import { MembershipTextError, parseMembershipText } from "./membership_text.ts";
@@ -83,7 +83,7 @@ export function reconfigure(
   if (problem !== undefined) return { refused: "bad arguments", reason: problem };
 
   const synced = new Set(votersOf(next).map(({ id }) => id).filter((id) => state.isSynced(id)));
-  if (!quorumOf(next).contains(synced)) {
+  if (!makeQuorum(next).contains(synced)) {
     const reason = `too few of its voters are connected and up to date: ${[...synced].join(", ") || "none"}`;
     return { refused: "no quorum", reason };
   }
@@ -123,7 +123,7 @@ function changedMembership(
     for (const other of servers.values()) {
       const clash = other.id === server.id
         ? undefined
-        : addressesOf(server).find((address) => addressesOf(other).includes(address));
+        : listAddresses(server).find((address) => listAddresses(other).includes(address));
       if (clash !== undefined) return `server ${server.id} would share ${clash} with server ${other.id}`;
     }
     servers.set(server.id, server);
@@ -154,7 +154,7 @@ function hasClientPort({ client, secureClient }: EnsembleMember): boolean {
  * Host and port of each address, to find servers with the same one. Addresses that every machine has do not
  * count.
  */
-function addressesOf(server: EnsembleMember): string[] {
+function listAddresses(server: EnsembleMember): string[] {
   const all: ClientAddress[] = server.addresses.flatMap(({ host, quorumPort, electionPort }) => [
     { host, port: quorumPort },
     { host, port: electionPort },

@@ -27,7 +27,7 @@ function checkWait(options: WaitOptions): void {
  *
  * @returns A function that gives the limits for the next wait: the signal, and the time that is left.
  */
-export function restOf(clock: Clock, options: WaitOptions): () => WaitOptions {
+export function trackRemainingWait(clock: Clock, options: WaitOptions): () => WaitOptions {
   checkWait(options);
   const { signal, timeoutMs = Infinity } = options;
   const endMs = clock.monotonicMs() + timeoutMs;

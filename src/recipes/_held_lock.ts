@@ -4,14 +4,14 @@ import type { Transaction } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { OwnNode } from "./_own_node.ts";
 import type { RecipeSession } from "./_session.ts";
-import { type LeaseUser, restShare } from "./_session_lease.ts";
+import { restShare, type SessionLeaseHost } from "./_session_lease.ts";
 import { LockLostError, type LossReason, NotHeldError } from "./errors.ts";
 import type { HoldOptions, Lock } from "./lock.ts";
 
 /**
  * A lock that is held by one znode. It ends when the znode is deleted, or when the session may have expired.
  */
-export class Holding implements Lock, LeaseUser {
+export class Holding implements Lock, SessionLeaseHost {
   readonly graceMs: number;
   readonly strict: boolean;
   readonly token: Zxid;

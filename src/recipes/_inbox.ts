@@ -48,10 +48,10 @@ export class Readers<K, T> {
     const end = signal?.aborted === true ? { error: signal.reason } : this.#end;
     const inbox: Inbox<K, T> = { waiting: new Map(), end, wake() {} };
     this.#inboxes.add(inbox);
-    return this.#valuesOf(inbox, signal);
+    return this.#readValues(inbox, signal);
   }
 
-  async *#valuesOf(inbox: Inbox<K, T>, signal: AbortSignal | undefined): AsyncGenerator<T, void, void> {
+  async *#readValues(inbox: Inbox<K, T>, signal: AbortSignal | undefined): AsyncGenerator<T, void, void> {
     const stopListening = onAbort(signal, () => close(inbox, signal?.reason));
     if (signal?.aborted === true) close(inbox, signal.reason);
     try {

@@ -64,7 +64,7 @@ const placeName = /(lock-|latch-|__lock__|__WRIT__|__READ__|__rlock__)(\d{10}|-\
 const placeNameMax = 20;
 
 /** @returns The participant with this znode name; null if the name is not a participant's. */
-export function placeOf(name: string): Place | null {
+export function parsePlace(name: string): Place | null {
   const match = placeName.exec(name.slice(-placeNameMax));
   if (match === null) return null;
   const isShared = match[1] === "__READ__" || match[1] === "__rlock__";
@@ -81,7 +81,7 @@ export function writerNumber(name: string): string | null {
 
 /** @returns True for a mutex, whose participants are alone in the lock until their znode is deleted. */
 function isMutex(name: string): boolean {
-  return placeOf(name)?.claim === "exclusive" && writerNumber(name) === null;
+  return parsePlace(name)?.claim === "exclusive" && writerNumber(name) === null;
 }
 
 /** The participants ahead in the line that a participant must wait for. */
@@ -100,13 +100,13 @@ export interface Before {
  * @returns Null if `own` is not among the names.
  */
 export function placesBefore(names: readonly string[], own: string): Before | null {
-  const me = names.includes(own) ? placeOf(own) : null;
+  const me = names.includes(own) ? parsePlace(own) : null;
   if (me === null) return null;
   let count = 0;
   let last: Place | null = null;
   let secondLast: Place | null = null;
   for (const name of names) {
-    const place = name === own ? null : placeOf(name);
+    const place = name === own ? null : parsePlace(name);
     if (place === null || me.claim === "shared" && place.claim === "shared") continue;
     if (compare(place, me) >= 0) continue;
     count++;
@@ -117,13 +117,13 @@ export function placesBefore(names: readonly string[], own: string): Before | nu
 }
 
 /** @returns All participants, in their order. */
-export function lineOf(names: readonly string[]): Place[] {
-  return names.map(placeOf).filter((place) => place !== null).sort(compare);
+export function parseLine(names: readonly string[]): Place[] {
+  return names.map(parsePlace).filter((place) => place !== null).sort(compare);
 }
 
 /** @returns True if a new participant with this claim would not have to wait. */
 export function isFree(names: readonly string[], claim: Claim): boolean {
-  return names.map(placeOf).every((place) =>
+  return names.map(parsePlace).every((place) =>
     place === null || (claim === "shared" && place.claim === "shared")
   );
 }
@@ -167,7 +167,7 @@ export class LockDeadline extends Deadline {
   }
 
   async #readHolder(): Promise<string | null> {
-    const [holder] = lineOf(await this.#session.children(this.path));
+    const [holder] = parseLine(await this.#session.children(this.path));
     if (holder === undefined) return null;
     const { text } = await this.#session.zk.getData(childPath(this.path, holder.name));
     return text === "" ? null : text;
@@ -197,7 +197,7 @@ export async function takeTurn(line: Line, deadline: LockDeadline, waits: boolea
     using node = new OwnNode(session, parent, line.node);
     const names = await deadline.race(node.create());
     const isFirst = placesBefore(names, node.name)?.count === 0;
-    if (isFirst || waits && await untilFirst(line, node, names, deadline)) {
+    if (isFirst || waits && await waitUntilFirst(line, node, names, deadline)) {
       // During a long wait the session may have expired without the client knowing it yet.
       await deadline.race(session.lease.ensure());
       node.hadTurn = true;
@@ -211,7 +211,7 @@ export async function takeTurn(line: Line, deadline: LockDeadline, waits: boolea
 type Watching = Promise<Watched<unknown> | null>;
 
 /** Waits until `node` is the first in the line. @returns False if it was deleted. */
-async function untilFirst(
+async function waitUntilFirst(
   { session, parent }: Line,
   node: OwnNode,
   names: string[],
@@ -235,7 +235,7 @@ async function untilFirst(
       }
       const own = session.ownNodes.get(childPath(parent, name));
       if (own !== undefined) {
-        await untilOver(own, session, deadline);
+        await waitUntilGivenUp(own, session, deadline);
         if (node.isGone) return false;
         if (own.hadTurn && isMutex(name)) return true;
       } else if (secondLast !== null) {
@@ -258,7 +258,11 @@ async function untilFirst(
 }
 
 /** Waits until this client gives up its other place in the line, or until the session ends. */
-async function untilOver(own: EndingNode, { lease }: RecipeSession, deadline: Deadline): Promise<void> {
+async function waitUntilGivenUp(
+  own: EndingNode,
+  { lease }: RecipeSession,
+  deadline: Deadline,
+): Promise<void> {
   let wake!: () => void;
   const over = new Promise<void>((resolve) => wake = resolve);
   using _listening = own.onOver(wake);

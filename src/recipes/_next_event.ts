@@ -70,7 +70,7 @@ export async function readWatched<T extends WithStat>(
   const hasChanged = async (seen: Stat | null): Promise<boolean> => {
     const field = type === "data" ? "mzxid" : "pzxid";
     try {
-      return (await session.insist(() => zk.exists(path)))?.[field] !== seen?.[field];
+      return (await session.retryUntilAnswered(() => zk.exists(path)))?.[field] !== seen?.[field];
     } catch (error) {
       if (endsIfRefused || !session.isRefusal(error)) return true;
       if (!hasWarned) {
@@ -87,7 +87,7 @@ export async function readWatched<T extends WithStat>(
       else checkLater(seen);
     });
   };
-  const reading = session.insist(() => read(listener));
+  const reading = session.retryUntilAnswered(() => read(listener));
   try {
     const value = await deadline.race(reading);
     return {

@@ -7,7 +7,7 @@
  * disturb it.
  */
 import type { Timer } from "../base/clock.ts";
-import { ConnectionLossError, errorOf, NoNodeError } from "../client/errors.ts";
+import { ConnectionLossError, createZkError, NoNodeError } from "../client/errors.ts";
 import type { DataInput, WatchEvent } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
@@ -69,7 +69,9 @@ export class OwnNode implements EndingNode, Disposable {
     this.#parent = parent;
     this.#options = options;
     this.#isNumbered = typeof options.label !== "string" || options.sequential === true;
-    this.#stem = typeof options.label === "string" ? options.label : nameOf(options.label, session.uuid());
+    this.#stem = typeof options.label === "string"
+      ? options.label
+      : formatNodeName(options.label, session.uuid());
   }
 
   /** Its path; "" before it is created. */
@@ -111,7 +113,7 @@ export class OwnNode implements EndingNode, Disposable {
   watch(onGone: () => void): void {
     this.#onGone = onGone;
     this.#watchTimer?.cancel();
-    if (this.isGone) this.#tellGone();
+    if (this.isGone) this.#reportDeleted();
     else if (this.#isWatched) this.#checkLater();
     else this.#watchTimer = this.#session.clock.setTimer(watchDelayMs, this.watchNow);
   }
@@ -137,7 +139,7 @@ export class OwnNode implements EndingNode, Disposable {
   /** The caller has deleted the znode. */
   wasRemoved(): void {
     this.#removing ??= Promise.resolve();
-    this.#tellOver();
+    this.#reportEnd();
   }
 
   /**
@@ -147,7 +149,7 @@ export class OwnNode implements EndingNode, Disposable {
   remove(): Promise<void> {
     this.unwatch();
     this.#removing ??= this.#remove();
-    this.#tellOver();
+    this.#reportEnd();
     return this.#removing;
   }
 
@@ -204,7 +206,7 @@ export class OwnNode implements EndingNode, Disposable {
     const number = Number(this.name.slice(this.#stem.length));
     if (sequenceNumbersLeft(number) > 0) return;
     const reason = `it has no sequence numbers left: ${sequenceRemedy}`;
-    throw errorOf(ErrorCode.systemError, { op: "create", path: this.#parent, reason });
+    throw createZkError(ErrorCode.systemError, { op: "create", path: this.#parent, reason });
   }
 
   /** Looks for the znode after the reply to its create was lost. */
@@ -212,11 +214,11 @@ export class OwnNode implements EndingNode, Disposable {
     const { zk } = this.#session;
     // A write comes after all that was proposed before it. After a mere `sync`, the lost create could still
     // be committed.
-    await this.#session.insist(() => this.#session.lease.confirm());
+    await this.#session.retryUntilAnswered(() => this.#session.lease.confirm());
     const names = this.#isNumbered ? await this.#session.children(this.#parent) : [this.#stem];
     for (const name of names.filter((name) => name.startsWith(this.#stem))) {
       const path = childPath(this.#parent, name);
-      const stat = await this.#session.insist(() => zk.exists(path));
+      const stat = await this.#session.retryUntilAnswered(() => zk.exists(path));
       if (stat?.ephemeralOwner !== zk.sessionId) continue;
       if (!this.#isNumbered || !this.#session.ownNodes.has(path)) return this.#exists(path, stat.czxid);
     }
@@ -231,8 +233,10 @@ export class OwnNode implements EndingNode, Disposable {
   async #watch(): Promise<void> {
     const { zk } = this.#session;
     try {
-      const stat = await this.#session.insist(() => zk.exists(this.path, { watch: this.#onEvent }));
-      if (stat?.czxid !== this.#czxid) this.#tellGone();
+      const stat = await this.#session.retryUntilAnswered(() =>
+        zk.exists(this.path, { watch: this.#onEvent })
+      );
+      if (stat?.czxid !== this.#czxid) this.#reportDeleted();
     } catch (error) {
       // If the session has ended, the lease tells the lock's holder.
       if (!this.#session.isRefusal(error)) return;
@@ -246,19 +250,19 @@ export class OwnNode implements EndingNode, Disposable {
   }
 
   readonly #onEvent = ({ type }: WatchEvent): void => {
-    if (type === "NodeDeleted") this.#tellGone();
+    if (type === "NodeDeleted") this.#reportDeleted();
     else if (type === "NodeDataChanged" && this.#onGone !== null) void this.#watch();
   };
 
-  #tellGone(): void {
+  #reportDeleted(): void {
     this.isGone = true;
     const onGone = this.#onGone;
     this.unwatch();
     onGone?.();
-    this.#tellOver();
+    this.#reportEnd();
   }
 
-  #tellOver(): void {
+  #reportEnd(): void {
     this.#session.ownNodes.delete(this.path);
     for (const callback of this.#onOver) callback();
     this.#onOver.clear();
@@ -271,7 +275,7 @@ export class OwnNode implements EndingNode, Disposable {
     if (path === null || this.isGone) return;
     if (!this.#isNumbered) {
       // Somebody else may have replaced the znode by one of the same name.
-      const isOwn = await session.insist(() => session.zk.exists(path))
+      const isOwn = await session.retryUntilAnswered(() => session.zk.exists(path))
         .then((stat) => stat?.czxid === this.#czxid, (error) => session.isRefusal(error));
       if (!isOwn) return;
     }
@@ -280,6 +284,6 @@ export class OwnNode implements EndingNode, Disposable {
 }
 
 /** @returns A name without its number. */
-export function nameOf({ prefix, suffix, hyphens }: NodeLabel, uuid: string): string {
+export function formatNodeName({ prefix, suffix, hyphens }: NodeLabel, uuid: string): string {
   return `${prefix}${hyphens ? uuid : uuid.replaceAll("-", "")}${suffix}`;
 }

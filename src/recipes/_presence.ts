@@ -1,5 +1,5 @@
 import {
-  errorOf,
+  createZkError,
   ifMissing,
   MultiError,
   NoAuthError,
@@ -103,7 +103,7 @@ export class Presence {
         const path = this.#node?.path ?? this.path;
         // A missing znode gets the data when it is created again.
         if (path === "" || this.#node?.isGone === true) return;
-        await session.insist(() => session.zk.setData(path, data)).catch(ifMissing);
+        await session.retryUntilAnswered(() => session.zk.setData(path, data)).catch(ifMissing);
       });
     } catch (error) {
       // The next session must not create the znode with data that was refused.
@@ -144,7 +144,10 @@ export class Presence {
       return void this.#join().catch((error: ZkError) => this.#stop("expired", error));
     }
     const code = state === "expired" ? ErrorCode.sessionExpired : ErrorCode.authFailed;
-    this.#stop("expired", errorOf(code, { op: null, path: this.path, ...reason !== null && { reason } }));
+    this.#stop(
+      "expired",
+      createZkError(code, { op: null, path: this.path, ...reason !== null && { reason } }),
+    );
   }
 
   /** Creates the znode. A refusal is thrown only the first time, when a caller waits for the result. */
@@ -180,9 +183,9 @@ export class Presence {
         return node.watchNow();
       } catch (error) {
         if (!(error instanceof NodeExistsError) || mode === "sequential") throw error;
-        const stat = await session.insist(() => zk.exists(this.path));
+        const stat = await session.retryUntilAnswered(() => zk.exists(this.path));
         if (stat?.ephemeralOwner === zk.sessionId && !this.#hasJoined) throw error;
-        await session.insist(() => zk.delete(this.path)).catch(ifMissing);
+        await session.retryUntilAnswered(() => zk.delete(this.path)).catch(ifMissing);
       }
     }
   }
@@ -197,7 +200,7 @@ export class Presence {
       if (outcome === "created" || this.#hasJoined) return;
       try {
         // Delete and create in one transaction, so that a refused create leaves the old znode in place.
-        await session.insist(() =>
+        await session.retryUntilAnswered(() =>
           session.zk.multi().delete(path).create(path, this.#data, { acl }).commit()
         );
         return;
@@ -211,7 +214,10 @@ export class Presence {
   async #deletePersistent(): Promise<void> {
     await this.#creating;
     try {
-      await inAnySession(this.#source, (session) => session.insist(() => session.zk.delete(this.path)))
+      await inAnySession(
+        this.#source,
+        (session) => session.retryUntilAnswered(() => session.zk.delete(this.path)),
+      )
         .catch(ifMissing);
     } catch (error) {
       this.#status.reportRefusal(error as ZkError, "stays registered");
@@ -224,15 +230,18 @@ export class Presence {
    */
   async #restore(session: RecipeSession, path: string): Promise<void> {
     const createIfMissing = async () => {
-      const isTaken = await session.insist(() => session.zk.exists(path)).then(Boolean, (error) => {
-        // Only a znode that exists has an ACL.
-        if (error instanceof NoAuthError) return true;
-        throw error;
-      });
+      const isTaken = await session.retryUntilAnswered(() => session.zk.exists(path)).then(
+        Boolean,
+        (error) => {
+          // Only a znode that exists has an ACL.
+          if (error instanceof NoAuthError) return true;
+          throw error;
+        },
+      );
       if (!isTaken) return await this.#create(session);
       const reason = "another client has taken the name";
       if (!this.#isOver) this.#status.report("lost", reason);
-      this.#stop("deleted", errorOf(ErrorCode.nodeExists, { op: null, path, reason }));
+      this.#stop("deleted", createZkError(ErrorCode.nodeExists, { op: null, path, reason }));
     };
     await session.pause(restoreMs);
     // This fails only if the session has ended. Then #onState() decides.

@@ -136,7 +136,7 @@ export class RecipeSession {
    *
    * @throws {ZkError} The answer is an error, or the session has ended.
    */
-  async insist<T>(request: () => Promise<T>): Promise<T> {
+  async retryUntilAnswered<T>(request: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         return await request();
@@ -153,7 +153,7 @@ export class RecipeSession {
    */
   async remove(path: string): Promise<void> {
     try {
-      await this.insist(() => this.zk.delete(path));
+      await this.retryUntilAnswered(() => this.zk.delete(path));
     } catch (error) {
       // A session deletes its ephemeral znodes when it ends.
       if (error instanceof NoNodeError || error instanceof ClientClosedError || this.isOver) return;
@@ -164,12 +164,12 @@ export class RecipeSession {
 
   /** @returns Null if the znode is missing. */
   read(path: string): Promise<NodeContent | null> {
-    return this.insist(() => this.zk.getData(path)).catch(ifMissing);
+    return this.retryUntilAnswered(() => this.zk.getData(path)).catch(ifMissing);
   }
 
   /** @returns Names of a znode's children; none if it is missing. */
   children(path: string): Promise<string[]> {
-    return this.insist(() => this.#list(path));
+    return this.retryUntilAnswered(() => this.#list(path));
   }
 
   /**
@@ -181,7 +181,9 @@ export class RecipeSession {
   freshChildren(path: string): Promise<string[]> {
     // Both must go over one connection, since the next server may lag behind. If it breaks, both are
     // repeated.
-    return this.insist(() => Promise.all([this.zk.sync(path), this.#list(path)]).then(([, names]) => names));
+    return this.retryUntilAnswered(() =>
+      Promise.all([this.zk.sync(path), this.#list(path)]).then(([, names]) => names)
+    );
   }
 
   #list(path: string): Promise<string[]> {
@@ -195,7 +197,7 @@ export class RecipeSession {
     options: CreateOptions,
   ): Promise<"created" | "exists" | "again"> {
     try {
-      await this.insist(() => this.zk.create(path, data, options));
+      await this.retryUntilAnswered(() => this.zk.create(path, data, options));
       return "created";
     } catch (error) {
       if (error instanceof NodeExistsError) return "exists";

@@ -39,7 +39,7 @@ const confirmShare = 1 / 6;
 export const restShare = 1 / 5;
 
 /** A recipe that relies on the session. */
-export interface LeaseUser {
+export interface SessionLeaseHost {
   /**
    * How long before the end of the lease to call `onLeaseEnd`, in ms. With Infinity it is called only when
    * the session ends.
@@ -54,7 +54,7 @@ export interface LeaseUser {
 export class SessionLease {
   readonly #zk: ZooKeeper;
   readonly #clock: Clock;
-  readonly #users = new Set<LeaseUser>();
+  readonly #users = new Set<SessionLeaseHost>();
   /** When the newest answered write was sent. */
   #confirmedMs = -Infinity;
   /**
@@ -88,7 +88,7 @@ export class SessionLease {
   }
 
   /** Keeps the session confirmed for `user` from now on. */
-  add(user: LeaseUser): void {
+  add(user: SessionLeaseHost): void {
     this.#users.add(user);
     if (this.#stopListening === null) this.#listen();
     this.#arm(Math.min(this.#dueMs(), this.#stopMs(user)));
@@ -100,7 +100,7 @@ export class SessionLease {
    * @param onLeaseEnd Called if the session ends.
    */
   keep(onLeaseEnd: () => void = () => {}): Disposable {
-    const user: LeaseUser = { graceMs: Infinity, strict: false, onLeaseEnd };
+    const user: SessionLeaseHost = { graceMs: Infinity, strict: false, onLeaseEnd };
     this.add(user);
     return { [Symbol.dispose]: () => this.delete(user) };
   }
@@ -114,7 +114,7 @@ export class SessionLease {
   }
 
   /** Timer and listeners stay until the timer fires, since the next user often comes at once. */
-  delete(user: LeaseUser): void {
+  delete(user: SessionLeaseHost): void {
     this.#users.delete(user);
   }
 
@@ -214,7 +214,7 @@ export class SessionLease {
     this.#arm(nextMs);
   };
 
-  #tell(why: LossReason, isConcerned: (user: LeaseUser) => boolean): void {
+  #tell(why: LossReason, isConcerned: (user: SessionLeaseHost) => boolean): void {
     for (const user of [...this.#users]) {
       if (!isConcerned(user)) continue;
       this.delete(user);
@@ -227,7 +227,7 @@ export class SessionLease {
     return this.#confirmedMs + confirmShare * this.#zk.sessionTimeoutMs;
   }
 
-  #stopMs({ graceMs }: LeaseUser): number {
+  #stopMs({ graceMs }: SessionLeaseHost): number {
     return graceMs === Infinity ? Infinity : this.endMs - graceMs;
   }
 

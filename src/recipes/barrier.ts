@@ -42,7 +42,7 @@ export class Barrier extends Recipe {
    */
   remove(options: WaitOptions = {}): Promise<void> {
     return this.within("barrier", options, async (session) => {
-      await session.insist(() => this.source.delete(this.path)).catch(ifMissing);
+      await session.retryUntilAnswered(() => this.source.delete(this.path)).catch(ifMissing);
     });
   }
 

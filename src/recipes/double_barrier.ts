@@ -71,7 +71,7 @@ export class DoubleBarrier extends Recipe {
     for (;;) {
       const names = await deadline.race(session.freshChildren(this.path));
       if (!names.includes(readyName)) return;
-      const [member] = membersOf(names);
+      const [member] = listMembers(names);
       if (member === undefined) await deadline.race(session.remove(this.#ready));
       else await untilGone(session, deadline, childPath(this.path, member));
     }
@@ -92,8 +92,10 @@ export class DoubleBarrier extends Recipe {
       const { stat } = watched.value;
       if (stat !== null) return isCounted && stat.czxid > node.czxid;
       const names = await deadline.race(isCounted ? session.children(this.path) : node.create());
-      if (!names.includes(readyName) && membersOf(names).length >= this.memberCount) {
-        const created = session.insist(() => this.source.create(this.#ready, null, { acl: this.acl }));
+      if (!names.includes(readyName) && listMembers(names).length >= this.memberCount) {
+        const created = session.retryUntilAnswered(() =>
+          this.source.create(this.#ready, null, { acl: this.acl })
+        );
         await deadline.race(created.catch(ifExists));
       }
       const { type } = await watched.next();
@@ -122,7 +124,7 @@ class MemberRound implements Round {
     using deadline = new Deadline(session.clock, options, "double barrier", this.#path);
     try {
       // Members of the next round may come before all of this round have left. They do not count.
-      const round = membersOf(await deadline.race(session.children(this.#path)));
+      const round = listMembers(await deadline.race(session.children(this.#path)));
       let names = round;
       while (names.length > 0) {
         const isLowest = names[0] === this.#node.name;
@@ -134,7 +136,7 @@ class MemberRound implements Round {
         if (!isLowest) void this.#node.remove();
         const other = isLowest ? names[names.length - 1] : names[0];
         await untilGone(session, deadline, childPath(this.#path, other));
-        names = membersOf(await deadline.race(session.children(this.#path))).filter((name) =>
+        names = listMembers(await deadline.race(session.children(this.#path))).filter((name) =>
           round.includes(name)
         );
       }
@@ -148,6 +150,6 @@ class MemberRound implements Round {
   }
 }
 
-function membersOf(names: readonly string[]): string[] {
+function listMembers(names: readonly string[]): string[] {
   return names.filter((name) => name !== readyName).sort();
 }

@@ -3,13 +3,20 @@ import type { NodeData, WatchListener } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { childPath } from "../protocol/path.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { Deadline, onAbort, restOf, type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
+import {
+  Deadline,
+  onAbort,
+  type SignalOption,
+  trackRemainingWait,
+  type WaitOptions,
+  withDeadline,
+} from "./_deadline.ts";
 import { tell } from "./_events.ts";
-import { lineOf } from "./_line.ts";
+import { parseLine } from "./_line.ts";
 import { readWatched, watchData, type Watched } from "./_next_event.ts";
 import type { RecipeSession } from "./_session.ts";
 import { LockLostError } from "./errors.ts";
-import { type HoldOptions, type Lock, type LockOptions, untilDone } from "./lock.ts";
+import { type HoldOptions, type Lock, type LockOptions, retryUnderLock } from "./lock.ts";
 import { LineLock } from "./mutex.ts";
 import { hasNext, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, type OptionChecks, refuse } from "./_arguments.ts";
@@ -88,7 +95,7 @@ export class Election {
    * @throws {LockTimeoutError} Others were leaders during all of `timeoutMs`.
    */
   async campaign(options: WaitOptions = {}): Promise<Lock> {
-    const rest = restOf(sessionOf(this.#source).clock, options);
+    const rest = trackRemainingWait(sessionOf(this.#source).clock, options);
     const term = await inAnySession(
       this.#source,
       ({ zk }) => new LineLock(zk, this.path, this.#options, this.#role).acquire(rest()),
@@ -119,18 +126,18 @@ export class Election {
   ): Promise<T> {
     refuse("elect", this.path, isFunction(lead, "what run() takes"));
     const { signal } = options;
-    return await untilDone(() => this.campaign({ signal }), lead, signal);
+    return await retryUnderLock(() => this.campaign({ signal }), lead, signal);
   }
 
   /** @returns All candidates, the leader first. @throws {WaitTimeoutError} */
   candidates(options: WaitOptions = {}): Promise<Candidate[]> {
     const list = () =>
       inAnySession(this.#source, async (session) => {
-        const places = lineOf(await session.children(this.path));
+        const places = parseLine(await session.children(this.path));
         const found = await Promise.all(places.map(async ({ name }) => {
           const path = childPath(this.path, name);
           const node = await session.read(path);
-          return node === null ? null : candidateOf(path, node);
+          return node === null ? null : toCandidate(path, node);
         }));
         return found.filter((candidate) => candidate !== null);
       });
@@ -163,20 +170,20 @@ export class Election {
   ): AsyncGenerator<Candidate | null, void, void> {
     using deadline = new Deadline(session.clock, options, "election", this.path);
     for (;;) {
-      const [first] = lineOf(await deadline.race(session.children(this.path)));
+      const [first] = parseLine(await deadline.race(session.children(this.path)));
       // Watching only the leader's znode avoids a wake-up for every candidate.
       const path = first === undefined ? null : childPath(this.path, first.name);
       using watched = path === null
-        ? await this.#watchForSome(session, deadline)
+        ? await this.#watchForFirstCandidate(session, deadline)
         : await watchData(session, deadline, path);
       if (watched === null) continue;
-      yield path === null ? null : candidateOf(path, watched.value as NodeData);
+      yield path === null ? null : toCandidate(path, watched.value as NodeData);
       await watched.next();
     }
   }
 
   /** Sets a watch for the first candidate. @returns Null if there is one already. */
-  async #watchForSome(
+  async #watchForFirstCandidate(
     session: RecipeSession,
     deadline: Deadline,
   ): Promise<Watched<unknown> | null> {
@@ -187,12 +194,12 @@ export class Election {
         ? { stat: null, children: [] }
         : await zk.getChildren(path, { watch });
     const watched = await readWatched(session, deadline, { path, type: "children", read }).catch(ifMissing);
-    if (watched !== null && lineOf(watched.value.children).length === 0) return watched;
+    if (watched !== null && parseLine(watched.value.children).length === 0) return watched;
     watched?.[Symbol.dispose]();
     return null;
   }
 }
 
-function candidateOf(path: string, { data, stat }: NodeData): Candidate {
+function toCandidate(path: string, { data, stat }: NodeData): Candidate {
   return { id: new TextDecoder().decode(data ?? undefined), path, token: stat.czxid };
 }

@@ -86,7 +86,7 @@ export class Group extends Recipe<SessionSource> {
             session.warn(`The group ${this.path} leaves out a member that it cannot read: ${error.message}`);
             return null;
           });
-          return node === null ? null : memberOf(id, node);
+          return node === null ? null : toMember(id, node);
         }));
         return members.filter((member) => member !== null);
       }));
@@ -95,11 +95,11 @@ export class Group extends Recipe<SessionSource> {
   /** Yields the present members, then all members again after each change. */
   follow(options: SignalOption = {}): AsyncGenerator<Member[], void, void> {
     const look = (cache: Cache) =>
-      cache.children().map((id) => memberOf(id, cache.get(childPath(this.path, id))));
+      cache.children().map((id) => toMember(id, cache.get(childPath(this.path, id))));
     return follow(this.source, this.path, look, options.signal);
   }
 }
 
-function memberOf(id: string, node: NodeContent | undefined): Member {
+function toMember(id: string, node: NodeContent | undefined): Member {
   return { id, data: node?.data ?? null, text: node?.text ?? "" };
 }

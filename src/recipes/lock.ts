@@ -161,12 +161,12 @@ export abstract class Lockable {
       throw new SelfDeadlockError("lock", this.path, reason);
     }
     // Only the outer call releases the lock.
-    return viewOf(lock, { release: () => Promise.resolve() });
+    return wrapLock(lock, { release: () => Promise.resolve() });
   }
 }
 
 /** The same lock with another signal, or another way to release it. */
-export function viewOf(lock: Lock, { signal, release }: Partial<Pick<Lock, "signal" | "release">>): Lock {
+export function wrapLock(lock: Lock, { signal, release }: Partial<Pick<Lock, "signal" | "release">>): Lock {
   const end = release ?? (() => lock.release());
   return {
     path: lock.path,
@@ -189,7 +189,7 @@ export function viewOf(lock: Lock, { signal, release }: Partial<Pick<Lock, "sign
  * @param signal Aborts the signal of the lock that `work` gets, too.
  * @throws The error of `work`, if it still had the lock. @throws The reason of `signal`.
  */
-export async function untilDone<T>(
+export async function retryUnderLock<T>(
   take: () => Promise<Lock>,
   work: (lock: Lock) => T | Promise<T>,
   signal: AbortSignal | undefined,
@@ -199,7 +199,7 @@ export async function untilDone<T>(
     const isHeld = () => lock.held && signal?.aborted !== true;
     try {
       const both = signal && AbortSignal.any([lock.signal, signal]);
-      const result = await work(both === undefined ? lock : viewOf(lock, { signal: both }));
+      const result = await work(both === undefined ? lock : wrapLock(lock, { signal: both }));
       if (isHeld()) return result;
     } catch (error) {
       if (isHeld()) throw error;

@@ -1,7 +1,7 @@
 import type { ZkError } from "../client/errors.ts";
 import type { Transaction, ZooKeeper } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { restOf, type WaitOptions } from "./_deadline.ts";
+import { trackRemainingWait, type WaitOptions } from "./_deadline.ts";
 import { GuardedTransaction } from "./_held_lock.ts";
 import type { Claim } from "./_line.ts";
 import { RecipeSession } from "./_session.ts";
@@ -45,7 +45,7 @@ export class MultiLock extends Lockable {
 
   protected override async take(options: WaitOptions, waits: boolean): Promise<Lock | null> {
     const session = RecipeSession.of(this.zk);
-    const rest = restOf(session.clock, options);
+    const rest = trackRemainingWait(session.clock, options);
     const locks: Lock[] = [];
     try {
       for (const mutex of this.#mutexes) {
@@ -54,7 +54,7 @@ export class MultiLock extends Lockable {
         locks.push(lock);
       }
       if (locks.length === this.#mutexes.length) {
-        return new LockSet(this.zk, locks, await session.insist(() => session.lease.confirm()));
+        return new LockSet(this.zk, locks, await session.retryUntilAnswered(() => session.lease.confirm()));
       }
     } catch (error) {
       for (const lock of locks) void lock.release();

@@ -9,7 +9,13 @@ import {
 import type { DataInput, NodeContent } from "../client/types.ts";
 import type { Transaction, ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
-import { type Deadline, restOf, type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
+import {
+  type Deadline,
+  type SignalOption,
+  trackRemainingWait,
+  type WaitOptions,
+  withDeadline,
+} from "./_deadline.ts";
 import { Holding } from "./_held_lock.ts";
 import { watchChildren } from "./_next_event.ts";
 import { commitOnce } from "./_once.ts";
@@ -103,7 +109,7 @@ export class Queue extends Recipe {
   /** Waits for an item. @throws {WaitTimeoutError} None came within `timeoutMs`. */
   async take(options: WaitOptions = {}): Promise<QueueItem> {
     const session = RecipeSession.of(this.source);
-    const rest = restOf(session.clock, options);
+    const rest = trackRemainingWait(session.clock, options);
     // `timeoutMs: 0` takes an item if there is one.
     const firstLook = options.timeoutMs === 0 ? { ...options, timeoutMs: firstLookMs } : options;
     const timeoutError = () =>

@@ -4,7 +4,7 @@ import { nodeName, parentPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { Holding } from "./_held_lock.ts";
 import { labelOf, LockDeadline, writerNumber } from "./_line.ts";
-import { nameOf, OwnNode } from "./_own_node.ts";
+import { formatNodeName, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
 import { NotHeldError } from "./errors.ts";
 import type { Lock, Lockable, LockOptions } from "./lock.ts";
@@ -61,7 +61,7 @@ export class ReadWriteLock {
     const session = RecipeSession.of(this.#zk);
     const { layout = "curator", data, acl } = this.#options;
     // With the writer's number the reader has the writer's place in line, as in Curator.
-    const label = nameOf(labelOf(layout, "read"), session.uuid()) + number;
+    const label = formatNodeName(labelOf(layout, "read"), session.uuid()) + number;
     using deadline = new LockDeadline(session, this.path, options);
     using reader = new OwnNode(session, this.path, { label, data, acl });
     deadline.check();

@@ -236,7 +236,9 @@ export class Service implements AsyncDisposable {
   /** @returns An instance to use now; null if there is none. */
   pick(): ServiceInstance | null {
     const all = this.instances;
-    const healthy = this.#failures.size === 0 ? all : all.filter((one) => !this.#isOut(makeKey(one)));
+    const healthy = this.#failures.size === 0
+      ? all
+      : all.filter((one) => !this.#hasFailedTooOften(makeKey(one)));
     // If all have failed, the fault may be on this side.
     const usable = healthy.length > 0 ? healthy : all;
     if (usable.length === 0) return null;
@@ -264,7 +266,7 @@ export class Service implements AsyncDisposable {
     return this.close();
   }
 
-  #isOut(key: string): boolean {
+  #hasFailedTooOften(key: string): boolean {
     const times = this.#failures.get(key) ?? [];
     return times.length === failuresMax && this.#clock.monotonicMs() - times[failuresMax - 1] < failureMs;
   }

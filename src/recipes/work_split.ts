@@ -7,7 +7,7 @@ import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
 import type { LockLostError } from "./errors.ts";
 import { Group } from "./group.ts";
-import { type Lock, untilDone } from "./lock.ts";
+import { type Lock, retryUnderLock } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
 import { refuse } from "./_arguments.ts";
 import { isFunction, isList } from "../client/arguments.ts";
@@ -99,7 +99,7 @@ export class WorkSplit extends Recipe {
     const path = childPath(childPath(this.path, "items"), encodeURIComponent(item));
     const take = () => new Mutex(this.source, path, { acl: this.acl }).acquire({ signal: stop });
     try {
-      await untilDone(take, (lock) => work(item, lock), stop);
+      await retryUnderLock(take, (lock) => work(item, lock), stop);
     } catch (error) {
       if (!stop.aborted) throw error;
     }

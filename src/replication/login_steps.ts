@@ -54,7 +54,7 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
   }
 
   /** Continues with the result of `work`, at once unless it is a promise. If it throws, the login ends. */
-  protected goOn<T extends object>(work: () => T | Promise<T>, next: (value: T) => void): void {
+  protected continueWith<T extends object>(work: () => T | Promise<T>, next: (value: T) => void): void {
     const fail = (error: unknown) => this.fail(error instanceof Error ? error.message : String(error));
     let value: T | Promise<T>;
     try {
@@ -99,12 +99,12 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
   }
 
   begin(clock: Clock, limitMs: number): void {
-    this.after(
+    this.setDeadline(
       clock,
       limitMs,
       () => this.fail(this.isBusy ? noTicket : `does not answer the login within ${limitMs} ms`),
     );
-    this.goOn(() => this.#mechanism.first(), (token) => this.#send(token));
+    this.continueWith(() => this.#mechanism.first(), (token) => this.#send(token));
   }
 
   #send(token: Uint8Array): void {
@@ -113,7 +113,7 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
 
   protected onPacket({ status, token }: Packet): void {
     if (status === QuorumAuthStatus.error) return this.fail("refused the login, check name and password");
-    this.goOn(() => this.#mechanism.next(token), (step) => {
+    this.continueWith(() => this.#mechanism.next(token), (step) => {
       if (step.kind === "failed") this.fail(step.reason);
       else if (step.kind === "done") this.succeed();
       else this.#send(step.token);
@@ -176,9 +176,9 @@ export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
   begin(): void {
     const { clock, isRequired, limitMs } = this.#rules;
     const giveUp = () => this.fail(`did not log in within ${limitMs} ms`);
-    if (isRequired) return this.after(clock, limitMs, giveUp);
-    this.after(clock, silenceMs, () => {
-      if (this.#hasBegun) this.after(clock, limitMs, giveUp);
+    if (isRequired) return this.setDeadline(clock, limitMs, giveUp);
+    this.setDeadline(clock, silenceMs, () => {
+      if (this.#hasBegun) this.setDeadline(clock, limitMs, giveUp);
       else this.succeed();
     });
   }

@@ -30,7 +30,7 @@ export class MemberNames {
 
   get failed(): FailedLookup[] {
     return this.#hosts().flatMap((host) => {
-      const reason = this.#names.problemOf(host);
+      const reason = this.#names.findProblem(host);
       return reason === undefined ? [] : [{ host, reason, lastAddress: this.#names.lastKnown(host)[0] }];
     });
   }

@@ -1,4 +1,4 @@
-import { diskErrorOf } from "../base/disk.ts";
+import { catchDiskError } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
 import type { ElectionMembership } from "../consensus/election_host.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
@@ -8,11 +8,11 @@ import { txnHeaderBytes, txnTypeOf } from "../protocol/txn.ts";
 import { zxidToHex } from "../protocol/zxid.ts";
 import {
   type EnsembleMember,
+  findMember,
   isWildcard,
+  makeQuorum,
   type Membership,
   membershipText,
-  quorumOf,
-  serverOf,
   serverText,
   votersOf,
   weightOf,
@@ -23,7 +23,7 @@ import type { DiskWork, WorkDone } from "../storage/disk_work.ts";
 import { DynamicConfig } from "../storage/dynamic_config.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
 
-export interface MembershipKeeperParts {
+export interface MembershipKeeperOptions {
   readonly self: ServerId;
   readonly config: EnsembleConfig;
   /** Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
@@ -48,7 +48,7 @@ export class MembershipKeeper {
   readonly isChangeable: boolean;
   /** True if this server's line has a wildcard host. It stays true once the server learns its address. */
   readonly listensOnAllAddresses: boolean;
-  readonly #parts: MembershipKeeperParts;
+  readonly #parts: MembershipKeeperOptions;
   readonly #self: ServerId;
   readonly #logger: Logger;
   readonly #files: DynamicConfig | null;
@@ -67,7 +67,7 @@ export class MembershipKeeper {
    */
   #ownLast: EnsembleMember | undefined;
 
-  constructor(options: MembershipKeeperParts) {
+  constructor(options: MembershipKeeperOptions) {
     const { self, config, zooCfg, logger } = options;
     this.#parts = options;
     this.#self = self;
@@ -75,7 +75,7 @@ export class MembershipKeeper {
     this.isChangeable = config.reconfigEnabled;
     this.#committed = config.membership;
     this.#lastSeen = config.reconfigEnabled ? config.lastSeen ?? config.membership : config.membership;
-    this.#ownLast = this.own ?? serverOf(this.#lastSeen, self);
+    this.#ownLast = this.own ?? findMember(this.#lastSeen, self);
     this.listensOnAllAddresses = hasWildcard(this.#ownLast);
     if (this.isChangeable && this.listensOnAllAddresses) {
       logger.warn("This server lists itself by an address that no other server can connect to", {
@@ -108,13 +108,13 @@ export class MembershipKeeper {
    * of each.
    */
   get quorums(): Quorum[] {
-    const committed = quorumOf(this.#committed);
-    return this.isChanging ? [committed, quorumOf(this.#lastSeen)] : [committed];
+    const committed = makeQuorum(this.#committed);
+    return this.isChanging ? [committed, makeQuorum(this.#lastSeen)] : [committed];
   }
 
   /** This server in the committed membership; undefined if it is not a member. */
   get own(): EnsembleMember | undefined {
-    return serverOf(this.#committed, this.#self);
+    return findMember(this.#committed, this.#self);
   }
 
   /** Like {@link own}. For a non-member: its last entry, or the entry that it started with. */
@@ -124,7 +124,7 @@ export class MembershipKeeper {
 
   /** Finds a server in the committed or the last seen membership. */
   find(server: ServerId): EnsembleMember | undefined {
-    return serverOf(this.#committed, server) ?? serverOf(this.#lastSeen, server) ??
+    return findMember(this.#committed, server) ?? findMember(this.#lastSeen, server) ??
       (server === this.#self ? this.#ownLast : undefined);
   }
 
@@ -134,7 +134,7 @@ export class MembershipKeeper {
     return [...new Set(servers.flatMap(({ addresses }) => addresses.map(({ host }) => host)))];
   }
 
-  forElection(): ElectionMembership {
+  toElectionMembership(): ElectionMembership {
     const committed = this.#committed;
     const self = this.#self;
     return {
@@ -165,8 +165,8 @@ export class MembershipKeeper {
     if (!this.isChangeable || membership.version <= this.#lastSeen.version) return;
     if (isSetByOperator) return void (this.#remembered = membership);
     this.#lastSeen = membership;
-    const error = diskErrorOf(() =>
-      this.#files && this.#parts.writeAtStart(this.#files.proposing(membership))
+    const error = catchDiskError(() =>
+      this.#files && this.#parts.writeAtStart(this.#files.propose(membership))
     );
     this.#isLastSeenKept = error === null;
     this.#logError(error);
@@ -180,13 +180,13 @@ export class MembershipKeeper {
    *   committed. A server that cannot write a proposed one to its files stops serving, and then the tree
    *   contains the txns of its log.
    */
-  shown(isServing: boolean): Membership {
+  visibleMembership(isServing: boolean): Membership {
     return this.#remembered ?? (isServing || this.#isLastSeenKept ? this.#committed : this.#lastSeen);
   }
 
   /** Copies zoo.cfg before a reconfiguration rewrites it. @throws {DiskError} */
   backUp(): void {
-    if (this.#files !== null) this.#parts.writeAtStart(this.#files.backingUp());
+    if (this.#files !== null) this.#parts.writeAtStart(this.#files.backUp());
   }
 
   /** A newer membership was proposed. It counts from now on, and is durable before the next txn. */
@@ -208,7 +208,7 @@ export class MembershipKeeper {
     if (!this.isChanging) return;
     this.#lastSeen = this.#committed;
     this.#isLastSeenKept = true;
-    this.#keepLastSeen(this.#files?.withdrawing());
+    this.#keepLastSeen(this.#files?.withdraw());
   }
 
   /**
@@ -236,7 +236,7 @@ export class MembershipKeeper {
     const newer = remembered !== null && remembered.version > this.#lastSeen.version ? remembered : null;
     if (newer !== null) [this.#lastSeen, this.#isLastSeenKept] = [newer, true];
     if (this.#files === null) return true;
-    const work = committing(this.#files, membership, newer, !this.isChanging);
+    const work = storeCommitted(this.#files, membership, newer, !this.isChanging);
     this.#parts.write(work, false, (error) => {
       if (error !== null && this.#lastSeen === newer) this.#isLastSeenKept = false;
       this.#logError(error);
@@ -253,7 +253,7 @@ export class MembershipKeeper {
   read(text: string, from: ServerId): Membership | null {
     try {
       const membership = parseMembershipText(text);
-      this.#learnOwnAddress(serverOf(membership, this.#self), from);
+      this.#learnOwnAddress(findMember(membership, this.#self), from);
       return membership;
     } catch (error) {
       if (!(error instanceof MembershipTextError)) throw error;
@@ -265,7 +265,7 @@ export class MembershipKeeper {
   /**
    * @returns The membership of a reconfiguration's txn; null for every other txn, and if it cannot be read.
    */
-  proposedBy({ bytes, start, end }: LoggedEntry, from: ServerId): Membership | null {
+  readProposedMembership({ bytes, start, end }: LoggedEntry, from: ServerId): Membership | null {
     if (txnTypeOf(bytes, start) !== OpCode.reconfig) return null;
     const reader = new JuteReader(bytes, start + txnHeaderBytes, end);
     reader.string();
@@ -293,7 +293,7 @@ export class MembershipKeeper {
     if (membership.version === this.#lastSeen.version && this.#isLastSeenKept) return;
     this.#lastSeen = membership;
     this.#isLastSeenKept = true;
-    this.#keepLastSeen(this.#files?.proposing(membership));
+    this.#keepLastSeen(this.#files?.propose(membership));
   }
 
   #keepLastSeen(work: DiskWork | undefined): void {
@@ -314,14 +314,14 @@ export class MembershipKeeper {
 }
 
 /** @param newer A proposed membership that is not on disk yet. A crash must not leave only the older one. */
-function* committing(
+function* storeCommitted(
   files: DynamicConfig,
   membership: Membership,
   newer: Membership | null,
   isLast: boolean,
 ): DiskWork {
-  if (newer !== null) yield* files.proposing(newer);
-  yield* files.committing(membership, isLast);
+  if (newer !== null) yield* files.propose(newer);
+  yield* files.commit(membership, isLast);
 }
 
 function hasWildcard(server: EnsembleMember | undefined): boolean {

@@ -35,7 +35,7 @@ export abstract class Opening implements SocketEvents {
   }
 
   /** Calls `run` once if the opening is not over by then. A later call replaces an earlier one. */
-  protected after(clock: Clock, delayMs: number, run: () => void): void {
+  protected setDeadline(clock: Clock, delayMs: number, run: () => void): void {
     this.#timer?.cancel();
     this.#timer = clock.setTimer(delayMs, run);
   }

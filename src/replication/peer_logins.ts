@@ -28,7 +28,7 @@ import { IncomingLogin, type LoginJudge, OutgoingLogin } from "./login_steps.ts"
 /** Hands a connection over to its owner. */
 type Owner = (socket: Socket) => SocketEvents;
 
-export interface PeerLoginWorld {
+export interface PeerLoginHost {
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
@@ -56,7 +56,7 @@ export interface PeerLoginOptions {
  */
 export class PeerLogins implements Network {
   readonly resolve?: (host: string) => Promise<readonly string[]>;
-  readonly #world: PeerLoginWorld;
+  readonly #world: PeerLoginHost;
   readonly #options: PeerLoginOptions;
   readonly #log: LimitedLog;
   readonly #beginContext: (() => GssContext) | undefined;
@@ -67,7 +67,7 @@ export class PeerLogins implements Network {
   readonly #tolerated = new Set<string>();
 
   /** @throws {GssError} If there is no key for logins by Kerberos. */
-  constructor(world: PeerLoginWorld, options: PeerLoginOptions) {
+  constructor(world: PeerLoginHost, options: PeerLoginOptions) {
     this.#world = world;
     this.#options = options;
     this.#log = new LimitedLog(world.log, world.clock);

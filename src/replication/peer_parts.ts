@@ -9,7 +9,7 @@ import type { ClientHub } from "../serving/client_hub.ts";
 import type { Database } from "../storage/database.ts";
 
 /** The parts of the server that both the leader role and the learner role use. */
-export interface RoleParts {
+export interface RoleOptions {
   readonly host: ClientHub;
   readonly metrics: ServerMetrics;
   readonly logger: Logger;
@@ -17,7 +17,7 @@ export interface RoleParts {
 }
 
 /** The parts that both a leader and a learner need to talk to their peers. */
-export interface PeerParts extends RoleParts {
+export interface PeerOptions extends RoleOptions {
   readonly self: ServerId;
   readonly database: Database;
   readonly clock: Clock;

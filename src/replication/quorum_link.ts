@@ -36,7 +36,7 @@ export interface QuorumLinkHost {
   readonly turn: Pick<EventLoopTurn, "begin" | "onLinkOutput">;
 }
 
-export interface QuorumLinkOwner {
+export interface QuorumLinkEffects {
   onPacket(packet: QuorumPacket): void;
   /** All packets of one read have been handled. */
   onInputEnd?(): void;
@@ -92,7 +92,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   readonly #trace: Trace | undefined;
   readonly #splitter: PacketSplitter;
   readonly #out = new JuteWriter(4096, chunks);
-  #owner: QuorumLinkOwner | null = null;
+  #owner: QuorumLinkEffects | null = null;
   /** Input that arrived before the link had an owner. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
@@ -148,7 +148,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   }
 
   /** Sets the handler of packets. Packets that arrived earlier are handled at once. */
-  setOwner(owner: QuorumLinkOwner): void {
+  setOwner(owner: QuorumLinkEffects): void {
     this.#owner = owner;
     for (const bytes of this.#early.splice(0)) {
       if (!this.#closed) this.#splitter.push(bytes, this);

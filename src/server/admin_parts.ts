@@ -1,5 +1,5 @@
-import type { AdminServiceParts } from "../admin/http/admin_service.ts";
-import type { RestoreAccess } from "../admin/http/restore_command.ts";
+import type { AdminServiceOptions } from "../admin/http/admin_service.ts";
+import type { RestoreCommandHost } from "../admin/http/restore_command.ts";
 import { X509Auth } from "../auth/x509_auth.ts";
 import type { ServerCore } from "./server_core.ts";
 import { shedClients } from "./shed_clients.ts";
@@ -8,7 +8,10 @@ import { shedClients } from "./shed_clients.ts";
  * Gives the HTTP commands access to a server.
  * @param restore Absent if the server cannot replace its data while it runs.
  */
-export function adminPartsOf(core: ServerCore, restore?: RestoreAccess["restore"]): AdminServiceParts {
+export function makeAdminParts(
+  core: ServerCore,
+  restore?: RestoreCommandHost["restore"],
+): AdminServiceOptions {
   const { hub, config: { http, auth }, world, database: { snapshots }, metrics, access } = core;
   const common = {
     nowMs: () => world.clock.monotonicMs(),

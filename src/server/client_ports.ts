@@ -3,7 +3,7 @@ import type { ServerConfig } from "../config/server_config.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import type { ServerWorkers } from "./environment.ts";
 
-export interface ClientPortsParts {
+export interface ClientPortsOptions {
   readonly network: Network;
   readonly tls: ServerConfig["tls"];
   /** Takes a new connection. */
@@ -26,11 +26,11 @@ export class ClientPorts {
   address: string | undefined;
   /** Port number of {@link address}. The system chose it if 0 was asked for. */
   port: number | undefined;
-  readonly #parts: ClientPortsParts;
+  readonly #parts: ClientPortsOptions;
   #ordinary: Listener | null = null;
   #secure: Listener | null = null;
 
-  constructor(parts: ClientPortsParts) {
+  constructor(parts: ClientPortsOptions) {
     this.#parts = parts;
   }
 
@@ -42,9 +42,9 @@ export class ClientPorts {
    * @throws {ListenError} The old port is then still open, unless the new one has the same number.
    */
   async listen(client: ClientAddress | undefined): Promise<void> {
-    await this.#listenSecurely();
-    if (client === undefined) this.#closeOrdinary();
-    else await this.#listenOrdinarily(client);
+    await this.#listenOnSecurePort();
+    if (client === undefined) this.#closeClientPort();
+    else await this.#listenOnClientPort(client);
     const shown = client ?? this.#parts.tls?.port;
     this.address = shown && (shown.host || "0.0.0.0");
     this.port = (this.#ordinary ?? this.#secure)?.port;
@@ -53,17 +53,17 @@ export class ClientPorts {
 
   /** Closes the ports. Connections stay, and {@link listen} opens the ports again. */
   close(): void {
-    this.#closeOrdinary();
+    this.#closeClientPort();
     this.#secure?.close();
     this.#secure = null;
   }
 
-  #closeOrdinary(): void {
+  #closeClientPort(): void {
     this.#ordinary?.close();
     this.#ordinary = null;
   }
 
-  async #listenOrdinarily(client: ClientAddress): Promise<void> {
+  async #listenOnClientPort(client: ClientAddress): Promise<void> {
     const { network, accept, portSharing, tls, workers } = this.#parts;
     const before = this.#ordinary;
     const keepsPort = before?.port === client.port;
@@ -80,7 +80,7 @@ export class ClientPorts {
     if (before !== null && before.port !== this.#ordinary.port) before.close();
   }
 
-  async #listenSecurely(): Promise<void> {
+  async #listenOnSecurePort(): Promise<void> {
     const { network, accept, portSharing, tls, workers } = this.#parts;
     const secure = tls?.port;
     if (secure === undefined || this.#secure !== null) return;

@@ -1,11 +1,11 @@
-import type { AdminServiceParts } from "../admin/http/admin_service.ts";
+import type { AdminServiceOptions } from "../admin/http/admin_service.ts";
 import type { ServerMode } from "../admin/status_view.ts";
 import { randomBelow } from "../base/random.ts";
 import type { EnsembleConfig, ServerConfig } from "../config/server_config.ts";
 import { MemberNames } from "../replication/member_names.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
-import { adminPartsOf } from "./admin_parts.ts";
+import { makeAdminParts } from "./admin_parts.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
 import { Member } from "./member/member.ts";
 import { Mirror } from "./member/mirror.ts";
@@ -26,7 +26,7 @@ export class EnsembleServer implements RunningServer {
   readonly #failed = Promise.withResolvers<Error>();
   readonly serving = this.#serving.promise;
   readonly failed = this.#failed.promise;
-  readonly admin: AdminServiceParts;
+  readonly admin: AdminServiceOptions;
   readonly #core: ServerCore;
   readonly #replica: Replica;
   readonly #names: MemberNames | undefined;
@@ -55,7 +55,7 @@ export class EnsembleServer implements RunningServer {
       onDigestMismatch: () => this.#replica.replaceData(),
       onFatal,
     });
-    this.admin = adminPartsOf(core);
+    this.admin = makeAdminParts(core);
     // A mirror takes a random negative id: no member has one, and two mirrors hardly ever get the same.
     const self = isMirror ? -1 - randomBelow(world.random, mirrorIdsMax) : config.serverId!;
     const parts = { self, core, ensemble, onServing: this.#serving.resolve, onFatal };
@@ -93,7 +93,7 @@ export class EnsembleServer implements RunningServer {
           this.#endStop = null;
           this.#core.stop(resolve);
         };
-        this.#core.database.whenAtRest(end);
+        this.#core.database.whenFilesIdle(end);
       })
     );
   }

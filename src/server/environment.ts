@@ -1,4 +1,4 @@
-import type { AdminServiceParts } from "../admin/http/admin_service.ts";
+import type { AdminServiceOptions } from "../admin/http/admin_service.ts";
 import type { ProcessStatus, ServerMode } from "../admin/status_view.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Disk } from "../base/disk.ts";
@@ -103,7 +103,7 @@ export interface RunningServer {
   readonly address: string | undefined;
   readonly port: number | undefined;
   /** What the HTTP commands use of this server. */
-  readonly admin: AdminServiceParts;
+  readonly admin: AdminServiceOptions;
   /** Resolves when the server serves clients for the first time, with its role. */
   readonly serving: Promise<ServerMode>;
   /** Resolves if the server fails and the process must end. Never rejects. */

@@ -7,8 +7,8 @@ import { BadSnapshotError, RecoveryError } from "../storage/errors.ts";
 import { joinPath, partialName } from "../storage/file_names.ts";
 import { decide, findOldData } from "../storage/recovery/restore.ts";
 import type { DataTree } from "../tree/data_tree.ts";
-import { calling, runAsync } from "../storage/disk_work.ts";
-import { discarding } from "../storage/small_files.ts";
+import { fileCall, runAsync } from "../storage/disk_work.ts";
+import { discardFile } from "../storage/small_files.ts";
 
 /** What a restore needs of the server. */
 export interface OnlineRestore {
@@ -48,16 +48,16 @@ export async function readUploaded(
     if (error instanceof DiskError) throw new RestoreError(`cannot use ${error.path}: ${error.reason}`);
     throw error;
   } finally {
-    await runAsync(disk, discarding(path));
+    await runAsync(disk, discardFile(path));
   }
 }
 
 async function receive(disk: AsyncDisk, path: string, snapshot: AsyncIterable<Uint8Array>): Promise<void> {
-  using file = await runAsync(disk, calling({ op: "open", path, mode: "create" }));
+  using file = await runAsync(disk, fileCall({ op: "open", path, mode: "create" }));
   let position = 0;
   try {
     for await (const bytes of snapshot) {
-      await runAsync(disk, calling({ op: "write", file, chunks: [bytes], position }));
+      await runAsync(disk, fileCall({ op: "write", file, chunks: [bytes], position }));
       position += bytes.length;
     }
   } catch (error) {

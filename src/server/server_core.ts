@@ -17,7 +17,7 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import { FsyncTimer } from "../storage/fsync_timer.ts";
 import { DataTree } from "../tree/data_tree.ts";
 import { WatchManager } from "../watch/watch_manager.ts";
-import { Database, type DatabaseParts, type DatabaseUser, type Recovered } from "../storage/database.ts";
+import { Database, type DatabaseEffects, type DatabaseOptions, type Recovered } from "../storage/database.ts";
 import { authProviders } from "./auth_providers.ts";
 import { ClientPorts } from "./client_ports.ts";
 import { PauseDetector } from "./periodic/pause_detector.ts";
@@ -44,9 +44,9 @@ export interface ServerCoreOptions {
   /** Given if other processes of this server listen on the same ports. */
   readonly portSharing?: PortSharing;
   /** Creates the database. Default: a {@link Database} on the environment's disk. */
-  makeDatabase?(parts: DatabaseParts, user: DatabaseUser): Database;
+  makeDatabase?(parts: DatabaseOptions, user: DatabaseEffects): Database;
   /** The object that is told which txns are durable. Default: the hub. */
-  readonly databaseUser?: DatabaseUser;
+  readonly databaseUser?: DatabaseEffects;
   /** Absent for a standalone server. */
   ensembleStatus?(): EnsembleStatus;
   /** The tree's digest differs from that of a txn. Called after each check that finds a new difference. */

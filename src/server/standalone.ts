@@ -1,5 +1,5 @@
 import { RestoreError } from "../admin/http/restore_command.ts";
-import type { AdminServiceParts } from "../admin/http/admin_service.ts";
+import type { AdminServiceOptions } from "../admin/http/admin_service.ts";
 import { DiskError } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { ServerMode } from "../admin/status_view.ts";
@@ -9,12 +9,12 @@ import { Majority } from "../quorum/majority.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
 import { runAsync } from "../storage/disk_work.ts";
-import { orphansOf } from "../storage/recovery/recovery.ts";
+import { findOrphanedSessions } from "../storage/recovery/recovery.ts";
 import { movedName } from "../storage/recovery/moved_files.ts";
-import { findOldData, type NewData, replacingData } from "../storage/recovery/restore.ts";
+import { findOldData, type NewData, replaceDataInSteps } from "../storage/recovery/restore.ts";
 import { CommitTracker } from "../consensus/commit_tracker.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
-import { adminPartsOf } from "./admin_parts.ts";
+import { makeAdminParts } from "./admin_parts.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
 import { readUploaded } from "./restore_online.ts";
 import { ServerCore } from "./server_core.ts";
@@ -48,9 +48,9 @@ export class StandaloneServer implements RunningServer {
     return this.#failed.promise;
   }
 
-  get admin(): AdminServiceParts {
+  get admin(): AdminServiceOptions {
     const canRestore = this.#world.workers === undefined;
-    return adminPartsOf(this.#core, canRestore ? (snapshot) => this.#restore(snapshot) : undefined);
+    return makeAdminParts(this.#core, canRestore ? (snapshot) => this.#restore(snapshot) : undefined);
   }
 
   get address(): string | undefined {
@@ -111,7 +111,7 @@ export class StandaloneServer implements RunningServer {
     );
     world.trace?.({ kind: "state", state: "LEADING" });
     world.trace?.({ kind: "established", epoch: epochOf(recovered.lastZxid) });
-    hub.clients.closeOrphans(orphansOf(tree));
+    hub.clients.closeOrphans(findOrphanedSessions(tree));
     core.startPeriodicTasks(recovered);
     return core;
   }
@@ -146,7 +146,7 @@ export class StandaloneServer implements RunningServer {
     const { port } = this;
     await this.#core.abandon();
     try {
-      await runAsync(disk, replacingData({ ...data, old: findOldData(disk, data.dirs) }));
+      await runAsync(disk, replaceDataInSteps({ ...data, old: findOldData(disk, data.dirs) }));
       logger.warn("All data was replaced by a snapshot; the old files were moved to a directory beside it", {
         zxid: `0x${zxidToHex(data.tree.lastProcessedZxid)}`,
         znodes: data.tree.store.size,

@@ -17,7 +17,7 @@ import type { Sickness } from "./periodic/sickness.ts";
 import type { TreeSize } from "./tree_size.ts";
 import type { ServingEnvironment } from "./environment.ts";
 
-export interface StatusParts {
+export interface StatusOptions {
   readonly config: ServerConfig;
   readonly world: ServingEnvironment;
   readonly dirs: DataDirs;
@@ -36,7 +36,7 @@ const connectionExpiryStepMs = 10_000;
 const dayMs = 86_400_000;
 
 /** @param ensemble Undefined for a standalone server. */
-export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefined): StatusView {
+export function readStatus(parts: StatusOptions, ensemble: EnsembleStatus | undefined): StatusView {
   const { config, world, dirs, hub, database } = parts;
   const { clock } = world;
   const { tree, watches, metrics, clients } = hub;
@@ -76,13 +76,13 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     localSessionCount: clients.local.size,
     connectionCount: hub.connections.size,
     *connections() {
-      for (const connection of hub.connections.all()) yield statusOf(connection);
+      for (const connection of hub.connections.all()) yield readConnectionStatus(connection);
     },
     connectionExpirySets: () => connectionExpirySets(parts),
     globalSessions: () => tree.sessions,
-    sessionExpirySets: () => byWallTime(clients.global.sets(), clock),
+    sessionExpirySets: () => sortByWallTime(clients.global.sets(), clock),
     localSessionExpirySets: () =>
-      clients.opensLocal || hub.isReadOnly ? byWallTime(clients.local.sets(), clock) : undefined,
+      clients.opensLocal || hub.isReadOnly ? sortByWallTime(clients.local.sets(), clock) : undefined,
     *ephemeralsBySession() {
       for (const session of tree.ephemerals.sessions()) yield [session, tree.ephemerals.of(session)];
     },
@@ -97,7 +97,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     *watchesByPath(kind) {
       for (const [path, watchers] of watches.byPath(kind)) yield [path, Array.from(watchers, sessionOf)];
     },
-    quotas: () => quotasOf(hub),
+    quotas: () => readQuotas(hub),
     digestHistory: () => tree.digestAudit.history,
     snapshotDirBytes: () => database.survey.snapshotDirBytes,
     logDirBytes: () => database.survey.logDirBytes,
@@ -128,22 +128,24 @@ function readLimits(hub: ClientHub, config: ServerConfig): LimitUse[] {
   });
 }
 
-function connectionExpirySets({ hub, config, world }: StatusParts): ExpirySet<ConnectionStatus>[] {
+function connectionExpirySets({ hub, config, world }: StatusOptions): ExpirySet<ConnectionStatus>[] {
   const sets = Map.groupBy(hub.connections.all(), ({ openedMs, stats, session }) => {
     const heardMs = Math.max(openedMs, stats.lastResponseAtMs);
     const dueMs = heardMs + (session?.timeoutMs ?? config.limits.sessionlessConnectionMs);
     return (Math.floor(dueMs / connectionExpiryStepMs) + 1) * connectionExpiryStepMs;
   });
-  return byWallTime(sets, world.clock).map(([atMs, connections]) => [atMs, connections.map(statusOf)]);
+  return sortByWallTime(sets, world.clock).map((
+    [atMs, connections],
+  ) => [atMs, connections.map(readConnectionStatus)]);
 }
 
 /** Sorts sets by their monotonic time, and turns that into wall time. */
-function byWallTime<T>(sets: Iterable<ExpirySet<T>>, clock: Clock): ExpirySet<T>[] {
+function sortByWallTime<T>(sets: Iterable<ExpirySet<T>>, clock: Clock): ExpirySet<T>[] {
   const offsetMs = clock.wallMs() - clock.monotonicMs();
   return [...sets].sort(([one], [other]) => one - other).map(([ms, set]) => [ms + offsetMs, set]);
 }
 
-function quotasOf({ tree }: ClientHub): QuotaStatus[] {
+function readQuotas({ tree }: ClientHub): QuotaStatus[] {
   return Array.from(tree.quotas.list(), ({ path, limits, usage }) => ({
     namespace: path.split("/")[1],
     countLimit: Number(limits.count),
@@ -153,7 +155,7 @@ function quotasOf({ tree }: ClientHub): QuotaStatus[] {
   }));
 }
 
-function statusOf(connection: Connection): ConnectionStatus {
+function readConnectionStatus(connection: Connection): ConnectionStatus {
   const { stats, socket } = connection;
   return {
     remoteAddress: socket.remoteAddress,

@@ -45,7 +45,7 @@ export class TreeSize implements PeriodicTask {
       bytes: this.#tree.bytes,
       bytesMax: this.bytesMax === Infinity ? 0 : this.bytesMax,
       refusedWrites: this.#refusedWrites,
-      largestSubtree: this.#isNearLimit ? this.#largestNow() : undefined,
+      largestSubtree: this.#isNearLimit ? this.#findLargest() : undefined,
     };
   }
 
@@ -93,13 +93,13 @@ export class TreeSize implements PeriodicTask {
   }
 
   /** If the task has no result yet, searches at once, provided that one step covers the tree. */
-  #largestNow(): Subtree | undefined {
+  #findLargest(): Subtree | undefined {
     const { store } = this.#tree;
     return this.#largest ??= store.refsEnd <= stepZnodes ? new SubtreeSearch(store).step() : undefined;
   }
 
   #fields(): LogFields {
-    const largest = this.#largestNow();
+    const largest = this.#findLargest();
     return {
       treeBytes: this.#tree.bytes,
       maxTreeBytes: this.bytesMax,

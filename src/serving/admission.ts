@@ -8,7 +8,7 @@ import { sessionIdToHex } from "../protocol/session_id.ts";
 import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 import type { Connection } from "./connection.ts";
 import { foreignProtocol } from "./foreign_protocol.ts";
-import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_parts.ts";
 import type { ConnectionTable } from "./connection_table.ts";
 import { isLoopback } from "../base/host.ts";
 
@@ -30,7 +30,7 @@ const stalledTexts: Readonly<Record<ClosingUse, string>> = {
 /** Refuses connections and requests that are over a limit or malformed, and logs why. */
 export class Admission {
   isStopping = false;
-  readonly #parts: ClientHubParts;
+  readonly #parts: ClientHubOptions;
   readonly #connections: ConnectionTable;
   readonly #memory: ClientMemory;
   /** A rate-limited log, for warnings that clients can cause at will. */
@@ -42,7 +42,7 @@ export class Admission {
   /** Larger requests count as large (`largeRequestThreshold`). */
   readonly #largeFrom: number;
 
-  constructor(parts: ClientHubParts, connections: ConnectionTable, memory: ClientMemory) {
+  constructor(parts: ClientHubOptions, connections: ConnectionTable, memory: ClientMemory) {
     this.#parts = parts;
     this.#connections = connections;
     this.#memory = memory;

@@ -44,14 +44,14 @@ const znodeTypes: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** @returns True if a request succeeded. A failed multi has no error in its header, only in its results. */
-export function wasDone(code: number, error: number, reply: Uint8Array): boolean {
+export function hasSucceeded(code: number, error: number, reply: Uint8Array): boolean {
   if (error !== ErrorCode.ok || code !== OpCode.multi) return error === ErrorCode.ok;
   return new JuteReader(reply).int() !== OpCode.error;
 }
 
 /**
  * @param body The request after its header.
- * @param isDone See {@link wasDone}.
+ * @param isDone See {@link hasSucceeded}.
  * @param reply The reply after its header. It has the real path of a sequential znode.
  * @returns The changes that the request asked for; none for a request that changes no znode, such as
  *   closeSession.

@@ -1,7 +1,7 @@
 import type { Access } from "../auth/access.ts";
 import type { Logger } from "../base/log.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
-import { auditedChanges, wasDone } from "./audit.ts";
+import { auditedChanges, hasSucceeded } from "./audit.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { Connection } from "./connection.ts";
 
@@ -22,7 +22,7 @@ export class AuditLog {
     const users = request.authIds.map(({ scheme, id }) =>
       this.#access.provider(scheme ?? "")?.userOf(id ?? "") ?? scheme
     );
-    const isDone = wasDone(request.code, error, reply);
+    const isDone = hasSucceeded(request.code, error, reply);
     for (const change of auditedChanges(request.code, request.keptBody, isDone, reply)) {
       const who = {
         session: sessionIdToHex(client.sessionId),

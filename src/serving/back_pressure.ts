@@ -39,7 +39,7 @@ import { assert } from "../base/assert.ts";
 import { limits } from "../base/limits.ts";
 import type { FrameSplitter } from "../jute/frame.ts";
 import { int32At } from "../jute/int_at.ts";
-import { opOf } from "../pipeline/op_table.ts";
+import { findOp } from "../pipeline/op_table.ts";
 import type { ClientHub } from "./client_hub.ts";
 import { type ClientMemory, type MemoryQueue, memoryQueues } from "./client_memory.ts";
 import type { Connection } from "./connection.ts";
@@ -177,7 +177,7 @@ export class BackPressure {
 
   /** @returns False if the request `bytes[start, end)` has to wait. It is asked again after the wait. */
   admits(bytes: Uint8Array, start: number, end: number): boolean {
-    const kind = opOf(int32At(bytes, start + 4))?.kind;
+    const kind = findOp(int32At(bytes, start + 4))?.kind;
     let reason: WaitReason | null = null;
     if (kind === "read") reason = this.#reasonForRead(bytes, start, end);
     else if (kind === "write") {
@@ -398,5 +398,5 @@ export class BackPressure {
 
 /** May be wrong for a chunk that begins within a frame. */
 function beginsWithSmallRead(chunk: Uint8Array): boolean {
-  return int32At(chunk, 0) <= smallInputBytesMax && opOf(int32At(chunk, 8))?.kind !== "write";
+  return int32At(chunk, 0) <= smallInputBytesMax && findOp(int32At(chunk, 8))?.kind !== "write";
 }

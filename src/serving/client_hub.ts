@@ -13,7 +13,7 @@ import { createsTtl } from "../pipeline/ttl_creation.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
-import type { DatabaseUser } from "../storage/database.ts";
+import type { DatabaseEffects } from "../storage/database.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { WatchLimit } from "../watch/watch_limit.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
@@ -21,7 +21,7 @@ import { Admission } from "./admission.ts";
 import { Alarm } from "./alarm.ts";
 import { AuditLog } from "./audit_log.ts";
 import { WaitQueues } from "./back_pressure.ts";
-import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_parts.ts";
 import { ClientMemory } from "./client_memory.ts";
 import type { ClientRequest } from "./client_request.ts";
 import { ClientSessions, needsGlobalSession } from "./client_sessions.ts";
@@ -59,7 +59,7 @@ const sweepPauseMs = 2;
  * may get replies, {@link held} keeps clients through an election, {@link words} answers four-letter words.
  * docs/internals/request-path.md draws the way of a request.
  */
-export class ClientHub implements DatabaseUser {
+export class ClientHub implements DatabaseEffects {
   readonly tree: DataTree;
   readonly watches: WatchManager;
   readonly access: Access;
@@ -97,13 +97,13 @@ export class ClientHub implements DatabaseUser {
    * Called when a client is refused because the server has no role. Gets the newest zxid that it has seen.
    */
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
-  readonly #parts: ClientHubParts;
+  readonly #parts: ClientHubOptions;
   readonly #watchSweep: Alarm;
   readonly #pendingHandshakes: PendingHandshakes;
   #role: Role | null = null;
   #servesClients = true;
 
-  constructor(parts: ClientHubParts) {
+  constructor(parts: ClientHubOptions) {
     this.#parts = parts;
     this.tree = parts.tree;
     this.watches = parts.watches;

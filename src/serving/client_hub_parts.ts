@@ -11,7 +11,7 @@ import type { DataTree } from "../tree/data_tree.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
 
 /** The dependencies of a `ClientHub` and its helpers. */
-export interface ClientHubParts {
+export interface ClientHubOptions {
   readonly config: ServerConfig;
   readonly budget: MemoryBudget;
   readonly clock: Clock;

@@ -169,7 +169,7 @@ export class ClientMemory {
   }
 
   #enforce(use: ClosingUse): void {
-    while (this[use] > this.#closingBytesOf(use)) {
+    while (this[use] > this.#computeClosingThreshold(use)) {
       let largest: Connection | undefined;
       let largestBytes = 0;
       for (const holder of this.#host.connections.all()) {
@@ -185,7 +185,7 @@ export class ClientMemory {
    * @returns The bytes above which connections are closed. No connection is closed for bytes that were
    * admitted: a long reply, or bytes from before the bound was lowered.
    */
-  #closingBytesOf(use: ClosingUse): number {
+  #computeClosingThreshold(use: ClosingUse): number {
     const { clientUses, replyBytesMax } = this.#host.budget;
     const bound = Math.max(
       this.bytesMaxOf(use),

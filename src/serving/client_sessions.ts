@@ -7,7 +7,7 @@ import { OpCode } from "../protocol/op_code.ts";
 import { type SessionId, sessionIdToHex, sessionPassword } from "../protocol/session_id.ts";
 import { type Session, SessionTracker } from "../session/session_tracker.ts";
 import { Alarm } from "./alarm.ts";
-import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_parts.ts";
 import { ownSync } from "./client_request.ts";
 import { Connection } from "./connection.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
@@ -43,11 +43,11 @@ export class ClientSessions {
   readonly opensLocal: boolean;
   /** Set by the hub; null while no clients are served. */
   role: Role | null = null;
-  readonly #parts: ClientHubParts;
+  readonly #parts: ClientHubOptions;
   readonly #turn: EventLoopTurn;
   readonly #expireMore: Alarm;
 
-  constructor(parts: ClientHubParts, turn: EventLoopTurn) {
+  constructor(parts: ClientHubOptions, turn: EventLoopTurn) {
     this.#parts = parts;
     this.#turn = turn;
     this.global = new SessionTracker(parts.config.tickMs);
@@ -146,7 +146,7 @@ export class ClientSessions {
     const { id, timeoutMs } = connection.session!;
     // The createSession of an upgrade may still come. Otherwise the history has no such session.
     if (!this.#parts.tree.sessions.has(id) && !this.opensLocal) return connection.close();
-    this.#give(connection, this.global.add(id, timeoutMs, this.#turn.nowMs));
+    this.#assignSession(connection, this.global.add(id, timeoutMs, this.#turn.nowMs));
   }
 
   /**
@@ -157,10 +157,10 @@ export class ClientSessions {
     const { id, timeoutMs, isLocal } = connection.session!;
     if (isLocal || !this.opensLocal || this.#parts.tree.sessions.has(id)) return;
     this.global.remove(id);
-    this.#give(connection, this.local.add(id, timeoutMs, this.#turn.nowMs)).isLocal = true;
+    this.#assignSession(connection, this.local.add(id, timeoutMs, this.#turn.nowMs)).isLocal = true;
   }
 
-  #give(connection: Connection, session: Session): Session {
+  #assignSession(connection: Connection, session: Session): Session {
     session.owner = connection;
     return connection.session = session;
   }
@@ -232,7 +232,7 @@ export class ClientSessions {
    */
   hasEnded(id: SessionId): boolean {
     const { sessionIds, tree } = this.#parts;
-    return sessionIds.gaveOut(id) && !tree.sessions.has(id) && this.global.get(id) === undefined;
+    return sessionIds.hasIssued(id) && !tree.sessions.has(id) && this.global.get(id) === undefined;
   }
 
   /** Ends expired global sessions, as the leader decides: up to 500 now, and the rest a few ms later. */

@@ -13,8 +13,8 @@ import { type AuthId, Perms } from "../protocol/acl.ts";
 import {
   type ConnectRequest,
   decodeConnectRequest,
+  findUnsupportedFraming,
   invalidSessionResponse,
-  otherFramesSetting,
 } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { noSession, type SessionId, sessionPassword } from "../protocol/session_id.ts";
@@ -97,7 +97,7 @@ export class Connection
     this.openedMs = host.turn.nowMs;
     this.memory = new ConnectionMemory(host.memory);
     this.stats = new ConnectionStats(host.turn.wallMs);
-    this.authIds = this.access.firstIds(socket.remoteAddress, socket.certificate);
+    this.authIds = this.access.makeInitialIds(socket.remoteAddress, socket.certificate);
     this.#splitter = new FrameSplitter(host.frameBytesMax, host.chunkIntake);
     this.#output = new ConnectionOutput(this, host, this.stats, this.#slice);
     this.requests = new ConnectionRequests(this, host, this.#output);
@@ -302,7 +302,7 @@ export class Connection
   // Opening the session.
 
   #onConnectFrame(): void {
-    const setting = otherFramesSetting(this.host.frameReader);
+    const setting = findUnsupportedFraming(this.host.frameReader);
     if (setting !== undefined) {
       // ClickHouse names the version of this reply in its log, and tries without compression next.
       this.host.admission.onOtherFrames(this, setting);
@@ -408,7 +408,7 @@ export class Connection
   }
 
   #sendEvent(type: EventType, path: string, zxid: Zxid): void {
-    this.#output.watchEvent(this.host.eventFrames.of(type, path, zxid));
+    this.#output.watchEvent(this.host.eventFrames.getFrame(type, path, zxid));
     const bytes = this.#output.length + this.memory.unsent;
     if (bytes > limits.outboundBytesMax) {
       this.host.admission.onOutOfMemory(this, "replies", bytes, limits.outboundBytesMax);

@@ -6,7 +6,7 @@ import { JuteError, JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import { isReserved } from "../pipeline/keeper_znodes.ts";
 import type { ReadOp, WriteOp } from "../pipeline/op.ts";
-import { opOf } from "../pipeline/op_table.ts";
+import { findOp } from "../pipeline/op_table.ts";
 import { refusedMulti } from "../pipeline/ops/multi.ts";
 import { multiRead } from "../pipeline/ops/multi_read.ts";
 import { estimateReplyBytes } from "../pipeline/reply_size.ts";
@@ -129,14 +129,14 @@ export class ConnectionRequests {
     this.#requestBytes = end - start;
     const xid = reader.int();
     const code = reader.int();
-    const op = opOf(code);
+    const op = findOp(code);
     const host = this.#host;
     const connection = this.#connection;
     if (code !== OpCode.auth && code !== OpCode.sasl && !host.admission.mayServe(connection.authIds)) {
       return this.#answer(xid, code, ErrorCode.sessionClosedRequireSaslAuth);
     }
     if (op === undefined) return this.#onOwnRequest(xid, code);
-    if (this.#isNew) this.#onFirst(code);
+    if (this.#isNew) this.#onFirstRequest(code);
     // A local session ends without a txn.
     if (code === OpCode.closeSession && connection.session!.isLocal) {
       return this.#answer(xid, code, ErrorCode.ok);
@@ -154,7 +154,7 @@ export class ConnectionRequests {
   }
 
   #onLaterRead(op: ReadOp, xid: number, body: Uint8Array): void {
-    const request = this.#requestOf(op, xid, body);
+    const request = this.#makeRequest(op, xid, body);
     request.replyBytes = this.#replyBytes;
     this.#wait(request);
   }
@@ -207,7 +207,7 @@ export class ConnectionRequests {
   }
 
   #onLongRead(xid: number, body: Uint8Array): void {
-    const request = this.#requestOf(multiRead, xid, null);
+    const request = this.#makeRequest(multiRead, xid, null);
     request.isAwaited = true;
     this.#long = { request, read: new LongRead(body, this.#host.memory) };
     this.#wait(request);
@@ -231,7 +231,7 @@ export class ConnectionRequests {
     this.#stopWaiting(request);
     if (error === ErrorCode.sessionMoved) return connection.end();
     const at = this.#out.beginReply(request.xid, zxid, error);
-    if (error === ErrorCode.ok) this.#out.writer.rawOf(body);
+    if (error === ErrorCode.ok) this.#out.writer.rawFromWriter(body);
     const latencyMs = this.#out.endReply(at, request.code, request.xid, zxid, request.receivedMs);
     this.#host.metrics.updateLatency.record(latencyMs);
     if (request.code === OpCode.closeSession && error === ErrorCode.ok) return connection.endWithSession();
@@ -293,7 +293,7 @@ export class ConnectionRequests {
   }
 
   /** Detects ClickHouse: its first request on each connection asks what the server can do. */
-  #onFirst(code: number): void {
+  #onFirstRequest(code: number): void {
     this.#isNew = false;
     const { bytes, dataView, position, remaining } = this.#reader;
     if (code !== OpCode.getData || remaining < 4) return;
@@ -304,13 +304,13 @@ export class ConnectionRequests {
     });
   }
 
-  #requestOf(op: ReadOp | WriteOp, xid: number, body: Uint8Array | null): ClientRequest {
+  #makeRequest(op: ReadOp | WriteOp, xid: number, body: Uint8Array | null): ClientRequest {
     const { authIds } = this.#connection;
     return new ClientRequest(xid, op.code, op, body, authIds, this.#host.turn.nowMs, ErrorCode.ok);
   }
 
   #onWrite(op: WriteOp, xid: number): void {
-    const request = this.#requestOf(op, xid, null);
+    const request = this.#makeRequest(op, xid, null);
     this.#host.writeBodies?.keep(request, this.#reader);
     const error = this.#submit(op, request, this.#reader);
     if (error === ErrorCode.ok) this.#wait(request);
@@ -335,7 +335,7 @@ export class ConnectionRequests {
 
   /** Asks the leader for its last commit. This and all later requests wait for that. */
   #onSync(op: ReadOp, xid: number, body: Uint8Array): void {
-    const request = this.#requestOf(op, xid, body);
+    const request = this.#makeRequest(op, xid, body);
     request.isAwaited = true;
     this.#wait(request);
     this.#host.submitSync(this.#connection, request);

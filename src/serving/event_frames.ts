@@ -8,7 +8,7 @@ export class EventFrames {
   #last = { type: -1, path: "", zxid: 0, frame: new Uint8Array(0) as Uint8Array };
 
   /** @returns The frame, which nobody may change. */
-  of(type: EventType, path: string, zxid: Zxid): Uint8Array {
+  getFrame(type: EventType, path: string, zxid: Zxid): Uint8Array {
     const last = this.#last;
     if (last.zxid === zxid && last.type === type && last.path === path) return last.frame;
     this.#out.reset();

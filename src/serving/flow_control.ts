@@ -1,6 +1,6 @@
 import { limits } from "../base/limits.ts";
 import { BulkWrites } from "./bulk_writes.ts";
-import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_parts.ts";
 
 /** Longest time for which one client is served before the next has its turn, ms. */
 const sliceMs = 10;
@@ -16,7 +16,7 @@ const sliceMs = 10;
  */
 export class FlowControl {
   readonly bulk: BulkWrites;
-  readonly #parts: ClientHubParts;
+  readonly #parts: ClientHubOptions;
   /** Requests without a reply in the whole server (`globalOutstandingLimit`). */
   readonly #pendingMax: number;
   #pendingCount = 0;
@@ -25,7 +25,7 @@ export class FlowControl {
   /** Pending requests that each connection may have while those that waited are resumed. */
   #share = Infinity;
 
-  constructor(parts: ClientHubParts) {
+  constructor(parts: ClientHubOptions) {
     this.#parts = parts;
     this.bulk = new BulkWrites(parts.budget.writeWindowBytesMax);
     this.#pendingMax = parts.config.limits.outstandingRequestsMax;

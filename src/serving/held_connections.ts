@@ -25,7 +25,7 @@ import { ownSync } from "./client_request.ts";
 import type { ClientSessions } from "./client_sessions.ts";
 import type { Connection } from "./connection.ts";
 import type { Role } from "./role.ts";
-import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_parts.ts";
 
 /**
  * A client is held for this part of its session timeout, counted from when the leader was last heard. Then it
@@ -37,7 +37,7 @@ const timeoutPart = 0.3;
 export type HoldOrReason = { readonly heardMs: number } | { readonly reason: string };
 
 export class HeldConnections {
-  readonly #parts: ClientHubParts;
+  readonly #parts: ClientHubOptions;
   readonly #clients: ClientSessions;
   /** Each held connection, and when it is closed, monotonic ms. */
   readonly #held = new Map<Connection, number>();
@@ -48,7 +48,7 @@ export class HeldConnections {
   #sinceMs = 0;
   #timer: Timer | null = null;
 
-  constructor(parts: ClientHubParts, clients: ClientSessions) {
+  constructor(parts: ClientHubOptions, clients: ClientSessions) {
     this.#parts = parts;
     this.#clients = clients;
   }
@@ -101,7 +101,7 @@ export class HeldConnections {
 
   /** Sends the buffered output, and submits the unanswered writes again (step 4 above). */
   #release(): void {
-    const connections = this.#stillOpen(this.#takeAll(), true);
+    const connections = this.#endHolds(this.#takeAll(), true);
     let writesSentAgain = 0;
     for (const connection of connections) {
       assert(connection.isHeld, "a connection stays held until it is released or closed");
@@ -115,7 +115,7 @@ export class HeldConnections {
     });
   }
 
-  #stillOpen(connections: readonly Connection[], isKept: boolean): Connection[] {
+  #endHolds(connections: readonly Connection[], isKept: boolean): Connection[] {
     for (const { sessionId } of connections) {
       this.#parts.trace?.({ kind: "holdEnd", session: sessionId, isKept });
     }
@@ -147,7 +147,7 @@ export class HeldConnections {
   }
 
   #close(connections: readonly Connection[], reason: string): void {
-    this.#disconnect(this.#stillOpen(connections, false), reason);
+    this.#disconnect(this.#endHolds(connections, false), reason);
   }
 
   #disconnect(open: readonly Connection[], reason: string): void {

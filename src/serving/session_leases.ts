@@ -38,7 +38,7 @@ import type { Timer } from "../base/clock.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { ClientHub } from "./client_hub.ts";
-import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_parts.ts";
 import type { Connection } from "./connection.ts";
 
 /** What {@link SessionLeases} uses of a role. */
@@ -75,7 +75,7 @@ function leaseEnd({ timeoutMs }: Session, sinceMs: number): number {
 }
 
 export class SessionLeases {
-  readonly #parts: ClientHubParts;
+  readonly #parts: ClientHubOptions;
   readonly #host: ClientHub;
   /** Connections with output and without a lease. */
   readonly #waiting = new Set<Connection>();
@@ -92,7 +92,7 @@ export class SessionLeases {
   /** Regular renewals in a row that found connections waiting. */
   #lateRenewals = 0;
 
-  constructor(parts: ClientHubParts, host: ClientHub) {
+  constructor(parts: ClientHubOptions, host: ClientHub) {
     this.#parts = parts;
     this.#host = host;
   }

@@ -46,7 +46,7 @@ export class SessionIds {
   }
 
   /** @returns True if {@link next} returned this id. */
-  gaveOut(id: SessionId): boolean {
+  hasIssued(id: SessionId): boolean {
     const offset = (id - this.#first) & countMask;
     return ((id ^ this.#first) & ~countMask) === 0n && offset < this.#offset && offset % this.#step === 0n;
   }

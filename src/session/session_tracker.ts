@@ -50,7 +50,7 @@ export class Session {
 }
 
 /** @returns The ids of those sessions whose closeSession txn is proposed. */
-export function endingAmong(sessions: readonly Session[]): Set<SessionId> {
+export function listClosingIds(sessions: readonly Session[]): Set<SessionId> {
   return new Set(sessions.filter(({ closing }) => closing).map(({ id }) => id));
 }
 

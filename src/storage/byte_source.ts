@@ -30,7 +30,7 @@ export class FileSource implements ByteSource {
 }
 
 /** @returns The bytes of all blocks. A block is made when its first byte is read. */
-export function joined(blocks: Iterator<Uint8Array, void>): ByteSource {
+export function joinBlocks(blocks: Iterator<Uint8Array, void>): ByteSource {
   let rest: Uint8Array | void = new Uint8Array(0);
   return {
     read(target, start, end) {

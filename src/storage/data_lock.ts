@@ -1,8 +1,8 @@
-import { type Disk, diskErrorOf, isDiskFull } from "../base/disk.ts";
+import { catchDiskError, type Disk, isDiskFull } from "../base/disk.ts";
 import { type Logger, silentLogger } from "../base/log.ts";
 import { DataDirectoryError } from "./errors.ts";
 import { joinPath } from "./file_names.ts";
-import { overwriting, readText } from "./small_files.ts";
+import { overwriteFile, readText } from "./small_files.ts";
 import { runNow } from "./disk_work.ts";
 
 /** The process that locks a data directory, and how it recognises others. */
@@ -101,7 +101,7 @@ export function lockDataDir(
   return {
     release() {
       // If the removal fails, the next server finds that the lock's process has ended.
-      diskErrorOf(() => readText(disk, path) === text && disk.remove(path));
+      catchDiskError(() => readText(disk, path) === text && disk.remove(path));
       lock?.release();
     },
   };
@@ -128,9 +128,9 @@ export function lockDataDirs(
 
 /** The old file is removed first: it may belong to another user. */
 function writeText(disk: Disk, path: string, text: string): void {
-  const error = diskErrorOf(() => {
+  const error = catchDiskError(() => {
     if (disk.exists(path)) disk.remove(path);
-    runNow(disk, overwriting(path, text));
+    runNow(disk, overwriteFile(path, text));
   });
   if (error !== null && !isDiskFull(error)) throw error;
 }

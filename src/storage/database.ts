@@ -11,16 +11,16 @@ import type { DataTree } from "../tree/data_tree.ts";
 import { DiskQueue, type DiskWork, runLater, runNow, type WorkDone } from "./disk_work.ts";
 import { EpochRecord } from "./recovery/epoch_record.ts";
 import { HistoryRecord } from "./recovery/history_record.ts";
-import { type EpochName, raisingEpochs } from "./recovery/epoch_files.ts";
+import { type EpochName, raiseEpochs } from "./recovery/epoch_files.ts";
 import { NoDatabaseError, RecoveryError } from "./errors.ts";
-import { fingerprintOf } from "./recovery/history_file.ts";
-import { inspect, readSmallFiles, summaryOf } from "./recovery/inspect.ts";
+import { computeFingerprint } from "./recovery/history_file.ts";
+import { inspect, readSmallFiles, summarizeData } from "./recovery/inspect.ts";
 import type { Compression } from "./file_names.ts";
 import { openHistory } from "./log/log_history.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
-import { fsyncingDataDirectory, prepareDataDirectory, removingInitializeFiles } from "./recovery/prepare.ts";
-import { ServerLog, type ServerLogParts, type ServerLogUser } from "./log/server_log.ts";
+import { fsyncDataDirectory, prepareDataDirectory, removeInitializeFiles } from "./recovery/prepare.ts";
+import { ServerLog, type ServerLogEffects, type ServerLogOptions } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
 import { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
@@ -28,13 +28,13 @@ import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
-import { settlingPendingLogs } from "./recovery/pending_log.ts";
+import { settlePendingLogs } from "./recovery/pending_log.ts";
 import { type LeaderData, type OldData, TruncAndSnap } from "./trunc_and_snap.ts";
 
 /** The server that owns a {@link Database}. It is told what happens to its txns. */
-export type DatabaseUser =
-  & Pick<ServerLogUser, "onDurable" | "onRefused" | "onFatal">
-  & Partial<Pick<ServerLogUser, "onStepEnd">>;
+export type DatabaseEffects =
+  & Pick<ServerLogEffects, "onDurable" | "onRefused" | "onFatal">
+  & Partial<Pick<ServerLogEffects, "onStepEnd">>;
 
 /** What {@link Database.load} found. */
 export interface Recovered {
@@ -48,7 +48,7 @@ export interface Recovered {
 }
 
 /** The dependencies of a {@link Database}. */
-export interface DatabaseParts extends ServerLogParts {
+export interface DatabaseOptions extends ServerLogOptions {
   readonly budget: MemoryBudget;
   readonly tree: DataTree;
   packerFor(compression: Compression): SnapshotPacker | null;
@@ -88,8 +88,8 @@ export class Database {
   readonly snapshots: SnapshotKeeper;
   readonly survey: FileSurvey;
   readonly committedLog: CommittedLog;
-  readonly #parts: DatabaseParts;
-  readonly #user: DatabaseUser;
+  readonly #parts: DatabaseOptions;
+  readonly #user: DatabaseEffects;
   readonly #epochs: EpochRecord;
   readonly #history: HistoryRecord;
   readonly #truncAndSnap: TruncAndSnap;
@@ -102,7 +102,7 @@ export class Database {
   /** Queue for the files whose writes need no ordering with the txns. */
   readonly #otherFiles: DiskQueue;
 
-  constructor(parts: DatabaseParts, user: DatabaseUser) {
+  constructor(parts: DatabaseOptions, user: DatabaseEffects) {
     this.#parts = parts;
     this.#user = user;
     this.#otherFiles = new DiskQueue(parts.disk);
@@ -181,7 +181,7 @@ export class Database {
     const epochs = this.#epochs.planned;
     const zxid = this.#lastZxid;
     const state = zxid === 0 && epochs.currentEpoch === 0 ? "empty" : "whole";
-    return summaryOf(
+    return summarizeData(
       { state, zxid, had: zxid, ...this.#damage, ...epochs, isAcceptedKnown: this.#isAcceptedKnown },
       this.#history.stored,
       this.#isDeclaredNew,
@@ -189,7 +189,7 @@ export class Database {
   }
 
   /** @returns The data summary that this server sends its learners as the leader of an epoch. */
-  summaryIn(epoch: number): DataSummary {
+  summarizeAsLeader(epoch: number): DataSummary {
     const history = this.#history.previewEpoch(epoch, this.#lastZxid, null);
     return { ...this.summary, ...upTo(history, Math.max(this.#lastZxid, makeZxid(epoch, 0))) };
   }
@@ -241,7 +241,7 @@ export class Database {
     runNow(disk, this.#makeDurable(recovered, beforeFirstSnapshot));
     if (ensemble === undefined) return recovered;
     const [epochs, isAcceptedKnown] = [this.#epochs.planned, this.#isAcceptedKnown];
-    if (this.#damage === null && isAcceptedKnown) runNow(disk, raisingEpochs(dirs.snapshots, epochs));
+    if (this.#damage === null && isAcceptedKnown) runNow(disk, raiseEpochs(dirs.snapshots, epochs));
     if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
     trace?.({ kind: "currentEpoch", epoch: epochs.currentEpoch });
     // The files may name no txn: Apache wrote them, or they were damaged.
@@ -275,14 +275,14 @@ export class Database {
     const { config, disk, dirs, trace } = this.#parts;
     yield* this.#history.repair();
     if (recovered === noData) return;
-    yield* settlingPendingLogs(dirs);
+    yield* settlePendingLogs(dirs);
     if (config.storage.forceSync) {
-      yield* fsyncingDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
+      yield* fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
       trace?.({ kind: "durable", zxid: recovered.lastZxid });
     }
     if (recovered.snapshotZxid !== null) return;
     beforeFirstSnapshot?.();
-    yield* this.snapshots.takingAtOnce();
+    yield* this.snapshots.takeAtOnce();
   }
 
   /** Loads the tree, and takes the verdict. @throws If the data of a standalone server is damaged. */
@@ -377,7 +377,7 @@ export class Database {
 
   /** @throws {DiskError} */
   *#removeInitializeFiles(): DiskWork {
-    yield* removingInitializeFiles(this.#parts.dirs);
+    yield* removeInitializeFiles(this.#parts.dirs);
     this.#isDeclaredNew = false;
   }
 
@@ -554,8 +554,8 @@ export class Database {
    * Calls `done` when no file other than the log is being written; never if the log fails first. A stop in
    * the middle of such work would count as a crash.
    */
-  whenAtRest(done: () => void): void {
-    const again = () => this.whenAtRest(done);
+  whenFilesIdle(done: () => void): void {
+    const again = () => this.whenFilesIdle(done);
     if (this.#otherFiles.isBusy) this.#otherFiles.add(null, again);
     else if (!this.log.hasSteps || this.log.hasFailed) done();
     else this.log.add({ onEnd: () => this.#parts.clock.endOfTurn(again) });
@@ -568,16 +568,16 @@ export class Database {
 
   /** Like {@link close}, but it does not note the end of the log: other data will replace it. */
   abandon(done: () => void): void {
-    this.whenAtRest(() => runLater(this.#parts.disk, this.#closeFiles(), () => done()));
+    this.whenFilesIdle(() => runLater(this.#parts.disk, this.#closeFiles(), () => done()));
   }
 
   *#closeFiles(): DiskWork {
     this.#truncAndSnap.stopSnapshots();
-    yield* this.log.closing();
+    yield* this.log.closeInSteps();
     this.#history.close();
     yield* this.#epochs.close();
     yield* this.#history.drain();
-    yield* this.snapshots.draining();
+    yield* this.snapshots.drainInSteps();
   }
 
   *#closeAndNoteEnd(): DiskWork {
@@ -610,5 +610,5 @@ function explainMissingDatabase(directory: string): string {
  * session.
  */
 function fingerprintTxn(bytes: Uint8Array, start: number): number {
-  return fingerprintOf(bytes.subarray(start, start + txnHeaderBytes));
+  return computeFingerprint(bytes.subarray(start, start + txnHeaderBytes));
 }

@@ -40,19 +40,19 @@ type Starter = Pick<AsyncDisk, "start">;
 type ResultOf<Op> = Op extends keyof CallResults ? CallResults[Op] : void;
 
 /** One call as work. Unlike a plain `yield`, it has the type of the call's result. */
-export function* calling<const Call extends FileCall>(
+export function* fileCall<const Call extends FileCall>(
   call: Call,
 ): Generator<Call, ResultOf<Call["op"]>, unknown> {
   return (yield call) as ResultOf<Call["op"]>;
 }
 
 /** @returns What to yield to make created, renamed and removed names durable. */
-export function namesIn(directory: string): FileCall {
+export function fsyncNames(directory: string): FileCall {
   return { op: "fsyncDirectory", path: directory };
 }
 
 /** Does work that may fail without harm. @returns Its error; null if there is none. */
-export function* trying(work: DiskWork<unknown> | FileCall): DiskWork<DiskError | null> {
+export function* attempt(work: DiskWork<unknown> | FileCall): DiskWork<DiskError | null> {
   try {
     if ("op" in work) yield work;
     else yield* work;
@@ -165,13 +165,13 @@ export class DiskQueue {
   }
 
   /** Like {@link add}, from within other work. @throws {StorageError} */
-  *running(work: DiskWork | null): DiskWork {
+  *addAndWait(work: DiskWork | null): DiskWork {
     yield (done) => this.add(work, done);
   }
 
   /** Waits for all work that was added so far. */
-  draining(): DiskWork {
-    return this.running(null);
+  drainInSteps(): DiskWork {
+    return this.addAndWait(null);
   }
 
   #runFirst(): void {

@@ -1,12 +1,12 @@
 import { latin1, plainBytes } from "../base/text.ts";
 import { backupConfigPath, dynamicConfigPath, nextConfigPath } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
-import { type Membership, membershipLines, serverOf } from "../quorum/membership.ts";
+import { findMember, type Membership, membershipLines } from "../quorum/membership.ts";
 import { escapeValue, withoutKeys } from "../quorum/properties.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { calling, type DiskWork, namesIn } from "./disk_work.ts";
+import { type DiskWork, fileCall, fsyncNames } from "./disk_work.ts";
 import { parentOf } from "./file_names.ts";
-import { readingBytes, removingIfThere, writingWhole } from "./small_files.ts";
+import { readBytes, removeIfExists, writeAtomically } from "./small_files.ts";
 
 /**
  * Stores the members of an ensemble that can be reconfigured, in files next to zoo.cfg. A restarted server
@@ -36,25 +36,25 @@ export class DynamicConfig {
   }
 
   /** Copies zoo.cfg. Call it at the start if zoo.cfg has `server.N` lines: a commit removes them. */
-  *backingUp(): DiskWork {
+  *backUp(): DiskWork {
     const path = backupConfigPath(this.#zooCfg);
-    const bytes = yield* readingBytes(this.#zooCfg);
-    if ((yield* calling({ op: "exists", path })) && latin1(yield* readingBytes(path)) === latin1(bytes)) {
+    const bytes = yield* readBytes(this.#zooCfg);
+    if ((yield* fileCall({ op: "exists", path })) && latin1(yield* readBytes(path)) === latin1(bytes)) {
       return;
     }
-    yield* writingWhole(path, bytes);
+    yield* writeAtomically(path, bytes);
   }
 
   /** Stores a proposed membership. It replaces an earlier one. */
-  *proposing(membership: Membership): DiskWork {
+  *propose(membership: Membership): DiskWork {
     const version = `version=${membership.version.toString(16)}`;
-    yield* writingWhole(nextConfigPath(this.#zooCfg), `${textOf(membership)}${version}\n`);
+    yield* writeAtomically(nextConfigPath(this.#zooCfg), `${formatDynamicConfig(membership)}${version}\n`);
   }
 
   /** Forgets the proposed membership: it will never be committed. */
-  *withdrawing(): DiskWork {
-    if (yield* removingIfThere(nextConfigPath(this.#zooCfg))) {
-      yield namesIn(parentOf(this.#zooCfg));
+  *withdraw(): DiskWork {
+    if (yield* removeIfExists(nextConfigPath(this.#zooCfg))) {
+      yield fsyncNames(parentOf(this.#zooCfg));
     }
   }
 
@@ -65,24 +65,24 @@ export class DynamicConfig {
    *
    * @param isLast True if no newer membership is proposed. Then the file for a proposed one is removed.
    */
-  *committing(membership: Membership, isLast: boolean): DiskWork {
+  *commit(membership: Membership, isLast: boolean): DiskWork {
     const dynamicPath = dynamicConfigPath(this.#zooCfg, membership.version);
-    yield* writingWhole(dynamicPath, textOf(membership));
+    yield* writeAtomically(dynamicPath, formatDynamicConfig(membership));
 
-    const { client, secureClient } = serverOf(membership, this.#ownId) ?? {};
+    const { client, secureClient } = findMember(membership, this.#ownId) ?? {};
     const kept = withoutKeys(
-      latin1(plainBytes(yield* readingBytes(this.#zooCfg))),
+      latin1(plainBytes(yield* readBytes(this.#zooCfg))),
       (key) =>
         isMemberKey(key) || key === "dynamicConfigFile" || key === "peerType" ||
         (client !== undefined && /^clientPort(?:Address)?$/.test(key)) ||
         (secureClient !== undefined && /^secureClientPort(?:Address)?$/.test(key)),
     );
-    yield* writingWhole(
+    yield* writeAtomically(
       this.#zooCfg,
-      bytesOf(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`),
+      encodeLatin1(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`),
     );
 
-    if (isLast) yield* this.withdrawing();
+    if (isLast) yield* this.withdraw();
   }
 }
 
@@ -90,11 +90,11 @@ export class DynamicConfig {
  * The lines in Apache's order. Letters outside of ASCII are escaped, as in every properties file. Each line
  * ends with a newline, so that `echo server.4=… >>` adds one.
  */
-function textOf(membership: Membership): string {
+function formatDynamicConfig(membership: Membership): string {
   return membershipLines(membership).map(escapeValue).sort().map((line) => `${line}\n`).join("");
 }
 
 /** @param text Has no characters outside of ISO-8859-1. */
-function bytesOf(text: string): Uint8Array {
+function encodeLatin1(text: string): Uint8Array {
   return Uint8Array.from(text, (unit) => unit.charCodeAt(0));
 }

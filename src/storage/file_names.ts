@@ -1,6 +1,6 @@
 import type { DiskReader } from "../base/disk.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
-import { calling, readNow, type ReadWork } from "./disk_work.ts";
+import { fileCall, readNow, type ReadWork } from "./disk_work.ts";
 
 /*
  * Names in a version-2 directory (Apache: Util.getZxidFromName, SnapStream.getStreamMode):
@@ -113,13 +113,13 @@ export function compressionOfName(name: string): Compression {
 
 /** @returns The logs or snapshots of a directory, by zxid. @throws {DiskError} */
 export function listDated(disk: DiskReader, directory: string, kind: FileKind): DatedFile[] {
-  return readNow(disk, listingDated(directory, kind));
+  return readNow(disk, listDatedInSteps(directory, kind));
 }
 
 /** {@link listDated} as work. */
-export function* listingDated(directory: string, kind: FileKind): ReadWork<DatedFile[]> {
+export function* listDatedInSteps(directory: string, kind: FileKind): ReadWork<DatedFile[]> {
   const files: DatedFile[] = [];
-  for (const name of yield* calling({ op: "list", path: directory })) {
+  for (const name of yield* fileCall({ op: "list", path: directory })) {
     const zxid = zxidOfName(name, kind);
     if (zxid !== null) files.push({ name, path: joinPath(directory, name), zxid });
   }

@@ -1,8 +1,8 @@
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "./data_dirs.ts";
-import { calling, DiskQueue, type DiskWork, type ReadWork } from "./disk_work.ts";
-import { joinPath, listingDated } from "./file_names.ts";
-import { findingReplaced } from "./recovery/moved_files.ts";
+import { DiskQueue, type DiskWork, fileCall, type ReadWork } from "./disk_work.ts";
+import { joinPath, listDatedInSteps } from "./file_names.ts";
+import { findReplaced } from "./recovery/moved_files.ts";
 import { DiskError } from "../base/disk.ts";
 
 /** Pause between two surveys, ms: at least this long, and longer for each file. */
@@ -44,23 +44,23 @@ export class FileSurvey {
     if (this.#queue.isBusy || nowMs < dueMs) return;
     this.#lastZxid = zxid;
     this.#lastMs = nowMs;
-    this.#queue.add(this.#surveying());
+    this.#queue.add(this.#survey());
   }
 
-  *#surveying(): DiskWork {
+  *#survey(): DiskWork {
     const { snapshots, logs } = this.#dirs;
     this.#files = 0;
-    this.snapshotDirBytes = yield* this.#addingSizes(snapshots);
-    this.logDirBytes = logs === snapshots ? this.snapshotDirBytes : yield* this.#addingSizes(logs);
-    this.firstLoggedZxid = (yield* listingDated(logs, "log"))[0]?.zxid ?? 0;
-    this.replacedDirectories = yield* findingReplaced(this.#dirs);
+    this.snapshotDirBytes = yield* this.#addSizes(snapshots);
+    this.logDirBytes = logs === snapshots ? this.snapshotDirBytes : yield* this.#addSizes(logs);
+    this.firstLoggedZxid = (yield* listDatedInSteps(logs, "log"))[0]?.zxid ?? 0;
+    this.replacedDirectories = yield* findReplaced(this.#dirs);
   }
 
-  *#addingSizes(directory: string): ReadWork<number> {
+  *#addSizes(directory: string): ReadWork<number> {
     let bytes = 0;
-    for (const name of yield* calling({ op: "list", path: directory })) {
+    for (const name of yield* fileCall({ op: "list", path: directory })) {
       try {
-        bytes += yield* calling({ op: "sizeOf", path: joinPath(directory, name) });
+        bytes += yield* fileCall({ op: "sizeOf", path: joinPath(directory, name) });
       } catch (error) {
         // It was purged or renamed meanwhile.
         if (!(error instanceof DiskError)) throw error;

@@ -1,9 +1,9 @@
 import type { AsyncDisk, FileCall } from "../base/disk.ts";
 import { hasFsync, pathOf, wrapDisk } from "../base/file_calls.ts";
 import { timeouts } from "../base/timeouts.ts";
-import { type DiskWork, runLater, trying } from "./disk_work.ts";
+import { attempt, type DiskWork, runLater } from "./disk_work.ts";
 import { joinPath, nameOf, nextLogName, parentOf, partialName, zxidOfName } from "./file_names.ts";
-import { creating, discarding } from "./small_files.ts";
+import { createFile, discardFile } from "./small_files.ts";
 
 const probeName = partialName("probe");
 
@@ -47,12 +47,12 @@ export class FsyncTimer {
 
   /** A call, on any file, that shows that a disk is slow; undefined if there is none. */
   get slow(): SlowCall | undefined {
-    return slowerOf(this.#inFlight[0], this.#slow.values().next().value);
+    return pickSlowerCall(this.#inFlight[0], this.#slow.values().next().value);
   }
 
   /** Like {@link slow}, for the txn log alone. */
   get slowLog(): SlowCall | undefined {
-    return slowerOf(this.#inFlight.find(({ call }) => isForLog(call)), this.#slowLog);
+    return pickSlowerCall(this.#inFlight.find(({ call }) => isForLog(call)), this.#slowLog);
   }
 
   /** True if a blocking read might not return. */
@@ -72,15 +72,15 @@ export class FsyncTimer {
   probe(): void {
     for (const directory of this.#slow.keys()) {
       const isUsed = this.#inFlight.some(({ call }) => directoryOf(call) === directory);
-      if (!isUsed) runLater(this.disk, this.#probing(directory), () => {});
+      if (!isUsed) runLater(this.disk, this.#probeDirectory(directory), () => {});
     }
   }
 
-  *#probing(directory: string): DiskWork {
+  *#probeDirectory(directory: string): DiskWork {
     const path = joinPath(directory, probeName);
     // A failed write does not count as slow: the txn log reports a disk that refuses writes.
-    if ((yield* trying(creating(path, new Uint8Array(1)))) !== null) this.#onRecovered(directory);
-    yield* discarding(path);
+    if ((yield* attempt(createFile(path, new Uint8Array(1)))) !== null) this.#onRecovered(directory);
+    yield* discardFile(path);
   }
 
   #onEnd(timed: TimedCall): void {
@@ -102,7 +102,7 @@ export class FsyncTimer {
   }
 }
 
-function slowerOf(running: TimedCall | undefined, ended: SlowCall | undefined): SlowCall | undefined {
+function pickSlowerCall(running: TimedCall | undefined, ended: SlowCall | undefined): SlowCall | undefined {
   if (running === undefined || running.ms < Math.max(timeouts.health.slowDiskMs, ended?.ms ?? 0)) {
     return ended;
   }

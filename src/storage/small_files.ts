@@ -1,20 +1,20 @@
 /** Files that are read and written in one piece. All functions may throw a `DiskError`. */
 import { parentOf } from "./file_names.ts";
 import { DiskError, type DiskReader } from "../base/disk.ts";
-import { calling, type DiskWork, namesIn, readNow, type ReadWork, trying } from "./disk_work.ts";
+import { attempt, type DiskWork, fileCall, fsyncNames, readNow, type ReadWork } from "./disk_work.ts";
 
 /** Maximum length of a text file in a data directory. A longer one is damaged. */
 const textBytesMax = 64 * 1024;
 
 /** @param from Where to begin. A negative number counts from the end. */
-export function* readingBytes(path: string, bytesMax = Infinity, from = 0): ReadWork<Uint8Array> {
-  using file = yield* calling({ op: "open", path, mode: "read" });
-  const size = yield* calling({ op: "size", file });
+export function* readBytes(path: string, bytesMax = Infinity, from = 0): ReadWork<Uint8Array> {
+  using file = yield* fileCall({ op: "open", path, mode: "read" });
+  const size = yield* fileCall({ op: "size", file });
   const start = from < 0 ? Math.max(0, size + from) : Math.min(from, size);
   const bytes = new Uint8Array(Math.min(size - start, bytesMax));
   let length = 0;
   while (length < bytes.length) {
-    const count = yield* calling({
+    const count = yield* fileCall({
       op: "read",
       file,
       target: bytes.subarray(length),
@@ -27,10 +27,10 @@ export function* readingBytes(path: string, bytesMax = Infinity, from = 0): Read
 }
 
 /** @returns Null if there is no such file. */
-export function* readingText(path: string): ReadWork<string | null> {
-  if (!(yield* calling({ op: "exists", path }))) return null;
+export function* readTextInSteps(path: string): ReadWork<string | null> {
+  if (!(yield* fileCall({ op: "exists", path }))) return null;
   try {
-    return new TextDecoder().decode(yield* readingBytes(path, textBytesMax));
+    return new TextDecoder().decode(yield* readBytes(path, textBytesMax));
   } catch (error) {
     // Another process may remove it meanwhile.
     if (error instanceof DiskError && error.code === "ENOENT") return null;
@@ -40,18 +40,18 @@ export function* readingText(path: string): ReadWork<string | null> {
 
 /** Reads a text file, and blocks. @returns Null if there is no such file. */
 export function readText(disk: DiskReader, path: string): string | null {
-  return readNow(disk, readingText(path));
+  return readNow(disk, readTextInSteps(path));
 }
 
 /** Writes a file, durably. After an error or a crash, the file is either unchanged or complete. */
-export function* writingWhole(path: string, content: string | Uint8Array): DiskWork {
-  yield* creating(`${path}.tmp`, content);
-  yield* renaming(`${path}.tmp`, path);
+export function* writeAtomically(path: string, content: string | Uint8Array): DiskWork {
+  yield* createFile(`${path}.tmp`, content);
+  yield* renameDurably(`${path}.tmp`, path);
 }
 
 /** Creates a file. Its content is then durable, but its name is not. */
-export function* creating(path: string, content: string | Uint8Array): DiskWork {
-  using file = yield* calling({ op: "open", path, mode: "create" });
+export function* createFile(path: string, content: string | Uint8Array): DiskWork {
+  using file = yield* fileCall({ op: "open", path, mode: "create" });
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
   yield { op: "write", file, chunks: [bytes], position: 0 };
   yield { op: "fsync", file };
@@ -59,9 +59,9 @@ export function* creating(path: string, content: string | Uint8Array): DiskWork 
 }
 
 /** Renames a file, and makes the new name durable. */
-export function* renaming(path: string, to: string): DiskWork {
+export function* renameDurably(path: string, to: string): DiskWork {
   yield { op: "rename", path, to };
-  yield namesIn(parentOf(to));
+  yield fsyncNames(parentOf(to));
 }
 
 /**
@@ -71,28 +71,28 @@ export function* renaming(path: string, to: string): DiskWork {
  *   stays the same, one call does it.
  * @returns The length of the file.
  */
-export function* overwriting(path: string, text: string, oldLength?: number): DiskWork<number> {
+export function* overwriteFile(path: string, text: string, oldLength?: number): DiskWork<number> {
   const bytes = new TextEncoder().encode(text);
   if (oldLength === bytes.length) {
     yield { op: "overwrite", path, bytes };
     return oldLength;
   }
-  const exists = yield* calling({ op: "exists", path });
-  using file = yield* calling({ op: "open", path, mode: exists ? "write" : "create" });
+  const exists = yield* fileCall({ op: "exists", path });
+  using file = yield* fileCall({ op: "open", path, mode: exists ? "write" : "create" });
   yield { op: "write", file, chunks: [bytes], position: 0 };
-  const length = yield* calling({ op: "size", file });
+  const length = yield* fileCall({ op: "size", file });
   if (length > bytes.length) yield { op: "truncate", file, bytes: bytes.length };
   return bytes.length;
 }
 
 /** Removes a file if it exists. @returns True if it did. */
-export function* removingIfThere(path: string): DiskWork<boolean> {
-  const error = yield* trying({ op: "remove", path });
+export function* removeIfExists(path: string): DiskWork<boolean> {
+  const error = yield* attempt({ op: "remove", path });
   if (error !== null && error.code !== "ENOENT") throw error;
   return error === null;
 }
 
 /** Removes an unfinished file, which nobody reads. If that fails, the next start removes it. */
-export function* discarding(path: string): DiskWork {
-  yield* trying({ op: "remove", path });
+export function* discardFile(path: string): DiskWork {
+  yield* attempt({ op: "remove", path });
 }

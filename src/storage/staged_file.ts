@@ -1,6 +1,6 @@
 import type { AsyncDisk } from "../base/disk.ts";
-import { calling, DiskQueue, type DiskWork, trying } from "./disk_work.ts";
-import { discarding } from "./small_files.ts";
+import { attempt, DiskQueue, type DiskWork, fileCall } from "./disk_work.ts";
+import { discardFile } from "./small_files.ts";
 
 /**
  * A file that is written and fsynced under a temporary name before it is needed. Then only its rename is left
@@ -22,57 +22,57 @@ export class StagedFile<Content> {
   }
 
   /**
-   * Prepares for {@link renaming} with this content. An error is ignored, since that call tries again.
+   * Prepares for {@link renameTo} with this content. An error is ignored, since that call tries again.
    * @param content Null removes what is staged.
    */
   stage(content: Content | null): void {
     if (content === this.#wanted) return;
     this.#wanted = content;
-    this.#queue.add(this.#stagingIfWanted(content));
+    this.#queue.add(this.#stageIfWanted(content));
   }
 
   /** Like {@link stage}, and waits for it. @throws {DiskError} */
-  staging(content: Content): DiskWork {
+  stageAndWait(content: Content): DiskWork {
     this.#wanted = content;
-    return this.#queue.running(this.#staging(content));
+    return this.#queue.addAndWait(this.#stage(content));
   }
 
   /** Puts a file with this content at `to`. Its name is not durable yet. @throws {DiskError} */
-  renaming(to: string, content: Content): DiskWork {
+  renameTo(to: string, content: Content): DiskWork {
     this.#wanted = content;
-    return this.#queue.running(this.#renaming(to, content));
+    return this.#queue.addAndWait(this.#renameTo(to, content));
   }
 
   /** Waits until the last {@link stage} has succeeded or failed. */
-  draining(): DiskWork {
-    return this.#queue.draining();
+  drainInSteps(): DiskWork {
+    return this.#queue.drainInSteps();
   }
 
   /** Removes what is staged, and waits for that. */
-  *closing(): DiskWork {
+  *closeInSteps(): DiskWork {
     this.stage(null);
-    yield* this.draining();
+    yield* this.drainInSteps();
   }
 
-  *#renaming(to: string, content: Content): DiskWork {
+  *#renameTo(to: string, content: Content): DiskWork {
     const path = this.#path;
     // An operator may have removed the staged file.
-    if (this.#staged !== null && !(yield* calling({ op: "exists", path }))) this.#staged = null;
-    yield* this.#staging(content);
+    if (this.#staged !== null && !(yield* fileCall({ op: "exists", path }))) this.#staged = null;
+    yield* this.#stage(content);
     yield { op: "rename", path, to };
     this.#staged = null;
     if (this.#wanted === content) this.#wanted = null;
   }
 
-  *#stagingIfWanted(content: Content | null): DiskWork {
-    if (content === this.#wanted) yield* this.#staging(content);
+  *#stageIfWanted(content: Content | null): DiskWork {
+    if (content === this.#wanted) yield* this.#stage(content);
   }
 
-  *#staging(content: Content | null): DiskWork {
+  *#stage(content: Content | null): DiskWork {
     if (content === this.#staged) return;
     this.#staged = null;
-    const error = content === null ? null : yield* trying(this.#creating(this.#path, content));
-    if (content === null || error !== null) yield* discarding(this.#path);
+    const error = content === null ? null : yield* attempt(this.#creating(this.#path, content));
+    if (content === null || error !== null) yield* discardFile(this.#path);
     if (error !== null) throw error;
     this.#staged = content;
   }

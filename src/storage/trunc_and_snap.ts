@@ -32,18 +32,18 @@
  */
 import { assert } from "../base/assert.ts";
 import type { CommittedLog } from "../consensus/committed_log.ts";
-import { allCommitted, answerOf, givenUp, type HistoryUpTo } from "../consensus/history.ts";
+import { asFullyCommitted, compareHistories, findLostTxns, type HistoryUpTo } from "../consensus/history.ts";
 import type { DataSummary, History } from "../protocol/data_summary.ts";
 import { epochOf, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { DiskWork } from "./disk_work.ts";
 import { CorruptLogError, isDamage } from "./errors.ts";
-import { listingDated } from "./file_names.ts";
-import type { ServerLog, ServerLogParts } from "./log/server_log.ts";
-import { truncatingData } from "./log/truncation.ts";
-import { MovedFiles, movedName, movingAllBut, redundantEnding } from "./recovery/moved_files.ts";
-import { settlingPendingLogs, writingPendingLog } from "./recovery/pending_log.ts";
-import { removingSyncMarker, writingSyncMarker } from "./recovery/sync_marker.ts";
+import { listDatedInSteps } from "./file_names.ts";
+import type { ServerLog, ServerLogOptions } from "./log/server_log.ts";
+import { truncateData } from "./log/truncation.ts";
+import { moveAllExcept, MovedFiles, movedName, redundantEnding } from "./recovery/moved_files.ts";
+import { settlePendingLogs, writePendingLog } from "./recovery/pending_log.ts";
+import { removeSyncMarker, writeSyncMarker } from "./recovery/sync_marker.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
 import type { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
@@ -57,7 +57,7 @@ export interface LeaderData {
 }
 
 /** The parts of a database that a TRUNC or SNAP changes. */
-export interface TruncAndSnapParts extends ServerLogParts {
+export interface TruncAndSnapOptions extends ServerLogOptions {
   readonly tree: DataTree;
   readonly log: ServerLog;
   readonly snapshots: SnapshotKeeper;
@@ -80,11 +80,11 @@ export interface OldData {
 }
 
 export class TruncAndSnap {
-  readonly #parts: TruncAndSnapParts;
+  readonly #parts: TruncAndSnapOptions;
   /** The file that receives a leader's tree, until it gets its final name. */
   #received: ReceivedSnapshot | null = null;
 
-  constructor(parts: TruncAndSnapParts) {
+  constructor(parts: TruncAndSnapOptions) {
     this.#parts = parts;
   }
 
@@ -103,18 +103,18 @@ export class TruncAndSnap {
     const entryBytesMax = config.limits.fieldBytesMax;
     this.stopSnapshots();
     log.releaseFiles();
-    yield* snapshots.draining();
+    yield* snapshots.drainInSteps();
     yield* this.#parts.forgetTxnsAfter(zxid);
     // A leader that has these txns sends them again.
     const moved = isContained(old, leader) ? undefined : this.#makeMovedFiles(false);
     try {
-      if (!(yield* truncatingData(this.#parts, zxid, { entryBytesMax, moved }))) return false;
+      if (!(yield* truncateData(this.#parts, zxid, { entryBytesMax, moved }))) return false;
       trace?.({ kind: "truncate", zxid });
       for (;;) {
         const loaded = yield* this.#parts.load();
         if (loaded.lastZxid <= zxid) return true;
         // Where logs overlap, as after a restored backup, other logs may have the same txns.
-        yield* log.truncating(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
+        yield* log.truncate(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
       }
     } catch (error) {
       if (!(error instanceof CorruptLogError)) throw error;
@@ -147,7 +147,7 @@ export class TruncAndSnap {
       log.adopt(entry);
       committedLog.appendKept(entry);
     }
-    yield* removingSyncMarker(dirs);
+    yield* removeSyncMarker(dirs);
     this.#parts.onReplaced();
     trace?.({ kind: "durable", zxid });
     log.continueAfter(zxid);
@@ -163,10 +163,10 @@ export class TruncAndSnap {
     yield* this.#forgetLaterTxns(leader);
     if (yield* this.#cutLog(snapshotZxid, moved)) {
       yield* this.#publish(received);
-      yield* movingAllBut(snapshotZxid, dirs, moved);
+      yield* moveAllExcept(snapshotZxid, dirs, moved);
     } else {
-      yield* writingSyncMarker(dirs, Math.max(0, log.lastZxid));
-      yield* movingAllBut(null, dirs, moved);
+      yield* writeSyncMarker(dirs, Math.max(0, log.lastZxid));
+      yield* moveAllExcept(null, dirs, moved);
       yield* this.#publish(received);
     }
     return received;
@@ -180,9 +180,9 @@ export class TruncAndSnap {
   ): DiskWork<ReceivedSnapshot | null> {
     const { dirs } = this.#parts;
     const received = yield* this.#completeSnapshot();
-    yield* writingSyncMarker(dirs, !leader.replaces && damage?.isExact ? damage.had : null);
+    yield* writeSyncMarker(dirs, !leader.replaces && damage?.isExact ? damage.had : null);
     yield* this.#forgetLaterTxns(leader);
-    yield* movingAllBut(null, dirs, moved);
+    yield* moveAllExcept(null, dirs, moved);
     yield* this.#publish(received);
     return received;
   }
@@ -191,7 +191,7 @@ export class TruncAndSnap {
   *#wouldPendingLogBeIgnored(): DiskWork<boolean> {
     const received = this.#received;
     if (received === null || received.isDiscarded || received.txns.length === 0) return false;
-    const snapshots = yield* listingDated(this.#parts.dirs.snapshots, "snapshot");
+    const snapshots = yield* listDatedInSteps(this.#parts.dirs.snapshots, "snapshot");
     return Math.max(0, this.#parts.log.lastZxid, snapshots.at(-1)?.zxid ?? 0) >= received.zxid;
   }
 
@@ -203,16 +203,16 @@ export class TruncAndSnap {
     const { snapshots, log } = this.#parts;
     if (this.#received?.isDiscarded) this.#received = null;
     const received = this.#received;
-    if (received !== null) yield* received.completing();
+    if (received !== null) yield* received.complete();
     snapshots.stop();
     log.releaseFiles();
-    yield* snapshots.draining();
+    yield* snapshots.drainInSteps();
     return received;
   }
 
   *#forgetLaterTxns({ data, replaces }: LeaderData): DiskWork {
     const { dirs, tree } = this.#parts;
-    yield* settlingPendingLogs(dirs);
+    yield* settlePendingLogs(dirs);
     const history = data === undefined ? [] : replaces ? data.history : undefined;
     yield* this.#parts.forgetTxnsAfter(tree.lastProcessedZxid, history);
   }
@@ -223,7 +223,7 @@ export class TruncAndSnap {
    */
   *#cutLog(zxid: Zxid, moved: MovedFiles): DiskWork<boolean> {
     try {
-      yield* this.#parts.log.truncating(zxid, { moved });
+      yield* this.#parts.log.truncate(zxid, { moved });
       this.#warnOfRemovedTxns(moved);
       return true;
     } catch (error) {
@@ -235,11 +235,11 @@ export class TruncAndSnap {
   /** Makes the leader's tree the data that a start loads. */
   *#publish(received: ReceivedSnapshot | null): DiskWork {
     const { dirs, snapshots } = this.#parts;
-    if (received === null) return yield* snapshots.takingAtOnce();
-    if (received.txns.length > 0) yield* writingPendingLog(dirs, received.zxid, received.txns);
-    yield* snapshots.publishing(received);
+    if (received === null) return yield* snapshots.takeAtOnce();
+    if (received.txns.length > 0) yield* writePendingLog(dirs, received.zxid, received.txns);
+    yield* snapshots.publishInSteps(received);
     this.#received = null;
-    yield* settlingPendingLogs(dirs);
+    yield* settlePendingLogs(dirs);
   }
 
   #logReplacement({ summary }: OldData, { data, replaces }: LeaderData, moved: MovedFiles): void {
@@ -247,7 +247,9 @@ export class TruncAndSnap {
     const oldFiles = moved.directories.join(" and ") || "none";
     const zxid = `0x${zxidToHex(tree.lastProcessedZxid)}`;
     logger.info("The leader's snapshot is on the disk", { zxid, oldFiles });
-    const lost = data !== undefined && (replaces || summary.isDeclaredNew) ? givenUp(summary, data) : null;
+    const lost = data !== undefined && (replaces || summary.isDeclaredNew)
+      ? findLostTxns(summary, data)
+      : null;
     if (lost === null) return;
     logger.error("Txns that this server had are given up, as an operator has decided", {
       after: `0x${zxidToHex(lost.after)}`,
@@ -280,5 +282,5 @@ function isRedundant(old: OldData, { data, replaces }: LeaderData): boolean {
 }
 
 function isContained({ summary }: OldData, leader: HistoryUpTo | undefined): boolean {
-  return leader !== undefined && answerOf(allCommitted(summary), leader) === "contains";
+  return leader !== undefined && compareHistories(asFullyCommitted(summary), leader) === "contains";
 }

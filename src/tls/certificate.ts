@@ -14,7 +14,7 @@ interface Fields {
 }
 
 /** @throws {DerError} If the bytes are no certificate. */
-export function fieldsOf(certificate: Uint8Array): Fields {
+export function readCertificateFields(certificate: Uint8Array): Fields {
   const fields = readDer(certificate).children[0]?.children ?? [];
   // The version comes first, and is missing in version 1.
   const first = fields[0]?.tag === 0xa0 ? 1 : 0;
@@ -41,8 +41,8 @@ const names: Readonly<Record<string, string>> = {
  *   RFC 2253).
  * @throws {DerError} If the bytes are no certificate.
  */
-export function subjectOf(certificate: Uint8Array): string {
-  return nameText(fieldsOf(certificate).subject);
+export function readSubject(certificate: Uint8Array): string {
+  return nameText(readCertificateFields(certificate).subject);
 }
 
 /** @returns A name as Java writes it. @throws {DerError} */
@@ -54,13 +54,13 @@ function attributeText(attribute: DerValue): string {
   const [id, value] = attribute.children;
   if (id === undefined || value === undefined) throw new DerError("a part of a name has no value");
   const name = names[id.objectId];
-  const text = name === undefined ? undefined : textOf(value);
-  if (text !== undefined) return `${name}=${escaped(text)}`;
+  const text = name === undefined ? undefined : decodeString(value);
+  if (text !== undefined) return `${name}=${escapeAttribute(text)}`;
   return `${name ?? id.objectId}=#${encodeHex(value.bytes)}`;
 }
 
 /** @returns Undefined for a type that is no text. */
-function textOf({ tag, content }: DerValue): string | undefined {
+function decodeString({ tag, content }: DerValue): string | undefined {
   switch (tag) {
     case Tag.utf8String:
       return new TextDecoder("utf-8", { ignoreBOM: true }).decode(content);
@@ -75,7 +75,7 @@ function textOf({ tag, content }: DerValue): string | undefined {
   }
 }
 
-function escaped(text: string): string {
+function escapeAttribute(text: string): string {
   return text.replace(/[,=+<>#;"\\]/g, "\\$&").replace(/^ +| +$/g, (blanks) => blanks.replaceAll(" ", "\\ "))
     .replaceAll("\0", "\\00");
 }

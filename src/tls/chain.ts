@@ -1,5 +1,5 @@
 import { isSameBytes } from "../base/bytes.ts";
-import { fieldsOf } from "./certificate.ts";
+import { readCertificateFields } from "./certificate.ts";
 
 /**
  * @returns A certificate, then the one in `others` that signed it, then that one's signer, and so on: the
@@ -7,8 +7,8 @@ import { fieldsOf } from "./certificate.ts";
  */
 export function orderedChain(own: Uint8Array, others: readonly Uint8Array[]): Uint8Array[] {
   const chain = [own];
-  const left = others.filter((each) => each !== own).map((der) => ({ der, ...fieldsOf(der) }));
-  for (let last = fieldsOf(own); chain.length <= others.length;) {
+  const left = others.filter((each) => each !== own).map((der) => ({ der, ...readCertificateFields(der) }));
+  for (let last = readCertificateFields(own); chain.length <= others.length;) {
     const at = left.findIndex(({ subject }) => isSameBytes(subject.bytes, last.issuer.bytes));
     if (at < 0) break;
     const [issuer] = left.splice(at, 1);

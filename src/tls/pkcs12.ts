@@ -73,12 +73,12 @@ interface Bag {
  */
 export function readPkcs12(file: Uint8Array, password: string, functions: StoreCrypto): Store {
   const [, authSafe, mac] = readDer(file).children;
-  const content = contentOf(authSafe);
+  const content = readContent(authSafe);
   if (mac !== undefined) checkMac(mac, content, password, functions);
-  const bags = readDer(content).children.flatMap((info) => bagsOf(info, password, functions));
+  const bags = readDer(content).children.flatMap((info) => readBags(info, password, functions));
 
   const certificates = bags.filter(({ kind }) => kind === ids.certificateBag)
-    .map((bag) => ({ ...bag, der: certificateOf(bag.value) }));
+    .map((bag) => ({ ...bag, der: readCertificate(bag.value) }));
   const keys: StoredKey[] = [];
   const trusted = new Set(certificates.filter(({ isTrusted }) => isTrusted).map(({ der }) => der));
   for (const { kind, value, localKeyId } of bags) {
@@ -101,7 +101,7 @@ export function readPkcs12(file: Uint8Array, password: string, functions: StoreC
 }
 
 /** @returns The octets that a ContentInfo of plain data holds. */
-function contentOf(info: DerValue | undefined): Uint8Array {
+function readContent(info: DerValue | undefined): Uint8Array {
   const [id, content] = info?.children ?? [];
   if (id?.objectId !== ids.data) {
     throw new StoreError("the store is protected by a certificate, which is not supported");
@@ -113,7 +113,7 @@ function contentOf(info: DerValue | undefined): Uint8Array {
 function checkMac(mac: DerValue, content: Uint8Array, password: string, functions: StoreCrypto): void {
   const [digestInfo, salt, iterations] = mac.children;
   const [algorithm, expected] = digestInfo.children;
-  const hash = hashOf(algorithm.children[0].objectId);
+  const hash = findHashName(algorithm.children[0].objectId);
   const length = functions.hash(hash).length;
   const count = iterations === undefined ? 1 : boundedIterations(iterations);
   const key = deriveKey(
@@ -126,10 +126,10 @@ function checkMac(mac: DerValue, content: Uint8Array, password: string, function
   }
 }
 
-function bagsOf(info: DerValue, password: string, functions: StoreCrypto): Bag[] {
+function readBags(info: DerValue, password: string, functions: StoreCrypto): Bag[] {
   const [id, content] = info.children;
   const isEncrypted = id.objectId === ids.encryptedData;
-  return readDer(isEncrypted ? decryptContent(content, password, functions) : contentOf(info)).children.map(
+  return readDer(isEncrypted ? decryptContent(content, password, functions) : readContent(info)).children.map(
     (bag) => {
       const [kind, value, attributes] = bag.children;
       const attribute = (name: string) =>
@@ -144,7 +144,7 @@ function bagsOf(info: DerValue, password: string, functions: StoreCrypto): Bag[]
   );
 }
 
-function certificateOf(bag: DerValue): Uint8Array {
+function readCertificate(bag: DerValue): Uint8Array {
   return bag.children[1].children[0].as(Tag.octetString, "a certificate").content;
 }
 
@@ -186,7 +186,7 @@ function decryptPbes2(
   const { name, keyBytes } = aes[cipher.children[0].objectId] ?? {};
   if (name === undefined) throw new StoreError("the store is encrypted by an unknown cipher");
   const key = functions.pbkdf2(
-    hash === undefined ? "sha1" : hashOf(hash),
+    hash === undefined ? "sha1" : findHashName(hash),
     new TextEncoder().encode(password),
     salt.content,
     { iterations: boundedIterations(iterations), length: keyBytes },
@@ -194,7 +194,7 @@ function decryptPbes2(
   return functions.decrypt(name, key, cipher.children[1].content, octets);
 }
 
-function hashOf(id: string): string {
+function findHashName(id: string): string {
   const name = hashes[id];
   if (name === undefined) throw new StoreError(`the store uses an unknown hash function, ${id}`);
   return name;
@@ -222,7 +222,10 @@ function deriveKey(
 ): Uint8Array {
   const blockBytes = hash === "sha384" || hash === "sha512" ? 128 : 64;
   const diversifier = new Uint8Array(blockBytes).fill(purpose);
-  const input = concatBytes([repeated(salt, blockBytes), repeated(utf16(`${password}\0`), blockBytes)]);
+  const input = concatBytes([
+    repeatToFillBlocks(salt, blockBytes),
+    repeatToFillBlocks(utf16(`${password}\0`), blockBytes),
+  ]);
   let key = new Uint8Array();
   while (key.length < length) {
     let block = functions.hash(hash, diversifier, input);
@@ -245,7 +248,7 @@ function addToBlocks(input: Uint8Array, block: Uint8Array, blockBytes: number): 
   }
 }
 
-function repeated(bytes: Uint8Array, blockBytes: number): Uint8Array {
+function repeatToFillBlocks(bytes: Uint8Array, blockBytes: number): Uint8Array {
   const length = Math.ceil(bytes.length / blockBytes) * blockBytes;
   return Uint8Array.from({ length }, (_, at) => bytes[at % bytes.length]);
 }

@@ -17,7 +17,7 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
   try {
     if (isJks(file)) return readJks(file, password, functions);
     if (isPkcs12(file)) return readPkcs12(file, password, functions);
-    return readPem(pemOf(file), password);
+    return readPem(decodeToPem(file), password);
   } catch (error) {
     // A TypeError comes from a part that is missing in a damaged file.
     const isDamaged = error instanceof DerError || error instanceof JuteError || error instanceof TypeError;
@@ -29,14 +29,14 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
  * Windows exports a certificate as DER. A secret of Kubernetes, or a variable, may hold all of a PEM file in
  * base64.
  */
-function pemOf(file: Uint8Array): string {
+function decodeToPem(file: Uint8Array): string {
   if (file[0] === Tag.sequence && file[1] === 0x82) return toPem("CERTIFICATE", file);
   const text = plainText(file);
   return /^\s*LS0tLS1CRUdJTi/.test(text) ? plainText(decodeBase64(text)) : text;
 }
 
 /** False if the block's base64 is invalid, or lines of it are missing. */
-function isWhole({ der, text }: PemBlock): boolean {
+function isComplete({ der, text }: PemBlock): boolean {
   if (der.length === 0) return false;
   if (text.includes("Proc-Type:") || der[0] !== Tag.sequence || der[1] !== 0x82) return true;
   return der.length >= 4 + (der[2] << 8 | der[3]);
@@ -51,7 +51,7 @@ function readPem(text: string, password: string): Store {
         'A store of Bouncy Castle can be converted by "keytool -importkeystore … -deststoretype PKCS12"',
     );
   }
-  const damaged = blocks.find((block) => !isWhole(block));
+  const damaged = blocks.find((block) => !isComplete(block));
   if (damaged !== undefined) {
     throw new StoreError(
       `the lines after "BEGIN ${damaged.label}" are damaged or incomplete: copy the file again`,

@@ -1,5 +1,5 @@
 import { latin1, plainText } from "../base/text.ts";
-import { fieldsOf, nameText } from "./certificate.ts";
+import { nameText, readCertificateFields } from "./certificate.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { pemBlocks, toPem } from "./pem.ts";
 import { StoreError } from "./store.ts";
@@ -22,7 +22,7 @@ export interface RevocationList {
  * @returns True if one of the lists has this certificate. It does not look at the authorities that signed it.
  */
 export function isRevoked(certificate: Uint8Array, lists: readonly RevocationList[]): boolean {
-  const { issuer, serial } = fieldsOf(certificate);
+  const { issuer, serial } = readCertificateFields(certificate);
   const name = nameText(issuer), number = latin1(serial.content);
   return lists.some((list) => list.issuer === name && list.serials.has(number));
 }
@@ -40,7 +40,7 @@ export function readRevocationLists(file: Uint8Array): RevocationList[] {
     throw new StoreError("there is no list of revoked certificates in it (X509 CRL), as PEM or DER");
   }
   try {
-    return blocks.map(({ text: pem, der }) => ({ pem, ...contentOf(der) }));
+    return blocks.map(({ text: pem, der }) => ({ pem, ...parseRevocationList(der) }));
   } catch (error) {
     if (error instanceof DerError) throw new StoreError("the file is damaged");
     throw error;
@@ -51,14 +51,14 @@ export function readRevocationLists(file: Uint8Array): RevocationList[] {
  * The fields are version (may be missing), algorithm, issuer, this update, next update and the list (both may
  * be missing).
  */
-function contentOf(der: Uint8Array): Omit<RevocationList, "pem"> {
+function parseRevocationList(der: Uint8Array): Omit<RevocationList, "pem"> {
   const fields = readDer(der).as(Tag.sequence, "a list").children[0]?.children ?? [];
   const at = fields.findIndex(isTime);
   if (at < 1) throw new DerError("a list has no time");
   const [next, ...others] = fields.slice(at + 1);
   const revoked = [next, ...others].find((field) => field?.tag === Tag.sequence);
   return {
-    nextUpdateMs: isTime(next) ? timeOf(next) : undefined,
+    nextUpdateMs: isTime(next) ? parseTime(next) : undefined,
     issuer: nameText(fields[at - 1]),
     serials: new Set(revoked?.children.map((entry) => latin1(readDer(entry.content).content))),
   };
@@ -69,7 +69,7 @@ function isTime(field: DerValue | undefined): field is DerValue {
 }
 
 /** UTCTime has two digits for the year: 50 to 99 are of the 20th century. */
-function timeOf({ tag, content }: DerValue): number {
+function parseTime({ tag, content }: DerValue): number {
   const text = String.fromCharCode(...content);
   const century = tag === Tag.generalizedTime ? "" : text < "50" ? "20" : "19";
   const [, ...parts] = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(century + text) ?? [];

@@ -75,15 +75,15 @@ export class AclCache {
    * Finds or adds an ACL for one more znode. Call {@link release} when the znode loses it.
    * @returns Its key.
    */
-  keyOf(list: readonly Acl[]): number {
+  intern(list: readonly Acl[]): number {
     const writer = this.#writer;
     writer.reset(4096);
     writer.vector(list, encodeAcl);
-    return this.keyOfBytes(writer.bytes, 0, writer.length);
+    return this.internBytes(writer.bytes, 0, writer.length);
   }
 
-  /** {@link keyOf} for an ACL as a jute vector in `bytes[start, end)`. A null vector is the open ACL. */
-  keyOfBytes(bytes: Uint8Array, start: number, end: number): number {
+  /** {@link intern} for an ACL as a jute vector in `bytes[start, end)`. A null vector is the open ACL. */
+  internBytes(bytes: Uint8Array, start: number, end: number): number {
     if (isOpen(bytes, start, end)) return openAclKey;
     const entry = this.#findOrAdd(bytes, start, end);
     entry.references++;
@@ -138,7 +138,7 @@ export class AclCache {
 
   /** Finds or adds an ACL of a snapshot, which no znode has yet. @returns Its key here, not in the file. */
   load(bytes: Uint8Array, start: number, end: number): number {
-    const key = this.keyOfBytes(bytes, start, end);
+    const key = this.internBytes(bytes, start, end);
     const entry = this.#byKey.get(key);
     if (entry !== undefined) entry.references--;
     return key;

@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import { grown } from "./grown.ts";
+import { growArray } from "./grown.ts";
 
 /*
  * An allocator for records of any size, in cells of about 500 fixed sizes.
@@ -113,11 +113,11 @@ export class CellPages {
 
   /** @returns A cell of at least `wantedBytes`; its content is undefined. */
   allocate(wantedBytes: number): CellAddress {
-    const index = classIndexOf(wantedBytes);
+    const index = findSizeClass(wantedBytes);
     if (index === ownPage) return this.#addPage(ownPage, wantedBytes, 1, wantedBytes) << cellBits;
     let sizeClass = this.#classes[index];
     if (sizeClass === undefined) {
-      sizeClass = { cellBytes: classBytesOf(index), pages: [], open: [], cells: 0, used: 0 };
+      sizeClass = { cellBytes: sizeClassBytes(index), pages: [], open: [], cells: 0, used: 0 };
       this.#classes[index] = sizeClass;
     }
     if (sizeClass.open.length === 0) this.#growClass(index, sizeClass);
@@ -254,13 +254,13 @@ export class CellPages {
   }
 
   #growPageTable(): void {
-    this.#cellBytes = grown(this.#cellBytes);
-    this.#pageClass = grown(this.#pageClass);
-    this.#pageCells = grown(this.#pageCells);
-    this.#pageUsed = grown(this.#pageUsed);
-    this.#pageFresh = grown(this.#pageFresh);
-    this.#pageFree = grown(this.#pageFree);
-    this.#pageOpenAt = grown(this.#pageOpenAt);
+    this.#cellBytes = growArray(this.#cellBytes);
+    this.#pageClass = growArray(this.#pageClass);
+    this.#pageCells = growArray(this.#pageCells);
+    this.#pageUsed = growArray(this.#pageUsed);
+    this.#pageFresh = growArray(this.#pageFresh);
+    this.#pageFree = growArray(this.#pageFree);
+    this.#pageOpenAt = growArray(this.#pageOpenAt);
   }
 }
 
@@ -272,7 +272,7 @@ const noBytes = new Uint8Array(0);
 const noView = new DataView(noBytes.buffer);
 
 /** The class of the smallest cells that hold `bytes`, or {@link ownPage}. */
-function classIndexOf(bytes: number): number {
+function findSizeClass(bytes: number): number {
   if (bytes <= exactSizeMax) return (bytes + 3) >>> 2;
   if (bytes > sharedCellMax) return ownPage;
   // 2^log < bytes <= 2^(log + 1), and log >= 8.
@@ -282,7 +282,7 @@ function classIndexOf(bytes: number): number {
   return exactSizeMax / 4 + (log - 8) * stepsPerDoubling + steps;
 }
 
-function classBytesOf(index: number): number {
+function sizeClassBytes(index: number): number {
   if (index <= exactSizeMax / 4) return index * 4;
   const steps = index - exactSizeMax / 4 - 1;
   const log = 8 + Math.floor(steps / stepsPerDoubling);

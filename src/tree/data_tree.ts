@@ -200,7 +200,7 @@ export class DataTree {
     const store = this.store;
     if (store.findPath("/zookeeper") === noZnode || store.findPath("/zookeeper/config") !== noZnode) return;
     const ref = this.#addSystemZnode("/zookeeper/config");
-    store.setAclKey(ref, this.acls.keyOf(readAcl));
+    store.setAclKey(ref, this.acls.intern(readAcl));
     store.setAversion(ref, -1);
   }
 

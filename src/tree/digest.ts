@@ -1,5 +1,5 @@
 import { crc32 } from "../base/crc32.ts";
-import { int64Of } from "../jute/int_at.ts";
+import { int64FromHalves } from "../jute/int_at.ts";
 
 /*
  * The tree digest (DigestCalculator, AdHash; version 2) is the sum of one CRC-32 for each znode, in 64 bits
@@ -74,7 +74,7 @@ export class DigestSum {
 
   /** The sum as a signed 64-bit value, as in txns and snapshots. */
   get value(): bigint {
-    return int64Of(this.high, this.low);
+    return int64FromHalves(this.high, this.low);
   }
 
   set value(value: bigint) {

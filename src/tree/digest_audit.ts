@@ -1,6 +1,6 @@
 import { Deque } from "../base/deque.ts";
 import type { Logger } from "../base/log.ts";
-import { int64Of } from "../jute/int_at.ts";
+import { int64FromHalves } from "../jute/int_at.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import { digestVersion } from "../protocol/txn.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
@@ -68,7 +68,7 @@ export class DigestAudit {
 
   /** Differences found (digest_mismatches_count). */
   get mismatches(): number {
-    this.look();
+    this.compareNewest();
     return this.#mismatches;
   }
 
@@ -76,7 +76,7 @@ export class DigestAudit {
    * The newest txn with a digest that matched the tree's; -1 for none since the tree was created or loaded.
    */
   get agreedZxid(): Zxid {
-    this.look();
+    this.compareNewest();
     return this.#agreedZxid;
   }
 
@@ -85,13 +85,13 @@ export class DigestAudit {
    * there is none.
    */
   get contradiction(): { readonly zxid: Zxid; readonly agreedZxid: Zxid } | null {
-    this.look();
+    this.compareNewest();
     return this.#contradictedZxid < 0 ? null : { zxid: this.#contradictedZxid, agreedZxid: this.#agreedZxid };
   }
 
   /** The digest of every 128th zxid: the newest 1024, oldest first (`hash`). */
   get history(): ZxidDigest[] {
-    this.look();
+    this.compareNewest();
     const digests: ZxidDigest[] = [];
     for (let index = 0; index < this.#history.length; index++) digests.push(this.#history.at(index)!);
     return digests;
@@ -131,7 +131,7 @@ export class DigestAudit {
     this.#isLookedAt = false;
     const isOfHistory = zxid % historyInterval === 0;
     const isLikely = version === digestVersion && this.#mismatches === 0;
-    if (this.#awaited !== null || this.#awaitsMatch || (isOfHistory && !isLikely)) this.look();
+    if (this.#awaited !== null || this.#awaitsMatch || (isOfHistory && !isLikely)) this.compareNewest();
     else if (isOfHistory) {
       this.#remember(zxid, high, low);
       this.#unproven++;
@@ -139,7 +139,7 @@ export class DigestAudit {
   }
 
   /** Compares the digest of the newest txn, unless that was done. Called at an interval. */
-  look(): void {
+  compareNewest(): void {
     if (this.#isLookedAt) return;
     this.#isLookedAt = true;
     const zxid = this.#zxid;
@@ -157,7 +157,7 @@ export class DigestAudit {
       this.#contradictedZxid = -1;
     } else if (this.#version === digestVersion && !this.#awaitsMatch) {
       this.#contradictedZxid = zxid;
-      this.#report(zxid, int64Of(this.#high, this.#low));
+      this.#report(zxid, int64FromHalves(this.#high, this.#low));
     }
   }
 
@@ -182,7 +182,7 @@ export class DigestAudit {
   }
 
   #remember(zxid: Zxid, high: number, low: number): void {
-    this.#history.push({ zxid, version: digestVersion, digest: int64Of(high, low) });
+    this.#history.push({ zxid, version: digestVersion, digest: int64FromHalves(high, low) });
     if (this.#history.length > historyLength) this.#history.shift();
   }
 

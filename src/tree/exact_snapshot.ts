@@ -1,6 +1,6 @@
 import { JuteWriter } from "../jute/writer.ts";
 import type { DataTree } from "./data_tree.ts";
-import { grown } from "./grown.ts";
+import { growArray } from "./grown.ts";
 import { TreeSnapshotCursor } from "./tree_snapshot.ts";
 import { noZnode, type ZnodeRef } from "./znode_store.ts";
 
@@ -113,7 +113,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
   #take(ref: ZnodeRef): boolean {
     if (this.#isTaken(ref)) return false;
     const word = ref >>> 5;
-    if (word >= this.#taken.length) this.#taken = grown(this.#taken, word);
+    if (word >= this.#taken.length) this.#taken = growArray(this.#taken, word);
     this.#taken[word] |= 1 << (ref & 31);
     return true;
   }

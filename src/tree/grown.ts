@@ -1,5 +1,5 @@
 /** @returns A copy that is at least twice as long, and has an element at `index`. */
-export function grown(numbers: Int32Array<ArrayBuffer>, index = 0): Int32Array<ArrayBuffer> {
+export function growArray(numbers: Int32Array<ArrayBuffer>, index = 0): Int32Array<ArrayBuffer> {
   const larger = new Int32Array(Math.max(numbers.length * 2, index + 1));
   larger.set(numbers);
   return larger;

@@ -41,7 +41,7 @@ export class Namespaces {
 
   #find(ref: ZnodeRef): number {
     const [, name] = this.#store.pathOf(ref).split("/", 2);
-    const number = this.#traffic.numberOf(name);
+    const number = this.#traffic.findOrAssignNumber(name);
     this.#numbers.set(ref, number);
     // `forget` looks up the namespace by the number of the top-level znode.
     if (number > ignoredNumber) this.#numbers.set(this.#store.findPath(`/${name}`), number);

@@ -22,8 +22,8 @@ export function isQuotaPath(bytes: Uint8Array, start: number, length: number): b
  *   are malformed, or are for the root (PrepRequestProcessor.validateQuotaData).
  */
 export function isValidQuotaWrite(path: string, text: string | null): boolean {
-  const name = [limitsName, statsName].find((name) => isAbout(path, name));
-  return name === undefined || (ownerOf(path, name) !== "" && text !== null && isValidStatsText(text));
+  const name = [limitsName, statsName].find((name) => isQuotaZnode(path, name));
+  return name === undefined || (limitedPath(path, name) !== "" && text !== null && isValidStatsText(text));
 }
 
 /**
@@ -94,7 +94,7 @@ export class Quotas {
     const ref = this.#store.findPath(quotaRoot + limited + statsName);
     // A client that sets a quota creates this znode after the one with the limits.
     if (ref === noZnode) return;
-    const usage = this.#textOf(ref);
+    const usage = this.#readStatsTrack(ref);
     usage.count += BigInt(countDelta);
     usage.bytes += BigInt(bytesDelta);
     this.#write(ref, usage);
@@ -102,13 +102,13 @@ export class Quotas {
 
   /** Must be called for every znode created below /zookeeper/quota: it may hold limits or usage. */
   onCreated(path: string): void {
-    if (isAbout(path, limitsName)) this.#activate(ownerOf(path, limitsName));
-    else if (isAbout(path, statsName)) this.#recount(ownerOf(path, statsName));
+    if (isQuotaZnode(path, limitsName)) this.#activate(limitedPath(path, limitsName));
+    else if (isQuotaZnode(path, statsName)) this.#recount(limitedPath(path, statsName));
   }
 
   /** Must be called for every znode deleted: it may hold limits. */
   onDeleted(path: string): void {
-    if (isAbout(path, limitsName)) this.#limited.delete(ownerOf(path, limitsName));
+    if (isQuotaZnode(path, limitsName)) this.#limited.delete(limitedPath(path, limitsName));
   }
 
   /** Reads all limits and counts all usage, after a snapshot was loaded (DataTree.setupQuota). */
@@ -119,7 +119,7 @@ export class Quotas {
     const limited: string[] = [];
     forEachDescendant(this.#store, top, (ref) => {
       const path = this.#store.pathOf(ref);
-      if (isAbout(path, limitsName)) limited.push(ownerOf(path, limitsName));
+      if (isQuotaZnode(path, limitsName)) limited.push(limitedPath(path, limitsName));
     });
     for (const path of limited) {
       this.#activate(path);
@@ -196,10 +196,10 @@ export class Quotas {
 
   #read(path: string, name: string): StatsTrack | null {
     const ref = this.#store.findPath(quotaRoot + path + name);
-    return ref === noZnode ? null : this.#textOf(ref);
+    return ref === noZnode ? null : this.#readStatsTrack(ref);
   }
 
-  #textOf(ref: ZnodeRef): StatsTrack {
+  #readStatsTrack(ref: ZnodeRef): StatsTrack {
     const data = this.#store.copyDataOf(ref);
     return new StatsTrack(data === null ? "" : decodeText(data, 0, data.length));
   }
@@ -211,12 +211,12 @@ export class Quotas {
   }
 }
 
-function isAbout(path: string, name: string): boolean {
+function isQuotaZnode(path: string, name: string): boolean {
   return path.startsWith(quotaRoot) && path.endsWith(name) &&
     (path.length === quotaRoot.length + name.length || path.charAt(quotaRoot.length) === "/");
 }
 
 /** @returns The path with the quota; "" for the root. */
-function ownerOf(path: string, name: string): string {
+function limitedPath(path: string, name: string): string {
   return path.slice(quotaRoot.length, path.length - name.length);
 }

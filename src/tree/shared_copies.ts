@@ -64,7 +64,7 @@ class Copy implements SharedBytes {
     this.#free = free;
   }
 
-  between(head: Uint8Array, tail: Uint8Array): Uint8Array | null {
+  wrapWith(head: Uint8Array, tail: Uint8Array): Uint8Array | null {
     if (head.length > marginBytes || tail.length > marginBytes) return null;
     const end = marginBytes + this.view.length;
     this.#bytes.set(head, marginBytes - head.length);

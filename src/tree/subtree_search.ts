@@ -50,14 +50,17 @@ export class SubtreeSearch {
       this.#bytes = 0;
       this.#dueBytes = this.#sampleBytes * (0.5 + this.#samples.length * goldenRatio % 1);
     }
-    return this.#next < store.refsEnd ? undefined : largestOf(this.#samples);
+    return this.#next < store.refsEnd ? undefined : findLargest(this.#samples);
   }
 }
 
-function largestOf(samples: readonly Subtree[]): Subtree {
-  let largest = largestAt(1, samples);
+function findLargest(samples: readonly Subtree[]): Subtree {
+  let largest = findLargestAtDepth(1, samples);
   for (let depth = 2; depth <= depthMax; depth++) {
-    const child = largestAt(depth, samples.filter(({ path }) => path.startsWith(`${largest.path}/`)));
+    const child = findLargestAtDepth(
+      depth,
+      samples.filter(({ path }) => path.startsWith(`${largest.path}/`)),
+    );
     if (child.bytes <= largest.bytes / 2) break;
     largest = child;
   }
@@ -65,7 +68,7 @@ function largestOf(samples: readonly Subtree[]): Subtree {
 }
 
 /** @param depth 1 for the children of the root. */
-function largestAt(depth: number, samples: readonly Subtree[]): Subtree {
+function findLargestAtDepth(depth: number, samples: readonly Subtree[]): Subtree {
   let largest = { path: "/", bytes: 0 };
   for (const [path, below] of Map.groupBy(samples, (one) => one.path.split("/", depth + 1).join("/"))) {
     const bytes = below.reduce((sum, one) => sum + one.bytes, 0);

@@ -1,5 +1,5 @@
 import { DigestSum } from "./digest.ts";
-import { grown } from "./grown.ts";
+import { growArray } from "./grown.ts";
 import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
@@ -57,7 +57,7 @@ export class TreeDigest {
     if (this.#staleCount === staleMax) this.#update();
     this.#subtract(ref);
     const word = ref >>> 5;
-    if (word >= this.#staleBits.length) this.#staleBits = grown(this.#staleBits, word);
+    if (word >= this.#staleBits.length) this.#staleBits = growArray(this.#staleBits, word);
     this.#staleBits[word] |= 1 << (ref & 31);
     this.#stale[this.#staleCount++] = ref;
   }

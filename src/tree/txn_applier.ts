@@ -211,7 +211,7 @@ export class TxnApplier {
     if (parent === noZnode) return ErrorCode.noNode;
     const hash = store.hash(bytes, path, pathLength);
     const present = store.findHashed(hash, bytes, path, pathLength);
-    const aclKey = this.#acls.keyOfBytes(bytes, acl, aclEnd);
+    const aclKey = this.#acls.internBytes(bytes, acl, aclEnd);
     if (present !== noZnode) {
       this.#derived.beforeChange(present);
       this.#acls.release(store.aclKeyOf(present));
@@ -321,7 +321,7 @@ export class TxnApplier {
     if (ref === noZnode) return ErrorCode.noNode;
     this.#derived.beforeChange(ref);
     const before = store.aclKeyOf(ref);
-    store.setAclKey(ref, this.#acls.keyOfBytes(reader.bytes, acl, aclEnd));
+    store.setAclKey(ref, this.#acls.internBytes(reader.bytes, acl, aclEnd));
     store.setAversion(ref, aversion);
     this.#derived.onChanged(ref);
     this.#acls.release(before);

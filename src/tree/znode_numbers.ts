@@ -1,4 +1,4 @@
-import { grown } from "./grown.ts";
+import { growArray } from "./grown.ts";
 import type { ZnodeRef } from "./znode_record.ts";
 
 const initialLength = 256;
@@ -18,7 +18,7 @@ export class ZnodeNumbers {
   }
 
   set(ref: ZnodeRef, number: number): void {
-    if (ref >= this.#numbers.length) this.#numbers = grown(this.#numbers, ref);
+    if (ref >= this.#numbers.length) this.#numbers = growArray(this.#numbers, ref);
     this.#numbers[ref] = number;
   }
 

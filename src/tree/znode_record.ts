@@ -173,7 +173,7 @@ export function setStatIn(view: DataView, at: number, stat: DataView, from: numb
  * @param form "persisted": the 60 bytes of a snapshot. "client": the 68 bytes of a reply, where cversion
  *   counts deleted children too, and dataLength and numChildren stand before pzxid.
  */
-export function copyStatOf(
+export function copyRecordStat(
   view: DataView,
   at: number,
   target: DataView,

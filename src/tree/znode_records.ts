@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import type { Random } from "../base/random.ts";
 import { copyWords, isSameRun, LastView, wordCopyMax } from "../jute/byte_runs.ts";
 import { type CellAddress, type CellMover, CellPages } from "./cell_pages.ts";
-import { grown } from "./grown.ts";
+import { growArray } from "./grown.ts";
 import { hashPath } from "./path_hash.ts";
 import { type PathRecords, PathTable, refsMax } from "./path_table.ts";
 import {
@@ -229,7 +229,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
       this.#freeSlot = ~this.#slots[free];
       return free;
     }
-    if (this.#slotsUsed === this.#slots.length) this.#slots = grown(this.#slots);
+    if (this.#slotsUsed === this.#slots.length) this.#slots = growArray(this.#slots);
     assert(this.#slotsUsed < refsMax, "a store has at most 2^26 znodes");
     return this.#slotsUsed++;
   }

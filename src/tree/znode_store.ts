@@ -12,7 +12,7 @@ import { SharedCopies } from "./shared_copies.ts";
 import {
   aclKeyIn,
   aversionIn,
-  copyStatOf,
+  copyRecordStat,
   ctimeIn,
   cversionIn,
   czxidIn,
@@ -425,7 +425,7 @@ export class ZnodeStore {
 
   /** Copies the 60 bytes of a StatPersisted to `target[at]`. */
   copyStat(ref: ZnodeRef, target: DataView, at: number): void {
-    copyStatOf(this.#records.viewOf(ref), this.#records.atOf(ref), target, at, "persisted");
+    copyRecordStat(this.#records.viewOf(ref), this.#records.atOf(ref), target, at, "persisted");
   }
 
   /** Writes the 60 bytes of a StatPersisted. */
@@ -485,7 +485,7 @@ export class ZnodeStore {
     const view = this.#records.viewOf(ref);
     const at = this.#records.atOf(ref);
     if (!isDigested(this.#records.bytesOf(ref), at + pathAt, pathLengthIn(view, at))) return 0;
-    copyStatOf(view, at, this.#scratchView, 0, "persisted");
+    copyRecordStat(view, at, this.#scratchView, 0, "persisted");
     return znodeDigest(this.contentCrcOf(ref), this.#scratchView, 0);
   }
 
@@ -506,7 +506,7 @@ export class ZnodeStore {
     writer.reserve(statBytes);
     const stat = writer.dataView;
     const to = writer.length;
-    copyStatOf(view, at, stat, to, "client");
+    copyRecordStat(view, at, stat, to, "client");
     const isOwned = (groupsIn(view, at) & groups.owned) !== 0;
     if (isOwned && ownerKind(ownerIn(view, at), this.ownerRules) !== "ephemeral") {
       stat.setInt32(to + statAt.owner, 0);

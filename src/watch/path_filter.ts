@@ -14,42 +14,42 @@ const slash = 0x2f;
 export class PathFilter {
   readonly #counts = new Uint8Array(2 ** hashBits);
 
-  /** @param hash From {@link hashOf}. @param change 1 for a new path, -1 for a removed one. */
+  /** @param hash From {@link hashPath}. @param change 1 for a new path, -1 for a removed one. */
   count(hash: number, change: 1 | -1): void {
-    const place = placeOf(hash);
+    const place = hashToIndex(hash);
     if (this.#counts[place] < countMax) this.#counts[place] += change;
   }
 
   /** @returns False only if the set lacks the path `bytes[start, start + length)`. */
   mayHave(bytes: Uint8Array, start: number, length: number): boolean {
     let hash = 0;
-    for (let at = start; at < start + length; at++) hash = hashWith(hash, bytes[at]);
-    return this.#counts[placeOf(hash)] > 0;
+    for (let at = start; at < start + length; at++) hash = extendHash(hash, bytes[at]);
+    return this.#counts[hashToIndex(hash)] > 0;
   }
 
   /** @returns False only if the set lacks all ancestors of the path. */
   mayHaveAncestor(bytes: Uint8Array, start: number, length: number): boolean {
     let hash = 0;
     for (let at = start; at < start + length; at++) {
-      if (bytes[at] === slash && this.#counts[placeOf(hash)] > 0) return true;
-      hash = hashWith(hash, bytes[at]);
+      if (bytes[at] === slash && this.#counts[hashToIndex(hash)] > 0) return true;
+      hash = extendHash(hash, bytes[at]);
     }
     return false;
   }
 }
 
 /** @returns The hash of the path, as an int32. */
-export function hashOf(path: string): number {
+export function hashPath(path: string): number {
   let hash = 0;
-  for (let at = 0; at < path.length; at++) hash = hashWith(hash, path.charCodeAt(at));
+  for (let at = 0; at < path.length; at++) hash = extendHash(hash, path.charCodeAt(at));
   return hash;
 }
 
 /** A slash counts as 0, so that the root has the same hash as "/" and as "". */
-function hashWith(hash: number, unit: number): number {
+function extendHash(hash: number, unit: number): number {
   return unit < 0x80 ? (Math.imul(hash, 131) + unit - slash) | 0 : hash;
 }
 
-function placeOf(hash: number): number {
+function hashToIndex(hash: number): number {
   return Math.imul(hash, 0x9e3779b1) >>> (32 - hashBits);
 }

@@ -1,4 +1,4 @@
-import { hashOf, PathFilter } from "./path_filter.ts";
+import { hashPath, PathFilter } from "./path_filter.ts";
 
 /** Maximum number of entries in the first map. */
 const firstSizeMax = 32_768;
@@ -20,23 +20,23 @@ export class PathMap<Value> {
   }
 
   get(path: string): Value | undefined {
-    return this.#first.get(path) ?? this.#partOf(path)?.get(path);
+    return this.#first.get(path) ?? this.#findPart(path)?.get(path);
   }
 
   set(path: string, value: Value): void {
     if (this.#parts.length === 0 && this.#first.size === firstSizeMax) {
       this.#parts = Array.from({ length: partCount }, () => new Map());
     }
-    const part = this.#partOf(path);
+    const part = this.#findPart(path);
     const map = part === undefined || this.#first.has(path) ? this.#first : part;
     const { size } = map;
-    if (map.set(path, value).size > size) (this.filter ??= new PathFilter()).count(hashOf(path), 1);
+    if (map.set(path, value).size > size) (this.filter ??= new PathFilter()).count(hashPath(path), 1);
   }
 
   /** @returns False if it did not have the path. */
   delete(path: string): boolean {
-    const had = this.#first.delete(path) || this.#partOf(path)?.delete(path) === true;
-    if (had) this.filter!.count(hashOf(path), -1);
+    const had = this.#first.delete(path) || this.#findPart(path)?.delete(path) === true;
+    if (had) this.filter!.count(hashPath(path), -1);
     return had;
   }
 
@@ -45,7 +45,7 @@ export class PathMap<Value> {
     for (const part of this.#parts) yield* part;
   }
 
-  #partOf(path: string): Map<string, Value> | undefined {
+  #findPart(path: string): Map<string, Value> | undefined {
     if (this.#parts.length === 0) return undefined;
     let hash = 0;
     for (let at = 0; at < path.length; at++) hash = (Math.imul(hash, 31) + path.charCodeAt(at)) | 0;

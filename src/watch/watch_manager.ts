@@ -168,7 +168,7 @@ export class WatchManager {
     const paths = watcher.watches;
     if (paths === null) return false;
     const before = paths.at(path);
-    const lost = before & modesOf(type);
+    const lost = before & typeToModes(type);
     if (lost === 0) return false;
     this.#removeModes(paths, path, before, lost);
     this.#unlink(paths, path, lost, before & ~lost);
@@ -178,7 +178,7 @@ export class WatchManager {
   /** @returns True if a watcher has a watch of this type at exactly this path. */
   has(watcher: Watcher, path: string, type: WatcherType): boolean {
     const modes = watcher.watches?.at(path) ?? 0;
-    return (modes & modesOf(type)) !== 0;
+    return (modes & typeToModes(type)) !== 0;
   }
 
   /**
@@ -326,7 +326,7 @@ export class WatchManager {
     // Nearly always all watchers leave the table, or all stay.
     if (staying === 0) table.delete(path);
     else if (staying < watchers.size) {
-      const stays = watchersLeft(watchers, path, table === this.#data ? inData : inChild);
+      const stays = listRemainingWatchers(watchers, path, table === this.#data ? inData : inChild);
       table.set(path, stays);
     }
     for (const paths of watchers) this.#notify(paths, type, path, aclKey, zxid);
@@ -364,7 +364,10 @@ export class WatchManager {
     const before = paths.at(path);
     const after = before | modes;
     if (after === before) return true;
-    if (limit?.admits(paths, bytesOf(path, after) - bytesOf(path, before), this.bytes) === false) {
+    if (
+      limit?.admits(paths, estimateWatchBytes(path, after) - estimateWatchBytes(path, before), this.bytes) ===
+        false
+    ) {
       return false;
     }
     // Sweep here too, so that a client that reconnects cannot add watches faster than its old ones are
@@ -383,7 +386,7 @@ export class WatchManager {
       paths.childPaths++;
     }
     if ((before & dataRecursive) === 0 && (after & dataRecursive) !== 0) {
-      if (this.#recursive.get(path) === undefined) count(this.#recursiveLengths, lengthAbove(path), 1);
+      if (this.#recursive.get(path) === undefined) count(this.#recursiveLengths, prefixLength(path), 1);
       link(this.#recursive, path, paths);
     }
     return true;
@@ -391,7 +394,7 @@ export class WatchManager {
 
   #put(paths: WatcherPaths, path: string, before: number, after: number): void {
     paths.put(path, after);
-    this.#addBytes(paths, bytesOf(path, after) - bytesOf(path, before));
+    this.#addBytes(paths, estimateWatchBytes(path, after) - estimateWatchBytes(path, before));
   }
 
   #addBytes(paths: WatcherPaths, growth: number): void {
@@ -422,19 +425,19 @@ export class WatchManager {
     if ((lost & inData) !== 0 && (left & inData) === 0) unlink(this.#data, path, paths);
     if ((lost & inChild) !== 0 && (left & inChild) === 0) unlink(this.#child, path, paths);
     if ((lost & dataRecursive) !== 0 && unlink(this.#recursive, path, paths)) {
-      count(this.#recursiveLengths, lengthAbove(path), -1);
+      count(this.#recursiveLengths, prefixLength(path), -1);
     }
   }
 }
 
 /** @returns Memory for the watches of one watcher at a path. Each table may have its own copy of the path. */
-function bytesOf(path: string, modes: number): number {
+function estimateWatchBytes(path: string, modes: number): number {
   const tables = Math.sign(modes & inData) + Math.sign(modes & inChild) + Math.sign(modes & dataRecursive);
   return tables * (watchBytes + 2 * path.length);
 }
 
 /** @returns The modes that a type of checkWatches and removeWatches means (DataTree.removeWatch). */
-function modesOf(type: WatcherType): number {
+function typeToModes(type: WatcherType): number {
   switch (type) {
     case WatcherType.children:
       return childStandard;
@@ -450,7 +453,7 @@ function modesOf(type: WatcherType): number {
 }
 
 /** @returns The offset of the slash that follows `path` in the paths of its descendants. */
-function lengthAbove(path: string): number {
+function prefixLength(path: string): number {
   return path.length === 1 ? 0 : path.length;
 }
 
@@ -460,7 +463,11 @@ function count(counts: Map<number, number>, key: number, change: number): void {
   else counts.set(key, after);
 }
 
-function watchersLeft(watchers: Set<WatcherPaths>, path: string, inTable: number): Set<WatcherPaths> {
+function listRemainingWatchers(
+  watchers: Set<WatcherPaths>,
+  path: string,
+  inTable: number,
+): Set<WatcherPaths> {
   const stays = new Set<WatcherPaths>();
   for (const paths of watchers) if (paths.isRemoved || (paths.at(path) & inTable) !== 0) stays.add(paths);
   return stays;

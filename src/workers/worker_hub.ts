@@ -20,7 +20,7 @@ import { onActiveSessions, sendRenewed } from "../replication/learner/learner_se
 import type { ServerWorkers, WorkerSupport } from "../server/environment.ts";
 import type { Role } from "../serving/role.ts";
 import { WorkerLink } from "./worker_link.ts";
-import { sessionIdsOf } from "./worker_limits.ts";
+import { makeSessionIdShare } from "./worker_limits.ts";
 import { type MainRole, onRequest, onRevalidate } from "./worker_requests.ts";
 import { WorkerWords } from "./worker_words.ts";
 
@@ -32,11 +32,11 @@ export interface WorkerDoor {
   onSilent(index: number): void;
 }
 
-type WorkerHubParts = Parameters<WorkerSupport["connect"]>[0] & { readonly door: WorkerDoor };
+type WorkerHubOptions = Parameters<WorkerSupport["connect"]>[0] & { readonly door: WorkerDoor };
 
 /** @returns The support for workers that goes into a server's environment. */
 export function workersBehind(door: WorkerDoor): WorkerSupport {
-  return { sessionIds: sessionIdsOf(0), connect: (server) => new WorkerHub({ ...server, door }) };
+  return { sessionIds: makeSessionIdShare(0), connect: (server) => new WorkerHub({ ...server, door }) };
 }
 
 /** A worker is replaced after this many silent ticks, but not before this many ms. */
@@ -50,7 +50,7 @@ const silentMsMin = 5000;
  */
 export class WorkerHub implements ServerWorkers {
   readonly words: WorkerWords;
-  readonly #parts: WorkerHubParts;
+  readonly #parts: WorkerHubOptions;
   readonly #workers = new Set<WorkerLink>();
   /** The workers that get every txn. */
   #receivers: WorkerLink[] = [];
@@ -61,7 +61,7 @@ export class WorkerHub implements ServerWorkers {
   #client: ClientAddress | undefined | null = null;
   #config: ConfigZnode | null = null;
 
-  constructor(parts: WorkerHubParts) {
+  constructor(parts: WorkerHubOptions) {
     this.#parts = parts;
     this.words = new WorkerWords(parts.hub.words, parts.clock, () => this.#serving);
   }

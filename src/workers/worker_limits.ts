@@ -7,6 +7,6 @@ import type { SessionIdShare } from "../session/session_ids.ts";
 export const serverProcessesMax = 64;
 
 /** @returns The session ids that a process gives out. @param index 0 for the main process. */
-export function sessionIdsOf(index: number): SessionIdShare {
+export function makeSessionIdShare(index: number): SessionIdShare {
   return { index, step: serverProcessesMax };
 }

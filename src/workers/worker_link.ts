@@ -44,11 +44,11 @@ export class WorkerLink implements SessionOwner {
   }
 
   onSessionTaken(session: Session): void {
-    this.tellTaken(session.id);
+    this.tellSessionTaken(session.id);
   }
 
   /** The session now belongs to another connection: the worker closes the one that it has. */
-  tellTaken(id: SessionId): void {
+  tellSessionTaken(id: SessionId): void {
     const out = this.#begin();
     out.long(id);
     this.link.send(WorkerPacketType.taken, -1, out.view());

@@ -22,7 +22,7 @@ export function onRequest(hub: ClientHub, role: MainRole, worker: WorkerLink, pa
   const { code, sessionId, body } = request;
   if (code === OpCode.sync) return onSync(hub, role, worker, request);
   if (role instanceof LearnerRole) {
-    return mayRelay(hub, role, worker, request) ? role.relay(packet) : worker.tellTaken(sessionId);
+    return mayRelay(hub, role, worker, request) ? role.relay(packet) : worker.tellSessionTaken(sessionId);
   }
   if (code === OpCode.createSession) return role.createForwarded(sessionId, body.int(), worker);
   role.submitForwarded(request);
@@ -40,7 +40,7 @@ export function onRevalidate(role: MainRole, worker: WorkerLink, packet: QuorumP
     },
     onSessionReady: (_session, moveZxid) => sendRevalidated(worker.link, id, true, moveZxid),
     onSessionInvalid: () => sendRevalidated(worker.link, id, false),
-    close: () => worker.tellTaken(id),
+    close: () => worker.tellSessionTaken(id),
   };
   role.revalidate(claimant, id, reader.int());
 }

@@ -17,7 +17,7 @@ import {
   type FollowerMembership,
   FollowerPeer,
   type FollowerPeerHost,
-  type FollowerPeerParts,
+  type FollowerPeerOptions,
 } from "../replication/learner/follower_peer.ts";
 import type { LearnerRole } from "../replication/learner/learner_role.ts";
 import type { ServerEnvironment } from "../server/environment.ts";
@@ -25,7 +25,7 @@ import { ServerCore } from "../server/server_core.ts";
 import { shedClients } from "../server/shed_clients.ts";
 import { Pieces, sendPieces } from "./pieces.ts";
 import { VolatileDatabase } from "./volatile_database.ts";
-import { sessionIdsOf } from "./worker_limits.ts";
+import { makeSessionIdShare } from "./worker_limits.ts";
 
 /** What a {@link WorkerServer} needs. */
 export interface WorkerOptions {
@@ -76,7 +76,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
       world,
       dirs: { snapshots: config.storage.dataDir, logs: config.storage.dataLogDir },
       serverId: config.serverId ?? 1,
-      sessionIdShare: sessionIdsOf(index),
+      sessionIdShare: makeSessionIdShare(index),
       portSharing: "joins",
       makeDatabase: (parts, user) => database = new VolatileDatabase(parts, user),
       onFatal: (error) => this.onFatal(error),
@@ -267,7 +267,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
 class ObservingMain extends FollowerPeer {
   readonly #onWorkerPacket: (packet: QuorumPacket) => void;
 
-  constructor(parts: FollowerPeerParts, onWorkerPacket: (packet: QuorumPacket) => void) {
+  constructor(parts: FollowerPeerOptions, onWorkerPacket: (packet: QuorumPacket) => void) {
     super(parts);
     this.#onWorkerPacket = onWorkerPacket;
   }

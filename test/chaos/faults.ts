@@ -3,7 +3,7 @@
  * network and restarts the servers.
  */
 import type { Chance } from "../kit/chance.ts";
-import { both, clients, type Link, link } from "../../local_ensemble/links.ts";
+import { clients, type Link, link, linkBothWays } from "../../local_ensemble/links.ts";
 import type { Ensemble, Member } from "../kit/ensemble.ts";
 import type { Disturbance } from "./recording.ts";
 import type { SmallDisk } from "./small_disk.ts";
@@ -88,7 +88,7 @@ async function pauseFor(world: FaultWorld, id: number, ms: number): Promise<void
 
 /** Links between a server and all other servers. */
 function peerLinks(world: FaultWorld, id: number): Link[] {
-  return world.ensemble.ids.filter((other) => other !== id).flatMap((other) => both(id, other));
+  return world.ensemble.ids.filter((other) => other !== id).flatMap((other) => linkBothWays(id, other));
 }
 
 /** Duration of a cut: some are shorter than the servers' time limits, some longer. */
@@ -207,7 +207,12 @@ export const faults: readonly Fault[] = [
   }),
   fault("isolate leader from all", 3, async (world) => {
     const leader = await leaderOf(world);
-    await cut(world, "isolation", [...peerLinks(world, leader), ...both(leader, clients)], cutMs(world));
+    await cut(
+      world,
+      "isolation",
+      [...peerLinks(world, leader), ...linkBothWays(leader, clients)],
+      cutMs(world),
+    );
   }),
   fault("isolate follower", 2, async (world) => {
     await cut(world, "isolation", peerLinks(world, await followerOf(world)), cutMs(world));
@@ -215,7 +220,7 @@ export const faults: readonly Fault[] = [
   fault("cut one pair", 3, async (world) => {
     const leader = await leaderOf(world);
     const other = world.chance.pick(world.ensemble.ids.filter((id) => id !== leader));
-    await cut(world, "cut", both(leader, other), cutMs(world));
+    await cut(world, "cut", linkBothWays(leader, other), cutMs(world));
   }),
   fault("leader cannot be heard", 3, async (world) => {
     const leader = await leaderOf(world);
@@ -247,7 +252,7 @@ export const faults: readonly Fault[] = [
   }),
   fault("cut off clients", 2, async (world) => {
     const server = world.chance.pick(world.ensemble.ids);
-    await cut(world, "clients cut", both(server, clients), cutMs(world));
+    await cut(world, "clients cut", linkBothWays(server, clients), cutMs(world));
   }),
   fault("isolate leader, kill a follower", 2, async (world) => {
     const leader = await leaderOf(world);

@@ -6,7 +6,7 @@ import { findDifferences } from "../../cli/data/diff/find_differences.ts";
 import { formatDifference } from "../../cli/data/diff/run.ts";
 import { anyRequestSize } from "../../cli/lib/kit/connect/large_requests.ts";
 import { parseAcl } from "../../cli/lib/kit/text/acl_text.ts";
-import { sequenceOf } from "../../cli/lib/subtrees/sequence_counters.ts";
+import { nextSequenceNumber } from "../../cli/lib/subtrees/sequence_counters.ts";
 import { listSubtree, type ZnodeContent } from "../../cli/lib/subtrees/subtree.ts";
 import { subtreeToJson } from "../../cli/lib/subtrees/subtree_json.ts";
 import { connect, type ZooKeeper } from "../../mod.ts";
@@ -136,7 +136,7 @@ function listWrites(before: Tree, after: Tree) {
     if (old !== undefined && old.stat.version !== now.stat.version) replaced++;
     if (old !== undefined && old.data !== now.data) changes.push(`setData ${path}`);
     const created = [...after.keys()].filter((each) => parentOf(each) === path && !before.has(each)).length;
-    const [from, to] = [(old ? sequenceOf(old.stat) : 0) + created, sequenceOf(now.stat)];
+    const [from, to] = [(old ? nextSequenceNumber(old.stat) : 0) + created, nextSequenceNumber(now.stat)];
     if (from !== to) counters.push(`${path} ${from} ${to}`);
   }
   return { changes: changes.sort(), counters: counters.sort(), replaced };

@@ -3,7 +3,7 @@
  * replies, and gives it up. The simulator's `TrustedSessionsLive` checks that this happens in time.
  */
 import { expect, test } from "bun:test";
-import { both } from "../../local_ensemble/links.ts";
+import { linkBothWays } from "../../local_ensemble/links.ts";
 import { alike, type Ensemble, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { startProcess } from "../kit/process.ts";
 import { within } from "../kit/wait.ts";
@@ -26,7 +26,7 @@ async function expectOneHolder(ensemble: Ensemble, cutOff: readonly Member[]): P
     )
   );
   for (const each of rivals) await each.printed("holds");
-  const links = cutOff.flatMap((one) => others.flatMap((other) => both(one.id, other.id)));
+  const links = cutOff.flatMap((one) => others.flatMap((other) => linkBothWays(one.id, other.id)));
   ensemble.network.setBlocked(new Set(links));
   for (const each of rivals) {
     const { out, err } = await within("a rival to get the lock", each.ended);

@@ -7,7 +7,7 @@ import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import type { TraceEvent } from "../../src/base/trace.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
-import { Database, type DatabaseUser } from "../../src/storage/database.ts";
+import { Database, type DatabaseEffects } from "../../src/storage/database.ts";
 import type { WorkDone } from "../../src/storage/disk_work.ts";
 import type { EpochName } from "../../src/storage/recovery/epoch_files.ts";
 import type { LoggedEntry } from "../../src/consensus/committed_log.ts";
@@ -20,7 +20,7 @@ import { makeTree } from "./txns.ts";
 import { show, txn } from "./zab.ts";
 
 /** Records what a database says about its log. */
-export class RecordedUser implements DatabaseUser {
+export class RecordedUser implements DatabaseEffects {
   readonly lines: string[] = [];
 
   onDurable(lastZxid: Zxid): void {

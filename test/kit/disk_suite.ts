@@ -4,8 +4,8 @@
  */
 import { describe, expect, test } from "bun:test";
 import { type Disk, DiskError } from "../../src/base/disk.ts";
-import { calling, type DiskWork, runLater, trying } from "../../src/storage/disk_work.ts";
-import { readingText } from "../../src/storage/small_files.ts";
+import { attempt, type DiskWork, fileCall, runLater } from "../../src/storage/disk_work.ts";
+import { readTextInSteps } from "../../src/storage/small_files.ts";
 
 /** A disk under test. */
 export interface DiskFixture {
@@ -156,20 +156,20 @@ export function testDisk(name: string, make: () => DiskFixture): void {
       const [below, path, to] = ["x", "x/a", "x/b"].map((name) => `${directory}/${name}`);
       function* working(): DiskWork<unknown[]> {
         yield { op: "makeDirectory", path: below };
-        const file = yield* calling({ op: "open", path, mode: "exclusive" });
+        const file = yield* fileCall({ op: "open", path, mode: "exclusive" });
         // More chunks than one system call takes.
         yield { op: "writeAndFsync", file, chunks: Array(1500).fill(bytesOf("ab")), position: 1 };
         const size = yield { op: "sizeOf", path };
         yield { op: "truncate", file, bytes: 4 };
         yield { op: "close", file };
         yield { op: "rename", path, to };
-        const before = yield* readingText(to);
+        const before = yield* readTextInSteps(to);
         yield { op: "overwrite", path: to, bytes: bytesOf("same") };
-        expect((yield* trying({ op: "overwrite", path, bytes: bytesOf("none") }))?.code).toBe("ENOENT");
-        const seen = [size, yield { op: "list", path: below }, before, yield* readingText(to)];
+        expect((yield* attempt({ op: "overwrite", path, bytes: bytesOf("none") }))?.code).toBe("ENOENT");
+        const seen = [size, yield { op: "list", path: below }, before, yield* readTextInSteps(to)];
         yield { op: "remove", path: to };
         yield { op: "removeDirectory", path: below };
-        return [...seen, yield { op: "exists", path: below }, (yield* trying({ op: "remove", path }))?.code];
+        return [...seen, yield { op: "exists", path: below }, (yield* attempt({ op: "remove", path }))?.code];
       }
       let outcome: unknown;
       runLater(disk, working(), (error, result) => outcome = error ?? result);

@@ -5,7 +5,11 @@ import type { Flushable } from "../../src/serving/event_loop_turn.ts";
 import type { Socket } from "../../src/base/network.ts";
 import type { QuorumPacket } from "../../src/protocol/quorum_packet.ts";
 import { packetName } from "../../src/protocol/quorum_packet.ts";
-import { QuorumLink, type QuorumLinkHost, type QuorumLinkOwner } from "../../src/replication/quorum_link.ts";
+import {
+  QuorumLink,
+  type QuorumLinkEffects,
+  type QuorumLinkHost,
+} from "../../src/replication/quorum_link.ts";
 import { show } from "./zab.ts";
 
 /** A socket that keeps what is written. */
@@ -78,7 +82,7 @@ export class FakeHub implements QuorumLinkHost {
 }
 
 /** Writes down what a link tells. */
-export class FakeOwner implements QuorumLinkOwner {
+export class FakeOwner implements QuorumLinkEffects {
   readonly lines: string[] = [];
   /** Called with each packet. */
   hook: ((packet: QuorumPacket) => void) | null = null;

@@ -4,7 +4,7 @@ import type { Socket } from "../../src/base/network.ts";
 import { JuteReader } from "../../src/jute/reader.ts";
 import type { JuteWriter } from "../../src/jute/writer.ts";
 import type { WriteOp } from "../../src/pipeline/op.ts";
-import { opOf } from "../../src/pipeline/op_table.ts";
+import { findOp } from "../../src/pipeline/op_table.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import {
   packetName,
@@ -14,7 +14,7 @@ import {
 } from "../../src/protocol/quorum_packet.ts";
 import { QuorumLink } from "../../src/replication/quorum_link.ts";
 import { RequestNumbers } from "../../src/replication/request_numbers.ts";
-import { LearnerRole, type LearnerRoleParts } from "../../src/replication/learner/learner_role.ts";
+import { LearnerRole, type LearnerRoleOptions } from "../../src/replication/learner/learner_role.ts";
 import type { LoggedEntry } from "../../src/consensus/committed_log.ts";
 import { HubBench } from "./hub_bench.ts";
 import { makePreparation, testAccess } from "./pipeline.ts";
@@ -36,7 +36,7 @@ export function secondServer(settings: readonly string[] = []): HubBench {
 export function becomeLearner(
   { hub, tree, metrics }: HubBench,
   link: QuorumLink,
-  options: Partial<LearnerRoleParts> = {},
+  options: Partial<LearnerRoleOptions> = {},
 ): LearnerRole {
   hub.becomeIdle();
   const role = new LearnerRole({
@@ -200,7 +200,7 @@ export class LearnerBench {
         mayBeLocal: true,
         cxid,
         code,
-        op: opOf(code) as WriteOp,
+        op: findOp(code) as WriteOp,
         authIds,
         body: new JuteReader(body),
       })

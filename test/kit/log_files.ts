@@ -74,12 +74,12 @@ function withQuickFsyncs(disk: Disk): Disk {
 
 /** Writes a whole snapshot, blocking. @returns Its zxid. */
 export function writeSnapshotNow(options: SnapshotSource & SnapshotTarget & { disk: Disk }): Zxid {
-  return runNow(options.disk, SnapshotWriter.writingAtOnce(options));
+  return runNow(options.disk, SnapshotWriter.writeAtOnce(options));
 }
 
 /** Closes a log, and lets the disk finish that. */
 export function closeLog(log: LogWriter, disk: MemoryDisk): void {
-  runLater(disk, log.closing(), () => {});
+  runLater(disk, log.closeInSteps(), () => {});
   disk.settle();
 }
 

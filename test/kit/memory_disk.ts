@@ -1,9 +1,9 @@
 import {
   type CallDone,
+  catchDiskError,
   type Disk,
   DiskError,
   type DiskErrorCode,
-  diskErrorOf,
   type DiskFile,
   type FileCall,
   type FileHandle,
@@ -390,7 +390,7 @@ export class MemoryDisk implements Disk {
     if (this.defers === "fsyncs" && !hasFsync(call)) return reportCall(() => callNow(this, call), done);
     const make = this.#deferred(call);
     // Even a call that nobody will hear of may have taken effect. Only an fsync proves nothing then.
-    const onCrash = () => hasFsync(call) || chance(this.#random, 2) || diskErrorOf(make);
+    const onCrash = () => hasFsync(call) || chance(this.#random, 2) || catchDiskError(make);
     this.#startLater({ run: () => reportCall(make, done), onCrash }, call);
   }
 

@@ -8,7 +8,7 @@ import type { TraceEvent } from "../../src/base/trace.ts";
 import { JuteReader } from "../../src/jute/reader.ts";
 import { JuteWriter } from "../../src/jute/writer.ts";
 import type { WriteOp } from "../../src/pipeline/op.ts";
-import { opOf } from "../../src/pipeline/op_table.ts";
+import { findOp } from "../../src/pipeline/op_table.ts";
 import { encodeAcl, openAcl } from "../../src/protocol/acl.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { Majority } from "../../src/quorum/majority.ts";
@@ -248,7 +248,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
       body.vector(openAcl, encodeAcl);
       body.int(0);
     }
-    const op = opOf(exists ? OpCode.setData : OpCode.create) as WriteOp;
+    const op = findOp(exists ? OpCode.setData : OpCode.create) as WriteOp;
     const reader = new JuteReader(body.view());
     if (!hub.submitOwn(op, reader)) throw new Error("nothing can be written now");
   }

@@ -128,7 +128,7 @@ export function statusWithAllMetrics(): StatusView {
   };
   const metrics = new ServerMetrics();
   metrics.quotaExceeded.add("a", 1);
-  const { reads, writes } = metrics.traffic.at(metrics.traffic.numberOf("a"));
+  const { reads, writes } = metrics.traffic.at(metrics.traffic.findOrAssignNumber("a"));
   reads.record(1);
   writes.record(1);
   return statusOf({

@@ -80,8 +80,8 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a crash while a leader's data arrives leaves files that look whole",
     file: truncAndSnap,
-    from: "yield* writingSyncMarker(dirs, !leader.replaces",
-    to: "if (leader.replaces) yield* writingSyncMarker(dirs, !leader.replaces",
+    from: "yield* writeSyncMarker(dirs, !leader.replaces",
+    to: "if (leader.replaces) yield* writeSyncMarker(dirs, !leader.replaces",
     noticedBy: [databaseTest],
   },
   {
@@ -94,7 +94,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a healed server heals again at each start",
     file: truncAndSnap,
-    from: "    yield* removingSyncMarker(dirs);\n",
+    from: "    yield* removeSyncMarker(dirs);\n",
     to: "",
     noticedBy: [databaseTest],
   },
@@ -123,7 +123,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server that cut off txns for its leader misses them later",
     file: "src/storage/recovery/epoch_record.ts",
-    from: '    yield* writingEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);\n',
+    from: '    yield* writeEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);\n',
     to: "",
     noticedBy: [damagedTest, "zookeeper-5094"],
   },
@@ -137,7 +137,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server takes data that lacks a committed txn",
     file: "src/consensus/history.ts",
-    from: "  return zxid <= endOf(other, epochOf(zxid));",
+    from: "  return zxid <= lastZxidInEpoch(other, epochOf(zxid));",
     to: "  return true;",
     noticedBy: ["test/unit/consensus/history_test.ts"],
   },
@@ -158,7 +158,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "recover-quorum makes a new ensemble although a quorum is left",
     file: "cli/data/recover_quorum/run.ts",
-    from: "  if (!quorumOf(membership).contains(new Set(whole))) return;\n",
+    from: "  if (!makeQuorum(membership).contains(new Set(whole))) return;\n",
     to: "  if (whole.length >= 0) return;\n",
     noticedBy: [recoveryTest],
   },

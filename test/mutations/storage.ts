@@ -5,7 +5,7 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a server votes with txns that it read and never fsynced",
     file: "src/storage/database.ts",
-    from: "      yield* fsyncingDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);\n",
+    from: "      yield* fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);\n",
     to: "",
     noticedBy: ["killed-before-its-fsync"],
   },
@@ -47,7 +47,7 @@ export const storage: readonly Mutation[] = [
   {
     bug: "the new name of a small file is not fsynced",
     file: "src/storage/small_files.ts",
-    from: "  yield namesIn(parentOf(to));\n",
+    from: "  yield fsyncNames(parentOf(to));\n",
     to: "",
     noticedBy: ["test/unit/storage/dynamic_config_test.ts"],
   },
@@ -75,22 +75,22 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a crash can bring back txns that a full disk refused",
     file: "src/storage/log/log_writer.ts",
-    from: "truncating(forceSync)",
-    to: "truncating(false)",
+    from: "truncate(forceSync)",
+    to: "truncate(false)",
     noticedBy: ["test/unit/storage/log_writer_test.ts", "test/unit/storage/crash_test.ts"],
   },
   {
     bug: "a snapshot gets its name before it is fsynced",
     file: "src/storage/snapshots/snapshot_writer.ts",
-    from: "yield* file.flushing()",
-    to: "yield* file.writing()",
+    from: "yield* file.flush()",
+    to: "yield* file.write()",
     noticedBy: ["test/unit/storage/snapshot_test.ts"],
   },
   {
     bug: "a follower votes with a leader's tree that is not on its disk yet",
     file: "src/storage/snapshots/received_snapshot.ts",
-    from: "this.#file.flushing()",
-    to: "this.#file.writing()",
+    from: "this.#file.flush()",
+    to: "this.#file.write()",
     noticedBy: ["zookeeper-1653", "test/unit/storage/database_test.ts"],
   },
   {
@@ -145,7 +145,7 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a crash can bring back a snapshot that TRUNC has removed",
     file: "src/storage/log/truncation.ts",
-    from: "  yield namesIn(dirs.snapshots);\n",
+    from: "  yield fsyncNames(dirs.snapshots);\n",
     to: "",
     noticedBy: ["test/unit/storage/truncation_test.ts"],
   },
@@ -159,8 +159,8 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a leader's tree counts as durable after one of its fsyncs has failed",
     file: "src/storage/snapshots/received_snapshot.ts",
-    from: "this.#fsyncs.add(file.fsyncing(), this.#noteError);",
-    to: "this.#fsyncs.add(file.fsyncing(), () => {});",
+    from: "this.#fsyncs.add(file.fsync(), this.#noteError);",
+    to: "this.#fsyncs.add(file.fsync(), () => {});",
     noticedBy: ["test/unit/storage/received_snapshot_test.ts"],
   },
   {

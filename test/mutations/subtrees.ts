@@ -9,7 +9,7 @@ export const subtrees: readonly Mutation[] = [
   {
     bug: "the old ACL comes back although the new data may be there",
     file: applyPlan,
-    from: 'if (!isFateUnknown(error)) this.#step = "interimAcls";',
+    from: 'if (!isOutcomeUnknown(error)) this.#step = "interimAcls";',
     to: 'this.#step = "interimAcls";',
     noticedBy: [`${applyTest}#the old ACL does not come back`],
   },
@@ -23,8 +23,8 @@ export const subtrees: readonly Mutation[] = [
   {
     bug: "a znode is not named as locked if its interim ACL has no reply",
     file: temporaryAcls,
-    from: "if (!isFateUnknown(error)) this.#interim.delete(change);",
-    to: "this.#interim.delete(change);",
+    from: "if (!isOutcomeUnknown(error)) {\n          this.#interim.delete(change);",
+    to: "{\n          this.#interim.delete(change);",
     noticedBy: [`${applyTest}#an outage at ACL`],
   },
   {

@@ -4,10 +4,10 @@ import { int32At } from "../../src/jute/int_at.ts";
 import { txnZxidOf } from "../../src/protocol/txn.ts";
 import { zxidOfName } from "../../src/storage/file_names.ts";
 import {
+  findWriteStart,
   logEntryContentOffset,
   logEntryEnd,
   logHeaderBytes,
-  writeStartOf,
 } from "../../src/storage/log/txn_log_format.ts";
 import type { Chance } from "../kit/chance.ts";
 import type { SimServer } from "../kit/sim_server.ts";
@@ -259,7 +259,7 @@ function lastWriteOf(bytes: Uint8Array): { start: number; zxid: number } {
   for (let at: number = logHeaderBytes; at < used;) {
     const end = at + logEntryContentOffset + int32At(bytes, at + 8);
     if (end < at || bytes[end] !== logEntryEnd) return { start: 0, zxid: 0 };
-    start = writeStartOf(bytes, end, at);
+    start = findWriteStart(bytes, end, at);
     zxid = txnZxidOf(bytes, at + logEntryContentOffset);
     at = end + 1;
   }

@@ -3,7 +3,7 @@
  * it had, and the others do no harm when they return.
  */
 import { expect, test } from "bun:test";
-import { bestOf } from "../../src/consensus/data_order.ts";
+import { chooseBestData } from "../../src/consensus/data_order.ts";
 import type { SimServer } from "../kit/sim_server.ts";
 import { damage, imageOf, readImage, recoverQuorum } from "./operator/machines.ts";
 import { noFaults } from "./parameters.ts";
@@ -44,7 +44,8 @@ function play(voters: number, left: readonly number[], each: readonly State[], r
   const { ensemble } = stage;
   const dataOf = (server: SimServer) => readImage(imageOf(server)).data;
   const alone =
-    bestOf(left.map((id) => stage.server(id)).map((server) => ({ ...dataOf(server), server })))!.server;
+    chooseBestData(left.map((id) => stage.server(id)).map((server) => ({ ...dataOf(server), server })))!
+      .server;
   recoverQuorum(alone);
   stage.start(alone);
   const client = stage.client(alone);

@@ -6,7 +6,7 @@ import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { ConfigError } from "../../src/config/config_error.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
-import { type Membership, membershipLines, quorumOf } from "../../src/quorum/membership.ts";
+import { makeQuorum, type Membership, membershipLines } from "../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../src/quorum/membership_text.ts";
 import type { ZnodeStore } from "../../src/tree/znode_store.ts";
 import { txnTypeOf } from "../../src/protocol/txn.ts";
@@ -133,7 +133,7 @@ export class SimEnsemble {
 
   /** @returns True if these servers suffice in the membership at present. */
   isQuorum(servers: ReadonlySet<number>): boolean {
-    return quorumOf(this.#membership).contains(servers);
+    return makeQuorum(this.#membership).contains(servers);
   }
 
   /**
@@ -142,15 +142,15 @@ export class SimEnsemble {
    */
   sufficeDuringChange(servers: ReadonlySet<number>, version: number): boolean {
     if (version >= this.#membership.version) return false;
-    const quorum = quorumOf(this.#membership);
-    return quorumOf(this.#previousMembership ?? this.#membership).contains(servers) &&
+    const quorum = makeQuorum(this.#membership);
+    return makeQuorum(this.#previousMembership ?? this.#membership).contains(servers) &&
       !quorum.contains(new Set(quorum.voters).difference(servers));
   }
 
   /** @returns True if these servers suffice, should what is proposed be committed, too. */
   canGoOn(servers: ReadonlySet<number>): boolean {
     return this.isQuorum(servers) &&
-      this.#proposedMemberships.every((membership) => quorumOf(membership).contains(servers));
+      this.#proposedMemberships.every((membership) => makeQuorum(membership).contains(servers));
   }
 
   server(id: number): SimServer {

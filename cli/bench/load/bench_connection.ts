@@ -4,7 +4,7 @@
  * the connection is lost, it continues the session at the next server.
  */
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { loginOf, SaslLogin } from "../../../src/client/sasl_login.ts";
+import { chooseMechanism, SaslLogin } from "../../../src/client/sasl_login.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { systemRandom } from "../../../src/io/system_random.ts";
 import type { SaslMechanism } from "../../../src/client/types.ts";
@@ -361,7 +361,7 @@ export class BenchConnection {
     // One txn has opened the session, and one will close it.
     for (let txn = 0; txn < 2 && !hadSession; txn++) this.#options.written.add(bareBytes.session);
     this.#state = "loggingIn";
-    const begin = loginOf(loginWorld, ownCredentials().sasl);
+    const begin = chooseMechanism(loginWorld, ownCredentials().sasl);
     if (begin === undefined) this.#authenticate();
     else this.#logIn(this.#raw!, begin);
   }

@@ -12,7 +12,7 @@ import { WatchLoad } from "./watch_load.ts";
  *
  * @param say Sends messages to other workers.
  */
-export function loadOf(plan: BenchPlan, share: Share, say: (cue: Cue) => void): Worker {
+export function createLoad(plan: BenchPlan, share: Share, say: (cue: Cue) => void): Worker {
   switch (plan.mix[0].operation) {
     case "connect":
       return new ConnectLoad(plan, share);

@@ -63,7 +63,7 @@ export class ConnectLoad extends Load {
     void connection.open().then(() => resolve(null));
     const error = await promise;
     const nowMs = performance.now();
-    this.heard(nowMs);
+    this.noteReply(nowMs);
     if (error === null) {
       if (this.done(tagOf.connect, begunMs, nowMs)) this.served[serverIndex]++;
       await connection.close();

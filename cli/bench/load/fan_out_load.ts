@@ -21,7 +21,7 @@ const roundMaxMs = 10_000;
 export class FanOutLoad extends WatchLoad {
   readonly #changer = this.addConnections({
     onReply: (_changer, _tag, _sentMs, _nowMs, code) => {
-      if (code === ErrorCode.ok) this.#onTold(0);
+      if (code === ErrorCode.ok) this.#onDelivered(0);
       else this.#onFailed(errorName(code));
     },
     onLost: () => this.#onFailed("CONNECTIONLOSS"),
@@ -38,7 +38,7 @@ export class FanOutLoad extends WatchLoad {
   override hear(cue: Cue): void {
     if (cue.kind === "over" || cue.round !== this.round || this.phase === "ended") return;
     if (cue.kind === "watching") this.#onWatching();
-    else if (cue.kind === "told") this.#onTold(cue.atMs);
+    else if (cue.kind === "told") this.#onDelivered(cue.atMs);
     else if (cue.kind === "failed") this.#onFailed(cue.error);
   }
 
@@ -96,7 +96,7 @@ export class FanOutLoad extends WatchLoad {
   /**
    * @param atMs Time of a worker's last watch event; 0 for the reply to the change, which is not measured.
    */
-  #onTold(atMs: number): void {
+  #onDelivered(atMs: number): void {
     if (this.#step !== "telling") return;
     this.#toldMs = Math.max(this.#toldMs, atMs);
     if (--this.#missing > 0) return;

@@ -27,12 +27,12 @@ export function keyDirectory(root: string, depth: number, key: number): string {
 
 /** @returns Path of the znode that a connection creates as its `number`th. @param number At most 10^9. */
 export function createdPath(root: string, kind: "c" | "e", connection: number, number: number): string {
-  const directory = createDirectory(root, kind, directoryOf(connection, number));
+  const directory = createDirectory(root, kind, chooseDirectory(connection, number));
   return `${directory}/${digits(connection, 5)}-${digits(number, 9)}`;
 }
 
 /** @returns Index of the directory for a connection's `number`th znode. */
-export function directoryOf(connection: number, number: number): number {
+export function chooseDirectory(connection: number, number: number): number {
   return (connection + number) % createDirectories;
 }
 

@@ -12,7 +12,7 @@ import type { BenchConnection } from "./bench_connection.ts";
 /** What a counter counts. Its id is `4 × index + kind`, with the index of the key or of the directory. */
 export const CounterKind = { sets: 0, creates: 1, deletes: 2, ephemerals: 3 } as const;
 
-export function counterOf(kind: keyof typeof CounterKind, index: number): number {
+export function toCounterId(kind: keyof typeof CounterKind, index: number): number {
   return 4 * index + CounterKind[kind];
 }
 

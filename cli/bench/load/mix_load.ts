@@ -67,7 +67,7 @@ export class MixLoad extends Load implements ConnectionHost {
   }
 
   onReply(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void {
-    this.heard(nowMs);
+    this.noteReply(nowMs);
     this.#ledger?.onReply(connection, code === ErrorCode.ok);
     if (tag === auxiliary) return;
     this.inFlight--;

@@ -79,13 +79,13 @@ export function parseMix(text: string): readonly MixPart[] | string {
   const mix = operationNames.filter((operation) => weights.has(operation))
     .map((operation) => ({ operation, weight: weights.get(operation)! }));
   if (mix.length === 0) return "No operation has a weight above 0.";
-  const lone = mix.find(({ operation }) => isLone(operation));
+  const lone = mix.find(({ operation }) => mustRunAlone(operation));
   if (lone !== undefined && mix.length > 1) return `${lone.operation} cannot be mixed with others.`;
   return mix;
 }
 
 /** @returns True if the operation cannot be mixed with others. */
-export function isLone(operation: OperationName): boolean {
+export function mustRunAlone(operation: OperationName): boolean {
   return loneOperations.some((lone) => lone === operation);
 }
 
@@ -94,7 +94,7 @@ export function isLock(operation: string): boolean {
 }
 
 /** @returns A mix of get and set. @param ratio Share of gets, from 0 to 1. */
-export function mixOfReadRatio(ratio: number): readonly MixPart[] {
+export function buildReadWriteMix(ratio: number): readonly MixPart[] {
   const mix: MixPart[] = [
     { operation: "get", weight: ratio },
     { operation: "set", weight: 1 - ratio },

@@ -72,7 +72,7 @@ export interface Share {
 }
 
 /** Divides a plan evenly among its workers. */
-export function sharesOf({ workers, connections, ops, rate }: BenchPlan): Share[] {
+export function dividePlan({ workers, connections, ops, rate }: BenchPlan): Share[] {
   return Array.from({ length: workers }, (_, index) => {
     const own: number[] = [];
     for (let number = index; number < connections; number += workers) own.push(number);

@@ -1,9 +1,9 @@
 /** Runs a load in another process. Both sides send one JSON value per line, over its stdin and stdout. */
 import { writeOut } from "../../lib/kit/output.ts";
 import { selfCommand } from "../../lib/kit/self.ts";
-import { linesOf } from "../../lib/kit/text/lines.ts";
+import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { within } from "../../lib/kit/within.ts";
-import { loadOf } from "./choose_load.ts";
+import { createLoad } from "./choose_load.ts";
 import type { Cue } from "./cue.ts";
 import type { Worker } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
@@ -24,7 +24,7 @@ export class RemoteLoad implements Worker {
   onCue: (cue: Cue) => void = () => {};
   readonly #task: Order;
   readonly #child = Bun.spawn([...selfCommand(), "bench", "worker"], { stdio: ["pipe", "pipe", "inherit"] });
-  readonly #lines = linesOf(this.#child.stdout);
+  readonly #lines = decodeLines(this.#child.stdout);
 
   constructor(plan: BenchPlan, share: Share) {
     this.#task = { plan, share };
@@ -82,13 +82,13 @@ export async function runWorker(): Promise<void> {
   const reply = (work: Promise<WorkerEnd | void>) =>
     work.then((end) => send({ result: end ?? null }), (error: Error) => send({ problem: error.message }));
   let load: Worker | undefined;
-  for await (const line of linesOf(Bun.stdin.stream())) {
+  for await (const line of decodeLines(Bun.stdin.stream())) {
     const order = JSON.parse(line) as Order;
     if (order === "close") break;
     if (order === "run") void reply(load!.run((tick) => send({ tick })));
     else if (order === "stop") load?.stop();
     else if ("kind" in order) load!.hear?.(order);
-    else void reply((load = loadOf(order.plan, order.share, (cue) => send({ cue }))).connect());
+    else void reply((load = createLoad(order.plan, order.share, (cue) => send({ cue }))).connect());
   }
   load?.stop();
   await load?.close();

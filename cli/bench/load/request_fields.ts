@@ -2,7 +2,7 @@
 import { type Random, randomBelow } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { keyPicker } from "./key_picker.ts";
-import { createdPath, directoryOf, keyDirectory, keyPath } from "./layout.ts";
+import { chooseDirectory, createdPath, keyDirectory, keyPath } from "./layout.ts";
 import type { BenchPlan } from "./plan.ts";
 
 /** All values are pieces of one array of random bytes, and begin at one of this many places. */
@@ -32,7 +32,7 @@ export class RequestFields {
   /** Writes the path of a random key. @returns That key. */
   writeKey(out: JuteWriter): number {
     const key = this.#pickKey();
-    out.rawOf(this.#paths.key);
+    out.rawFromWriter(this.#paths.key);
     putDigits(out, 0, key % 100, 2);
     putDigits(out, 3, (key / 100) | 0, 5);
     return key;
@@ -40,14 +40,14 @@ export class RequestFields {
 
   /** Writes the path of the directory of a random key. */
   writeDirectory(out: JuteWriter): void {
-    out.rawOf(this.#paths.directory);
+    out.rawFromWriter(this.#paths.directory);
     putDigits(out, 0, (this.#pickKey() / 100) | 0, 5);
   }
 
   /** Writes a {@linkcode createdPath}. @returns The index of its directory. */
   writeCreated(out: JuteWriter, kind: "c" | "e", connection: number, number: number): number {
-    const directory = directoryOf(connection, number);
-    out.rawOf(this.#paths[kind]);
+    const directory = chooseDirectory(connection, number);
+    out.rawFromWriter(this.#paths[kind]);
     putDigits(out, 0, number, 9);
     putDigits(out, 10, connection, 5);
     putDigits(out, 16, directory, 3);

@@ -5,7 +5,7 @@ import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { BenchConnection } from "./bench_connection.ts";
-import { counterOf, type Ledger, noCounter } from "./ledger.ts";
+import { type Ledger, noCounter, toCounterId } from "./ledger.ts";
 import { tagOf } from "./operations.ts";
 import type { BenchPlan } from "./plan.ts";
 import { RequestFields } from "./request_fields.ts";
@@ -97,7 +97,7 @@ export class RequestMix {
    * which of the persistent ones exist, and the ephemeral ones end with a session.
    */
   forget(connection: BenchConnection, kind: keyof OwnZnodes): void {
-    const own = this.#ownOf(connection)[kind];
+    const own = this.#getOwnZnodes(connection)[kind];
     own.oldest = own.next;
   }
 
@@ -114,7 +114,7 @@ export class RequestMix {
     const key = this.#fields.writeKey(out);
     this.#fields.writeValue(out);
     out.int(anyVersion);
-    return counterOf("sets", key);
+    return toCounterId("sets", key);
   }
 
   /** Checks one key and sets two. */
@@ -133,20 +133,20 @@ export class RequestMix {
 
   #create(connection: BenchConnection, kind: keyof OwnZnodes, tag: number, sentMs: number): void {
     const out = connection.beginRequest(OpCode.create, tag, sentMs);
-    const number = this.#ownOf(connection)[kind].next++;
+    const number = this.#getOwnZnodes(connection)[kind].next++;
     const directory = this.#fields.writeCreated(out, kind, connection.number, number);
     this.#fields.writeValue(out);
     out.vector(openAcl, encodeAcl);
     out.int(kind === "c" ? CreateFlag.persistent : CreateFlag.ephemeral);
-    this.#end(connection, counterOf(kind === "c" ? "creates" : "ephemerals", directory));
+    this.#end(connection, toCounterId(kind === "c" ? "creates" : "ephemerals", directory));
   }
 
   #delete(connection: BenchConnection, kind: keyof OwnZnodes, tag: number, sentMs: number): void {
     const out = connection.beginRequest(OpCode.delete, tag, sentMs);
-    const number = this.#ownOf(connection)[kind].oldest++;
+    const number = this.#getOwnZnodes(connection)[kind].oldest++;
     const directory = this.#fields.writeCreated(out, kind, connection.number, number);
     out.int(anyVersion);
-    this.#end(connection, kind === "c" ? counterOf("deletes", directory) : noCounter);
+    this.#end(connection, kind === "c" ? toCounterId("deletes", directory) : noCounter);
   }
 
   #end(connection: BenchConnection, counter = noCounter, other = noCounter): void {
@@ -155,11 +155,11 @@ export class RequestMix {
   }
 
   #count(connection: BenchConnection, kind: keyof OwnZnodes): number {
-    const { oldest, next } = this.#ownOf(connection)[kind];
+    const { oldest, next } = this.#getOwnZnodes(connection)[kind];
     return next - oldest;
   }
 
-  #ownOf(connection: BenchConnection): OwnZnodes {
+  #getOwnZnodes(connection: BenchConnection): OwnZnodes {
     let own = this.#own.get(connection);
     if (own === undefined) {
       const none = { oldest: this.#plan.firstNumber, next: this.#plan.firstNumber };

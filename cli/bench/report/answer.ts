@@ -1,5 +1,5 @@
 /** The answer of a run in sentences, and whether the run passes. */
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 import {
   isAtLimit,
   isSlowerBy,
@@ -12,7 +12,7 @@ import {
 } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
 import { hasTrend } from "../estimates.ts";
-import { wentWell } from "../faults.ts";
+import { isCleanFaultRun } from "../faults.ts";
 import { nameRequests } from "../goal.ts";
 import { notComplete } from "../result.ts";
 import { sumOf } from "../statistics.ts";
@@ -100,7 +100,7 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
     const rate = `${value} ${nameRequests(Object.keys(parameters.mix))} a second${range}`;
     const latency = `the 99th percentile is ${milliseconds(all.p99Ms)} ms`;
     return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${
-      counted(all.failed, "error")
+      formatCount(all.failed, "error")
     }.`;
   });
 }
@@ -162,7 +162,7 @@ function ruleOnRun(sides: readonly Side[], { figure, source }: Method, report?: 
       : [total, ...rounds].find(({ problem }) => problem)?.problem;
     return problem ? `${notComplete}${of}: ${problem}` : [];
   });
-  if (faults && !wentWell(faults)) {
+  if (faults && !isCleanFaultRun(faults)) {
     const { missing } = faults.writes;
     const lost = `Acknowledged writes ${missing === null ? "may be" : "are"} missing`;
     failures.push(missing === 0 ? "A fault did not go as planned" : lost);
@@ -210,8 +210,8 @@ function describeFailures({ name, results, faults }: Side): string[] {
   const errors = errorsText(results.flatMap(({ operations }) => operations));
   const missing = faults?.writes?.missing ?? 0;
   return [
-    ...failed > 0 ? [`${counted(failed, "request")} to ${name} failed${errors && `: ${errors}`}`] : [],
-    ...missing > 0 ? [`${name} has lost ${counted(missing, "acknowledged write")}`] : [],
+    ...failed > 0 ? [`${formatCount(failed, "request")} to ${name} failed${errors && `: ${errors}`}`] : [],
+    ...missing > 0 ? [`${name} has lost ${formatCount(missing, "acknowledged write")}`] : [],
   ];
 }
 

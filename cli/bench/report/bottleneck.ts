@@ -1,5 +1,5 @@
 /** Says what limited a run, if the figures show it: the generator, the disk, or the shared cores. */
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Side } from "../comparison.ts";
 import { nameRequests } from "../goal.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
@@ -48,7 +48,7 @@ function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefi
     : "the servers and the bench";
   return {
     claim: "Shared cores limited the run",
-    evidence: `${users} filled this machine's ${counted(cpu.cores, "core")}`,
+    evidence: `${users} filled this machine's ${formatCount(cpu.cores, "core")}`,
     advice: "Servers on their own machines will differ.",
   };
 }

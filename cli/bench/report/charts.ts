@@ -6,7 +6,7 @@ import type { Condition } from "../flags.ts";
 import { nameRequests } from "../goal.ts";
 import { tickMs } from "../load/tick.ts";
 import type { SavedResult } from "../saved_run.ts";
-import { maxOf, meanOf, partsOf, sumOf } from "../statistics.ts";
+import { maxOf, meanOf, splitEvenly, sumOf } from "../statistics.ts";
 import { countText, timeText } from "./numbers.ts";
 
 interface Axis {
@@ -44,7 +44,7 @@ const pointsMax = 300;
 
 /** @returns A point for each tick. If there are too many, neighbours are merged. */
 function plotOverTime(values: readonly (number | null)[], merge: (values: number[]) => number): Point[] {
-  return partsOf([...values.entries()], pointsMax).map((part) => {
+  return splitEvenly([...values.entries()], pointsMax).map((part) => {
     const known = part.flatMap(([, value]) => value ?? []);
     return [(meanOf(part.map(([at]) => at)) + 0.5) * tickMs, known.length === 0 ? null : merge(known)];
   });
@@ -157,7 +157,7 @@ function hasValues({ lines }: Chart): boolean {
 }
 
 /** @returns The ticks of an axis that covers the values, and where a value lies on it, from 0 to 1. */
-function scaleOf({ isLog, ticks: given }: Axis, values: readonly number[]) {
+function buildScale({ isLog, ticks: given }: Axis, values: readonly number[]) {
   const along = (value: number) => isLog ? Math.log10(Math.max(value, 0.001)) : value;
   const most = Math.max(...values.map(along));
   const from = isLog ? Math.floor(Math.min(...values.map(along))) : 0;
@@ -175,8 +175,8 @@ const letterWidth = 6.5;
 export function chartHtml({ title, x, y, lines, marks = [], conditions = [], hasDots }: Chart): string {
   const text = Bun.escapeHTML;
   const all = lines.flatMap(({ points }) => points);
-  const across = scaleOf(x, all.map(([value]) => value));
-  const up = scaleOf(y, [
+  const across = buildScale(x, all.map(([value]) => value));
+  const up = buildScale(y, [
     ...all.flatMap(([, value]) => value ?? []),
     ...conditions.map(({ limitMs }) => limitMs),
   ]);
@@ -184,7 +184,7 @@ export function chartHtml({ title, x, y, lines, marks = [], conditions = [], has
   const top = (value: number) => Math.round(box.height - 1 - up.place(value) * (box.height - 2));
   const label = (left: number, top: number, anchor: string, content: string | number) =>
     `<text x="${left}" y="${top}" text-anchor="${anchor}">${text(String(content))}</text>`;
-  const parts = partsOf(across.ticks, 10).map(([tick]) => tick).map((tick) =>
+  const parts = splitEvenly(across.ticks, 10).map(([tick]) => tick).map((tick) =>
     label(left(tick), box.height + 18, "middle", x.text(tick))
   );
   for (const tick of up.ticks) {

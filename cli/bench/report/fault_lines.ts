@@ -6,7 +6,7 @@ import type { Writes } from "../missing_writes.ts";
 import { countText, secondsText } from "./numbers.ts";
 import type { Line } from "./presentation.ts";
 import type { Report } from "./report.ts";
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 const pastTense = {
   kill: "killed",
@@ -55,10 +55,12 @@ export function describeFaults(
     const outage = hasRounds || events.length > 1 ? ` ${describeOutage([measureOutage([event])])}` : "";
     return { text: eventText(event, durationMs!) + outage };
   });
-  const lost = `Clients lost ${counted(lostConnections, "connection")} and ${
-    counted(lostSessions, "session")
+  const lost = `Clients lost ${formatCount(lostConnections, "connection")} and ${
+    formatCount(lostSessions, "session")
   }.`;
-  const unknown = writes.unknown === 0 ? "" : ` The fate of ${counted(writes.unknown, "write")} is unknown.`;
+  const unknown = writes.unknown === 0
+    ? ""
+    : ` The fate of ${formatCount(writes.unknown, "write")} is unknown.`;
   if (hasRounds) {
     const owner = sides.length > 1
       ? `, with ${sides[results.find((each) => each.faults === faults)!.variant!].name}`
@@ -85,7 +87,7 @@ function eventText({ fault, action, node, state, atMs, endedAtMs }: FaultEvent, 
 
 function writesLine({ acknowledged, missing, servers }: Writes): Line {
   if (acknowledged === 0) return { text: "No write was acknowledged, so none can be missing." };
-  const all = counted(acknowledged, "acknowledged write");
+  const all = formatCount(acknowledged, "acknowledged write");
   if (missing === null) {
     return { style: "red", text: `The ${all} could not be checked: no server answered after the run.` };
   }

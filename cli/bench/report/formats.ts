@@ -23,7 +23,7 @@ export function cellText(cell: Cell): string {
   return typeof cell === "string" ? cell : cell.text;
 }
 
-function joined(blocks: readonly (readonly string[])[]): string {
+function joinBlocks(blocks: readonly (readonly string[])[]): string {
   return blocks.filter((lines) => lines.length > 0).map((lines) => `${lines.join("\n")}\n`).join("\n");
 }
 
@@ -57,7 +57,7 @@ export function formatText(
     answer.flatMap((line) => sentence({ style: "bold", ...line })),
     bottleneck === "" ? [] : wrap(bottleneck),
   ];
-  return joined([
+  return joinBlocks([
     head.flatMap((text) => wrap(text)),
     facts.flatMap(([label, text]) =>
       wrap(text, width - labelRoom).map((line, at) =>
@@ -88,7 +88,7 @@ export function formatMarkdown(
 ): string {
   const text = (raw: string) => oneLine(raw).replace(/[\\`*_[\]<>|&~$]|^[#+-](?=.)/g, "\\$&");
   const isBold = (cell: Cell) => typeof cell !== "string" && cell.style === "bold";
-  return joined([
+  return joinBlocks([
     ...answer.map((line) => [`**${text(line.text)}**`]),
     bottleneck === "" ? [] : [text(bottleneck)],
     ...details.toReversed().flat().map((line) => [text(line.text)]),
@@ -145,5 +145,5 @@ export function formatCsv({ results, series, stopped, variants }: Report): strin
     /[",\n]/.test(String(cell)) ? `"${String(cell).replaceAll('"', '""')}"` : cell;
   const plainTitles = `cluster,round,operation,count,${requestFigures.map(({ csv }) => csv)},errors`;
   const titles = rows.length > 0 ? Object.keys(rows[0]).join() : plainTitles + (stopped ? ",stopped" : "");
-  return joined([[titles, ...rows.map((row) => Object.values(row).map(quote).join())]]);
+  return joinBlocks([[titles, ...rows.map((row) => Object.values(row).map(quote).join())]]);
 }

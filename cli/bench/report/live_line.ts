@@ -1,7 +1,7 @@
 import { isatty } from "node:tty";
 import { writeErr } from "../../lib/kit/output.ts";
 import { Progress } from "../../lib/kit/text/progress.ts";
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { cut } from "../../lib/kit/text/table.ts";
 import { Tally } from "../load/tally.ts";
 import type { Interval } from "../outcome.ts";
@@ -96,7 +96,7 @@ export class LiveLine implements Disposable {
       waitingMs >= recentMs
         ? `no reply for ${secondsText(waitingMs)}`
         : `p99 ${milliseconds(recent.quantileMs(0.99))} ms`,
-      ...this.#errors > 0 ? [counted(this.#errors, "error")] : [],
+      ...this.#errors > 0 ? [formatCount(this.#errors, "error")] : [],
     ];
   }
 }

@@ -1,5 +1,5 @@
 /** Names the variants of a run by what differs between them. */
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 import type { SavedRun } from "../saved_run.ts";
 
 type Parameters = SavedRun["parameters"];
@@ -35,8 +35,8 @@ export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: re
   const traits = runs.map(({ parameters: { ensemble }, clusters }) =>
     new Map<string, string>([
       ["product", nameProduct({ clusters }) || "version not known"],
-      ["servers", counted(ensemble?.servers ?? clusters[0].servers.length, "server")],
-      ["observers", counted(ensemble?.observers ?? 0, "observer")],
+      ["servers", formatCount(ensemble?.servers ?? clusters[0].servers.length, "server")],
+      ["observers", formatCount(ensemble?.observers ?? 0, "observer")],
       ["delay", nameListValue("fsync-delay", ensemble?.fsyncDelayMs ? `${ensemble.fsyncDelayMs}ms` : "0")],
       ...ensemble?.set.map((setting) => [setting.split("=")[0], setting] as const) ?? [],
     ])

@@ -1,9 +1,9 @@
 /** Numbers in reports. */
-import { grouped } from "../../lib/kit/text/quantities.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @returns A whole number with its thousands in groups. */
 export function countText(value: number): string {
-  return grouped(Math.round(value));
+  return groupDigits(Math.round(value));
 }
 
 /** A rate below 1 keeps two decimals, so that it does not look like none. */

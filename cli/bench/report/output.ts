@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { writeAll, writeErr } from "../../lib/kit/output.ts";
-import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
+import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
 import type { BenchFlags } from "../options.ts";
 import { formatMarkdown, formatText, oneLine } from "./formats.ts";
 import { formatHtml } from "./html.ts";
@@ -55,7 +55,7 @@ export function output(
     const screen = isScreen();
     write(
       formatText(other.text ?? presentation, {
-        paint: paintOf(screen),
+        paint: choosePaint(screen),
         width: screen && process.stdout.columns || Infinity,
       }),
     );

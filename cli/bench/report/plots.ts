@@ -1,6 +1,6 @@
 /** Plots in the characters of a terminal. */
 import type { SavedResult } from "../saved_run.ts";
-import { maxOf, meanOf, partsOf, sumOf } from "../statistics.ts";
+import { maxOf, meanOf, splitEvenly, sumOf } from "../statistics.ts";
 import { countText, timeText } from "./numbers.ts";
 
 const eighths = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
@@ -18,7 +18,7 @@ export function bar(part: number, room: number): string {
  *   than columns.
  */
 export function sparkline(values: readonly number[], width: number): string {
-  const shown = partsOf(values, width).map(meanOf);
+  const shown = splitEvenly(values, width).map(meanOf);
   const most = Math.max(...shown, 1);
   return shown.map((value) => sparks[Math.min(sparks.length - 1, Math.floor(value / most * sparks.length))])
     .join("");

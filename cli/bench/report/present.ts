@@ -1,5 +1,5 @@
 /** Chooses the head, tables, charts and facts of a report. */
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { compare, type Method, type Side, type Verdict } from "../comparison.ts";
 import { findAnswer } from "./answer.ts";
 import { describeBottlenecks } from "./bottleneck.ts";
@@ -62,8 +62,8 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
   const { parameters, clusters: [{ hosts }] } = first;
   const { servers = 0, observers, fsyncDelayMs, set = [] } = parameters.ensemble ?? {};
   const ensemble = [
-    list === "servers" ? "Local servers" : counted(servers, "local server"),
-    ...list === "observers" || !observers ? [] : [counted(observers, "observer")],
+    list === "servers" ? "Local servers" : formatCount(servers, "local server"),
+    ...list === "observers" || !observers ? [] : [formatCount(observers, "observer")],
     ...list === "fsync-delay" || fsyncDelayMs === 0 ? [] : [`each fsync delayed by ${fsyncDelayMs} ms`],
     ...set.filter((setting) => !setting.startsWith(`${list}=`)),
   ];
@@ -119,7 +119,7 @@ function presentComparison(
   const machines = sides.flatMap((side) => side.machine ? machineFacts(side)[0][1] : []);
   if (new Set(machines).size > 1) remarks.push("A and B were measured on different machines.");
   const warmUps = sides[0].warmUps?.length ?? 0;
-  if (warmUps > 0) remarks.push(`The figures leave out ${counted(warmUps, "round")} of warm-up.`);
+  if (warmUps > 0) remarks.push(`The figures leave out ${formatCount(warmUps, "round")} of warm-up.`);
   const columns = sides.map((side, at) => ({ ...side, total: totals[at] }));
   return {
     tables: [tabulateVariants(list ?? "", columns, verdicts)],

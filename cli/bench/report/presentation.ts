@@ -1,5 +1,5 @@
 /** What a report means, in parts that text, Markdown and HTML all can show. */
-import { bytesText, counted } from "../../lib/kit/text/quantities.ts";
+import { bytesText, formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
@@ -48,7 +48,7 @@ export function describeLoad(load: SavedRun["parameters"], figure: Method["figur
   const isSearch = figure === "highestRate";
   const unless = (flag: string, text: string | false) => flag !== list && text ? [text] : [];
   const sessions = [
-    ...unless("connections", counted(connections, "connection")),
+    ...unless("connections", formatCount(connections, "connection")),
     ...unless(
       "in-flight",
       !isSearch && !isLock(operation) &&
@@ -73,12 +73,14 @@ export function describeLength(
   { parameters: { ops, durationMs }, results, stopped }: SavedRun,
   figure?: Method["figure"],
 ): string {
-  const planned = ops === null ? `${Number((durationMs! / 1000).toFixed(2))} s` : counted(ops, "request");
+  const planned = ops === null ? `${Number((durationMs! / 1000).toFixed(2))} s` : formatCount(ops, "request");
   const whole = results.filter((result) => !result.stopped).length;
   if (figure === "highestRate") {
-    return `${stopped ? "stopped after " : ""}${counted(whole, "search", "searches")} in steps of ${planned}`;
+    return `${stopped ? "stopped after " : ""}${
+      formatCount(whole, "search", "searches")
+    } in steps of ${planned}`;
   }
-  const rounds = `${counted(whole, "round")} of ${planned}`;
+  const rounds = `${formatCount(whole, "round")} of ${planned}`;
   if (!stopped) return whole > 1 ? rounds : planned;
   return `stopped after ${whole > 0 ? rounds : `${secondsText(results[0]?.measuredMs ?? 0)} of ${planned}`}`;
 }
@@ -100,7 +102,7 @@ export function writtenFacts({ clusters: [{ written, temporary }] }: SavedRun, s
   const log = `about ${bytesText(written.bytes)} of log on each server`;
   return [[
     side ? `wrote to${side}` : "wrote",
-    `${counted(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`,
+    `${formatCount(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`,
   ]];
 }
 
@@ -134,7 +136,7 @@ export function machineFacts({ machine, date, parameters: { seed } }: SavedRun, 
   if (machine === undefined || date === undefined) return [[`machine${side}`, "not saved"]];
   const { cores, cpu, memoryBytes, system, generator } = machine;
   return [
-    [`machine${side}`, `${counted(cores, "core")} (${cpu}), ${bytesText(memoryBytes)}, ${system}`],
+    [`machine${side}`, `${formatCount(cores, "core")} (${cpu}), ${bytesText(memoryBytes)}, ${system}`],
     [
       `date${side}`,
       `${date.slice(0, 16).replace("T", " ")} UTC, by ${generator.split(" (")[0]}, seed ${seed}`,
@@ -155,6 +157,8 @@ export function collectRemarks(runs: readonly { name: string; result: SavedResul
     if (runs.length === 1 || (more.length === runs.length - 1 && text.startsWith("This machine"))) {
       return text;
     }
-    return `${name}${more.length > 0 ? ` (similar in ${counted(more.length, "other run")})` : ""}: ${text}`;
+    return `${name}${
+      more.length > 0 ? ` (similar in ${formatCount(more.length, "other run")})` : ""
+    }: ${text}`;
   });
 }

@@ -1,7 +1,7 @@
 /** Builds what `--json` prints from the rounds of a run. The other formats show the same figures. */
 import type { Bench, Cluster, Measurement } from "../bench.ts";
 import { compare, type Comparison, type Method, readFigure, type Side, type Verdict } from "../comparison.ts";
-import { type FaultReport, wentWell } from "../faults.ts";
+import { type FaultReport, isCleanFaultRun } from "../faults.ts";
 import { takeMedians } from "../figures.ts";
 import type { Condition } from "../flags.ts";
 import { type Found, judge, type Judgement } from "../goal.ts";
@@ -10,7 +10,7 @@ import { thisMachine } from "../machine.ts";
 import { Outcome } from "../outcome.ts";
 import type { Question } from "../question.ts";
 import { buildParameters, buildResult, type LoadParameters, type Result } from "../result.ts";
-import { inTurn } from "../statistics.ts";
+import { orderForRound } from "../statistics.ts";
 import { namePair } from "./names.ts";
 
 /** What one round has measured. The round of a search is its best step. */
@@ -126,7 +126,7 @@ function joinRounds(
 
 function findWorst(results: readonly Round["result"][]): FaultReport | undefined {
   return results.flatMap(({ faults }) => faults ?? []).sort((one, other) =>
-    Number(wentWell(other)) - Number(wentWell(one)) || one.longestWaitMs - other.longestWaitMs
+    Number(isCleanFaultRun(other)) - Number(isCleanFaultRun(one)) || one.longestWaitMs - other.longestWaitMs
   ).at(-1);
 }
 
@@ -162,7 +162,7 @@ export function buildReport(
     ? sides.every(({ total }) => total.highestRate)
     : results.every(({ goal, problem, isWarmUp }) => isWarmUp || (goal?.passed && problem === null));
   const passed = isMet && !stopped && !sides.some(({ failure }) => failure) &&
-    (faults === undefined || wentWell(faults));
+    (faults === undefined || isCleanFaultRun(faults));
   const text = goal?.conditions.map(({ text }) => text).join() ?? "";
   const found = sides.length === 1 && sides[0].round.search?.found;
   const { node = null, atMs: killedAtMs = 0, silenceMs = 0, writeSilenceMs = null } = faults?.events[0] ?? {};
@@ -201,7 +201,7 @@ function chooseRows(variants: readonly Measured[], totals: readonly Round[], { l
   else {
     // A run may have been stopped when only the second variant had its turn.
     for (let round = 1; round <= first.rounds.length + 1; round++) {
-      for (const variant of inTurn(variants, round)) add(variant, variant.rounds[round - 1]);
+      for (const variant of orderForRound(variants, round)) add(variant, variant.rounds[round - 1]);
     }
   }
   return rows;

@@ -28,13 +28,13 @@ export function isUnanswered(error: unknown): boolean {
 
 /** Reads something. @throws {Error} With the server's explanation. */
 export function get<T>(path: string, query: Record<string, string> = {}, signal?: AbortSignal): Promise<T> {
-  return answerOf(send(`/api/${path}?${new URLSearchParams(query)}`, { signal }));
+  return readResponse(send(`/api/${path}?${new URLSearchParams(query)}`, { signal }));
 }
 
 /** Asks with a body, or changes something. @throws {Error} With the server's explanation. */
 export function post<T>(path: string, body: unknown): Promise<T> {
   const headers = { "content-type": "application/json" };
-  return answerOf(send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body) }));
+  return readResponse(send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body) }));
 }
 
 /** Like `fetch`, with a message for people if there is no answer. */
@@ -56,7 +56,7 @@ async function send(
   }
 }
 
-async function answerOf<T>(sent: Promise<Response>): Promise<T> {
+async function readResponse<T>(sent: Promise<Response>): Promise<T> {
   const response = await sent;
   const body = await response.json().catch(() => ({}));
   if (!response.ok) {
@@ -72,7 +72,7 @@ export async function search(
   onLine: (line: SearchLine) => void,
 ): Promise<void> {
   const response = await send(`/api/search?${new URLSearchParams(query)}`, { signal });
-  if (!response.ok || response.body === null) return await answerOf(Promise.resolve(response));
+  if (!response.ok || response.body === null) return await readResponse(Promise.resolve(response));
   await readParts(response.body, "\n", (line) => onLine(JSON.parse(line)));
 }
 

@@ -2,8 +2,8 @@
 import {
   linePath,
   niceMax,
-  placeIn,
   type Point,
+  positionInSpan,
   type TimeSpan,
   valueAt,
 } from "../../lib/kit/text/chart_lines.ts";
@@ -36,7 +36,7 @@ export function Chart({ name, unit, series, frame }: {
   const values = series.flatMap(({ points }) => points.map(({ value }) => value ?? 0));
   const max = niceMax(Math.max(0, ...values));
   const isKnown = series.some(({ points }) => points.some(({ value }) => value !== null));
-  const x = (atMs: number) => (placeIn(span, atMs) * box.width).toFixed(1);
+  const x = (atMs: number) => (positionInSpan(span, atMs) * box.width).toFixed(1);
   const onMove = (event: PointerEvent) => {
     const { left, width } = (event.currentTarget as Element).getBoundingClientRect();
     onHover(span.startMs + (event.clientX - left) / width * (span.endMs - span.startMs));

@@ -7,7 +7,7 @@ export const probeMs = 250;
 const slowMs = 200;
 const lateMs = 1_000;
 
-export function toneOfProbe({ result, tookMs }: Probe): string {
+export function chooseProbeTone({ result, tookMs }: Probe): string {
   if (result !== "answered" || tookMs > lateMs) return "bad";
   return tookMs > slowMs ? "warn" : "good";
 }
@@ -19,11 +19,11 @@ export interface Pause {
 }
 
 /** @returns The pauses. Each lasts from a request that was not answered at once to the next answer. */
-export function pausesOf(probes: readonly Probe[]): Pause[] {
+export function findPauses(probes: readonly Probe[]): Pause[] {
   const pauses: Pause[] = [];
   let atMs: number | null = null;
   for (const probe of probes) {
-    const isLate = toneOfProbe(probe) !== "good";
+    const isLate = chooseProbeTone(probe) !== "good";
     if (isLate) atMs ??= probe.atMs;
     if (atMs === null || (isLate && probe.result !== "answered" && probe !== probes.at(-1))) continue;
     pauses.push({ atMs, ms: probe.atMs + probe.tookMs - atMs });
@@ -33,6 +33,6 @@ export function pausesOf(probes: readonly Probe[]): Pause[] {
 }
 
 /** @returns The longest one, the newest of equals; undefined if there was none. */
-export function longestOf(pauses: readonly Pause[]): Pause | undefined {
+export function findLongestPause(pauses: readonly Pause[]): Pause | undefined {
   return pauses.toSorted((one, other) => other.ms - one.ms || other.atMs - one.atMs)[0];
 }

@@ -1,8 +1,8 @@
 /** What a client sees: whether requests that need a quorum are answered. */
 import type { Probe } from "../ensemble_messages.ts";
 import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
-import { longestOf, pausesOf, probeMs, toneOfProbe } from "./client_pauses.ts";
-import { runsOf } from "./runs.ts";
+import { chooseProbeTone, findLongestPause, findPauses, probeMs } from "./client_pauses.ts";
+import { mergeRuns } from "./runs.ts";
 import { Strip } from "./strip.tsx";
 import { clock } from "./text.ts";
 
@@ -11,9 +11,9 @@ export function ClientStrip({ probes, span }: {
   readonly span: TimeSpan;
 }) {
   const last = probes.at(-1);
-  const pause = longestOf(pausesOf(probes.filter(({ atMs }) => atMs >= span.startMs)));
-  const runs = runsOf(probes.map((probe) => ({
-    tone: toneOfProbe(probe),
+  const pause = findLongestPause(findPauses(probes.filter(({ atMs }) => atMs >= span.startMs)));
+  const runs = mergeRuns(probes.map((probe) => ({
+    tone: chooseProbeTone(probe),
     startMs: probe.atMs,
     endMs: probe.atMs + Math.max(probe.tookMs, probeMs),
   })));
@@ -25,7 +25,7 @@ export function ClientStrip({ probes, span }: {
           class={`state ${last === undefined ? "" : last.result === "answered" ? "good" : "bad"}`}
           role="status"
         >
-          {last === undefined ? "…" : textOf(last)}
+          {last === undefined ? "…" : describeProbe(last)}
         </span>
         <small>
           {pause === undefined
@@ -39,7 +39,7 @@ export function ClientStrip({ probes, span }: {
   );
 }
 
-function textOf({ result, tookMs }: Probe): string {
+function describeProbe({ result, tookMs }: Probe): string {
   if (result === "answered") return `answered in ${timeText(tookMs)}`;
   return result === "waiting" ? `no answer for ${timeText(tookMs)}` : `failed after ${timeText(tookMs)}`;
 }

@@ -25,18 +25,18 @@ export interface ReadableData {
 /** Most bytes that are shown as hex. */
 const hexBytesMax = 16 * 1024;
 
-export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
+export function decodeBase64(base64: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 }
 
-export function base64Of(bytes: Uint8Array): string {
+export function encodeBase64(bytes: Uint8Array): string {
   let binary = "";
   for (const byte of bytes) binary += String.fromCharCode(byte);
   return btoa(binary);
 }
 
 /** @returns The text; null if the bytes are not UTF-8. `isCut` allows an incomplete character at the end. */
-export function textOf(bytes: Uint8Array, isCut = false): string | null {
+export function decodeUtf8(bytes: Uint8Array, isCut = false): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut });
   } catch {
@@ -52,7 +52,7 @@ export function isReadable(text: string): boolean {
 export async function readData(packed: Uint8Array<ArrayBuffer>): Promise<ReadableData> {
   const { bytes, packing, isCut } = await unpack(packed);
   const views: DataShape[] = [];
-  const text = textOf(bytes, isCut);
+  const text = decodeUtf8(bytes, isCut);
   const isText = text !== null && isReadable(text);
   if (isText) {
     const json = jsonView(text);

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { DeletedReply } from "../messages.ts";
 import { get } from "./api.ts";
-import { hrefOf } from "./place.ts";
+import { toHref } from "./place.ts";
 import { ago, amount, dateTime, visible } from "./text.ts";
 
 /** Znodes that were deleted below this one. Their own page shows what they were. */
@@ -41,7 +41,7 @@ export function Deleted({ path, onPutBack }: {
       <ul class="plain deleted">
         {reply?.znodes.map((znode) => (
           <li key={znode.path}>
-            <a href={hrefOf(znode.path)}>
+            <a href={toHref(znode.path)}>
               <bdi>{visible(znode.path)}</bdi>
             </a>{" "}
             <small title={dateTime(znode.atMs)}>

@@ -33,7 +33,7 @@ export function SideBySide({ texts }: Texts) {
 function column(lines: readonly (DiffLine | null)[]) {
   return (
     <pre class="diff">
-      {lines.map((line, i) => <span key={i} class={classOf(line)}>{line === null ? " " : `${line.sign} ${line.text}`}</span>)}
+      {lines.map((line, i) => <span key={i} class={chooseLineClass(line)}>{line === null ? " " : `${line.sign} ${line.text}`}</span>)}
     </pre>
   );
 }
@@ -42,7 +42,7 @@ function NoData() {
   return <p class="quiet">No data.</p>;
 }
 
-function classOf(line: DiffLine | null): string {
+function chooseLineClass(line: DiffLine | null): string {
   if (line === null) return "none";
   return line.sign === "+" ? "added" : line.sign === "-" ? "removed" : "";
 }

@@ -3,16 +3,16 @@ import { useState } from "preact/hooks";
 import type { EnsembleView, Figures, Happening, ServerAction, ServerView } from "../ensemble_messages.ts";
 import { post } from "./api.ts";
 import { Chart, type ChartFrame } from "./chart.tsx";
-import { timeSpanOf } from "../../lib/kit/text/chart_lines.ts";
+import { chooseTimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { ClientStrip } from "./client_strip.tsx";
 import {
+  findEpochStarts,
+  formatServerName,
   inQuorum,
   isServed,
   isServing,
-  leadershipsOf,
-  nameOf,
   quorumText,
-  summaryOf,
+  summarizeEnsemble,
 } from "./ensemble_state.ts";
 import { ServerTable } from "./server_table.tsx";
 import { clock, visible } from "./text.ts";
@@ -42,8 +42,8 @@ export function EnsemblePage({ ensemble, isLocal, mayWrite }: {
       setProblem((error as Error).message);
     }
   };
-  const span = timeSpanOf(servers.flatMap(({ samples }) => samples.map(({ atMs }) => atMs)));
-  const frame: ChartFrame = { span, marks: leadershipsOf(servers), hoverMs, onHover: setHoverMs };
+  const span = chooseTimeSpan(servers.flatMap(({ samples }) => samples.map(({ atMs }) => atMs)));
+  const frame: ChartFrame = { span, marks: findEpochStarts(servers), hoverMs, onHover: setHoverMs };
   return (
     <div class="page">
       {problem !== null && <p class="problem" role="alert">{problem}</p>}
@@ -86,7 +86,7 @@ export function EnsemblePage({ ensemble, isLocal, mayWrite }: {
 
 function Quorum({ ensemble }: { readonly ensemble: EnsembleView }) {
   const { servers, quorum } = ensemble;
-  const { text, tone } = summaryOf(ensemble);
+  const { text, tone } = summarizeEnsemble(ensemble);
   const together = inQuorum(servers);
   return (
     <div class="quorum">
@@ -115,7 +115,7 @@ function Happenings({ servers, happenings }: {
 }) {
   const labelOf = (who: string) => {
     const server = servers.find((each) => each.server === who);
-    return server === undefined ? who : nameOf(server);
+    return server === undefined ? who : formatServerName(server);
   };
   return (
     <section aria-label="What happened">

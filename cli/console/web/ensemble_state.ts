@@ -7,7 +7,7 @@ const probesMax = 720;
 export const nothingKnown: EnsembleView = { servers: [], quorum: null, probes: [], happenings: [] };
 
 /** @returns The new state, with the samples that came before. */
-export function withNews(before: EnsembleView, next: EnsembleView): EnsembleView {
+export function applyUpdate(before: EnsembleView, next: EnsembleView): EnsembleView {
   const samplesOf = new Map(before.servers.map(({ server, samples }) => [server, samples]));
   const firstMs = next.probes[0]?.atMs ?? Infinity;
   return {
@@ -40,7 +40,7 @@ export function isServed({ probes }: EnsembleView): boolean {
 }
 
 /** @returns The ensemble in a few words. */
-export function summaryOf(ensemble: EnsembleView): { readonly text: string; readonly tone: string } {
+export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: string; readonly tone: string } {
   const { servers } = ensemble;
   if (servers.length === 0 || servers.some(({ state }) => state === "not asked yet")) {
     return { text: "…", tone: "" };
@@ -59,7 +59,7 @@ export function summaryOf(ensemble: EnsembleView): { readonly text: string; read
   const isWell = up === servers.length && !servers.some(({ sickness }) => sickness);
   const tone = isWell ? "good" : "warn";
   if (leader.state === "standalone") return { text: `${leader.server} serves alone`, tone };
-  return { text: `${nameOf(leader)} leads · ${up} of ${servers.length} serve`, tone };
+  return { text: `${formatServerName(leader)} leads · ${up} of ${servers.length} serve`, tone };
 }
 
 /** @returns What the quorum means at the moment. */
@@ -88,7 +88,7 @@ export function quorumText(ensemble: EnsembleView): string {
  * @returns The times at which a new epoch was first seen. A leader that only stood still for a while keeps
  *   its epoch, and one that is elected again between two samples gets a new one.
  */
-export function leadershipsOf(servers: readonly Pick<ServerView, "samples">[]): number[] {
+export function findEpochStarts(servers: readonly Pick<ServerView, "samples">[]): number[] {
   const all = servers.flatMap(({ samples }) => samples).toSorted((one, other) => one.atMs - other.atMs);
   // The first sample of each server shows an epoch that began before.
   let newest = Math.max(-1, ...servers.map(({ samples }) => samples[0]?.epoch ?? -1));
@@ -108,19 +108,19 @@ export function inQuorum(servers: readonly ServerView[]): number {
   return servers.filter(({ state }) => state === "leader" || state === "follower").length;
 }
 
-export function nameOf({ server, node }: ServerView): string {
+export function formatServerName({ server, node }: ServerView): string {
   return node === null ? server : `Server ${node}`;
 }
 
 /** @returns The name of a CSS class. */
-export function toneOf(state: string): string {
+export function chooseStateTone(state: string): string {
   if (state === "leader" || state === "standalone") return "lead";
   if (serving.has(state)) return state === "read-only" ? "warn" : "good";
   return ["looking", "paused", "starting", "unknown"].includes(state) ? "warn" : "bad";
 }
 
 /** @returns What can be done to a server of the local ensemble now. */
-export function actionsOf({ state, isCut }: ServerView): readonly ServerAction[] {
+export function listActions({ state, isCut }: ServerView): readonly ServerAction[] {
   if (state === "down") return ["start"];
   return state === "paused" ? ["resume", "kill"] : ["kill", "pause", isCut ? "heal" : "cut"];
 }

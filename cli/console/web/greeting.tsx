@@ -3,11 +3,11 @@ import { useEffect, useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { DeletedReply, RecentChange, RecipeView } from "../messages.ts";
 import { get } from "./api.ts";
-import { quorumText, summaryOf } from "./ensemble_state.ts";
-import { hrefOf } from "./place.ts";
+import { quorumText, summarizeEnsemble } from "./ensemble_state.ts";
+import { toHref } from "./place.ts";
 import { ago, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 const refreshMs = 10_000;
 /** Delay that lets the tree load first. */
@@ -21,7 +21,7 @@ export function Greeting({ ensemble, isLocal }: {
 }) {
   const { reply, problem } = useRecipes(refreshMs, delayMs);
   const deleted = useDeleted(isLocal);
-  const { text, tone } = summaryOf(ensemble);
+  const { text, tone } = summarizeEnsemble(ensemble);
   const changes = [...reply?.changes ?? [], ...deleted].sort((one, other) => other.atMs - one.atMs);
   const waiting = (reply?.recipes ?? []).filter(({ kind, members }) =>
     kind !== "election" && members.some(({ state }) => state === "waits")
@@ -46,7 +46,7 @@ export function Greeting({ ensemble, isLocal }: {
         <ul class="plain">
           {waiting.slice(0, listed).map((each) => <Waiting key={each.path} recipe={each} />)}
         </ul>
-        {waiting.length > listed && <a href="#locks">{counted(waiting.length - listed, "more lock")}</a>}
+        {waiting.length > listed && <a href="#locks">{formatCount(waiting.length - listed, "more lock")}</a>}
       </div>
     </section>
   );
@@ -75,7 +75,7 @@ function useDeleted(isLocal: boolean): readonly RecentChange[] {
 function Changed({ change: { path, atMs, kind } }: { readonly change: RecentChange }) {
   return (
     <li>
-      <a href={hrefOf(path)}>
+      <a href={toHref(path)}>
         <bdi>{visible(path)}</bdi>
       </a>{" "}
       <small>{kind} {ago(atMs)}</small>
@@ -93,7 +93,7 @@ function Waiting({ recipe: { path, members, more } }: { readonly recipe: RecipeV
         <bdi>{visible(path)}</bdi>
       </a>{" "}
       <small>
-        {counted(waiting.length + more, "client")}
+        {formatCount(waiting.length + more, "client")}
         {since > 0 && `, for up to ${duration(Date.now() - since)}`}
         {holder !== undefined && holder.label !== "" && `; holder: ${visible(holder.label)}`}
       </small>

@@ -20,7 +20,7 @@ export async function unpack(data: Uint8Array<ArrayBuffer>): Promise<Unpacked> {
     const reader = new Blob([data]).stream().pipeThrough(new DecompressionStream("gzip")).getReader();
     while (length <= bytesMax) {
       const { done, value } = await reader.read();
-      if (done) return { bytes: await joined(chunks), packing: "gzip", isCut: false };
+      if (done) return { bytes: await joinChunks(chunks), packing: "gzip", isCut: false };
       chunks.push(value);
       length += value.length;
     }
@@ -28,7 +28,7 @@ export async function unpack(data: Uint8Array<ArrayBuffer>): Promise<Unpacked> {
   } catch {
     return asItIs;
   }
-  return { bytes: (await joined(chunks)).subarray(0, bytesMax), packing: "gzip", isCut: true };
+  return { bytes: (await joinChunks(chunks)).subarray(0, bytesMax), packing: "gzip", isCut: true };
 }
 
 export async function pack(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
@@ -36,6 +36,6 @@ export async function pack(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<A
   return new Uint8Array(await new Response(packed).arrayBuffer());
 }
 
-async function joined(chunks: Uint8Array<ArrayBuffer>[]): Promise<Uint8Array<ArrayBuffer>> {
+async function joinChunks(chunks: Uint8Array<ArrayBuffer>[]): Promise<Uint8Array<ArrayBuffer>> {
   return new Uint8Array(await new Blob(chunks).arrayBuffer());
 }

@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEntry, HistoryReply } from "../messages.ts";
 import { get } from "./api.ts";
-import { bytesOf, readData } from "./data_view.ts";
+import { decodeBase64, readData } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";
 import { Session } from "./session.tsx";
 import { ago, amount, dateTime } from "./text.ts";
@@ -101,7 +101,7 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
 }) {
   const [texts, setTexts] = useState<readonly [string, string] | null>(null);
   useEffect(() => {
-    void Promise.all([textOf(before), textOf(data)]).then(setTexts);
+    void Promise.all([formatData(before), formatData(data)]).then(setTexts);
   }, [before, data]);
   const hasData = kind === "create" || kind === "setData";
   return (
@@ -113,12 +113,17 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
         ? <p class="quiet">{hasData ? "You could not read this version." : "No data to show."}</p>
         : texts !== null && <SideBySide texts={texts} />}
       {data !== null && onPutBack !== null && (
-        <button type="button" onClick={() => onPutBack(bytesOf(data))}>Put this version back …</button>
+        <button
+          type="button"
+          onClick={() => onPutBack(decodeBase64(data))}
+        >
+          Put this version back …
+        </button>
       )}
     </div>
   );
 }
 
-async function textOf(data: string | null): Promise<string> {
-  return data === null || data === "" ? "" : (await readData(bytesOf(data))).views[0].text;
+async function formatData(data: string | null): Promise<string> {
+  return data === null || data === "" ? "" : (await readData(decodeBase64(data))).views[0].text;
 }

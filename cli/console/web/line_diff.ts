@@ -18,7 +18,7 @@ const compareMaxMs = 500;
 
 /** @returns The changed lines in their order, with some lines around them. */
 export function changedLines(before: string, after: string): DiffLine[] {
-  const lines = allLines(linesOf(before), linesOf(after));
+  const lines = allLines(splitLines(before), splitLines(after));
   const isChanged = ({ sign }: DiffLine) => sign !== " ";
   const first = lines.findIndex(isChanged);
   return first < 0
@@ -36,24 +36,24 @@ export function allLines(old: readonly string[], now: readonly string[]): DiffLi
     old[old.length - 1 - end] === now[now.length - 1 - end]
   ) end++;
   return [
-    ...marked(" ", old.slice(0, start)),
-    ...middle(old.slice(start, old.length - end), now.slice(start, now.length - end)),
-    ...marked(" ", old.slice(old.length - end)),
+    ...markLines(" ", old.slice(0, start)),
+    ...diffMiddle(old.slice(start, old.length - end), now.slice(start, now.length - end)),
+    ...markLines(" ", old.slice(old.length - end)),
   ];
 }
 
-function linesOf(text: string): string[] {
+function splitLines(text: string): string[] {
   return text === "" ? [] : visibleLines(text).split("\n");
 }
 
-function marked(sign: DiffLine["sign"], lines: readonly string[]): DiffLine[] {
+function markLines(sign: DiffLine["sign"], lines: readonly string[]): DiffLine[] {
   return lines.map((text) => ({ sign, text }));
 }
 
-function middle(old: string[], now: string[]): DiffLine[] {
+function diffMiddle(old: string[], now: string[]): DiffLine[] {
   return diffArrays(old, now, { timeout: compareMaxMs })
-    ?.flatMap(({ added, removed, value }) => marked(added ? "+" : removed ? "-" : " ", value)) ??
-    [...marked("-", old), ...marked("+", now)];
+    ?.flatMap(({ added, removed, value }) => markLines(added ? "+" : removed ? "-" : " ", value)) ??
+    [...markLines("-", old), ...markLines("+", now)];
 }
 
 /** Two lines that stand beside each other; null where one side has none. */

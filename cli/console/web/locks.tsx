@@ -1,10 +1,10 @@
 /** Locks, elections and services: who holds, who waits, who is there, for how long. */
 import type { RecipeKind, RecipeMember, RecipeView } from "../messages.ts";
-import { hrefOf } from "./place.ts";
+import { toHref } from "./place.ts";
 import { Session } from "./session.tsx";
 import { amount, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 const refreshMs = 2_000;
 
@@ -48,7 +48,8 @@ export function Locks() {
         );
       })}
       <p class="quiet">
-        Found in {counted(znodes, "znode")} by the names that Curator, kazoo, Zoon and others give to theirs.
+        Found in {formatCount(znodes, "znode")}{" "}
+        by the names that Curator, kazoo, Zoon and others give to theirs.
         {limit !== null && ` Not everything was looked at: ${limit}.`}
       </p>
     </div>
@@ -70,7 +71,7 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
   return (
     <section class="card" aria-label={path}>
       <h2>
-        <a href={hrefOf(path)}>
+        <a href={toHref(path)}>
           <bdi>{visible(path)}</bdi>
         </a>
         <span class="tag">{kind}</span>
@@ -78,7 +79,7 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
       <ol class="plain">
         {members.map((member) => (
           <li key={member.name}>
-            <span class={`state ${toneOf(member)}`}>{stateText(kind, member)}</span>{" "}
+            <span class={`state ${chooseMemberTone(member)}`}>{stateText(kind, member)}</span>{" "}
             <bdi title={member.name}>{visible(member.label) || <span class="quiet">no name</span>}</bdi>{" "}
             {member.sinceMs > 0 && <small>for {duration(Date.now() - member.sinceMs)}</small>}
             <br />
@@ -93,7 +94,7 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
   );
 }
 
-function toneOf({ state }: RecipeMember): string {
+function chooseMemberTone({ state }: RecipeMember): string {
   return state === "waits" ? "warn" : state === "holds" ? "lead" : "good";
 }
 

@@ -1,5 +1,5 @@
 /** Who has logged in. The browser keeps it for this tab alone, until it is closed or the user logs out. */
-import { base64Of } from "./data_view.ts";
+import { encodeBase64 } from "./data_view.ts";
 
 const key = "zoon-login";
 
@@ -8,7 +8,7 @@ export function hasLogin(): boolean {
 }
 
 export function logIn(user: string, password: string): void {
-  sessionStorage.setItem(key, base64Of(new TextEncoder().encode(`${user}:${password}`)));
+  sessionStorage.setItem(key, encodeBase64(new TextEncoder().encode(`${user}:${password}`)));
 }
 
 export function logOut(): void {

@@ -9,9 +9,9 @@ import { Keys } from "./keys.tsx";
 import { hasLogin, logOut } from "./login.ts";
 import { LoginPage } from "./login_page.tsx";
 import { Locks } from "./locks.tsx";
-import { hrefOf, placeOf, type View } from "./place.ts";
+import { parsePlace, toHref, type View } from "./place.ts";
 import { EnsemblePage } from "./ensemble_page.tsx";
-import { nothingKnown, summaryOf, withNews } from "./ensemble_state.ts";
+import { applyUpdate, nothingKnown, summarizeEnsemble } from "./ensemble_state.ts";
 import { visible } from "./text.ts";
 import { TreePage } from "./tree_page.tsx";
 
@@ -22,7 +22,7 @@ const views: readonly (readonly [View, string])[] = [
 ];
 
 function App() {
-  const [place, setPlace] = useState(placeOf(location.hash));
+  const [place, setPlace] = useState(parsePlace(location.hash));
   const [hello, setHello] = useState<PageEvents["hello"] | null>(null);
   const [session, setSession] = useState<ConnectionView | null>(null);
   const [ensemble, setEnsemble] = useState<EnsembleView>(nothingKnown);
@@ -38,7 +38,7 @@ function App() {
 
   useEffect(() => {
     addEventListener("hashchange", () => {
-      const next = placeOf(location.hash);
+      const next = parsePlace(location.hash);
       // The other views keep the znode, to come back to it.
       setPlace((before) => next.view === "tree" ? next : { ...next, path: before.path });
     });
@@ -73,7 +73,7 @@ function App() {
             (wasLost && next.state !== "connected");
           setSession(next);
         },
-        ensemble: (next) => setEnsemble((before) => withNews(before, next)),
+        ensemble: (next) => setEnsemble((before) => applyUpdate(before, next)),
         tree: () => setTreeChanges((count) => count + 1),
         znode: ({ path }) => setZnodeChange(({ count }) => ({ path, count: count + 1 })),
       }, onContact);
@@ -82,8 +82,8 @@ function App() {
 
   const wasInTree = useRef(false);
   wasInTree.current ||= place.view === "tree";
-  const summary = summaryOf(ensemble);
-  const problem = problemOf(contact, session);
+  const summary = summarizeEnsemble(ensemble);
+  const problem = findConnectionProblem(contact, session);
   return (
     <>
       <header>
@@ -94,7 +94,7 @@ function App() {
           {views.map(([view, name]) => (
             <a
               key={view}
-              href={view === "tree" ? hrefOf(place.path) : `#${view}`}
+              href={view === "tree" ? toHref(place.path) : `#${view}`}
               aria-current={place.view === view ? "page" : undefined}
             >
               {name}
@@ -169,7 +169,7 @@ function ensembleName({ servers, chroot, isLocal }: PageEvents["hello"]): string
 }
 
 /** @returns What is wrong with the connections; null if nothing is. */
-function problemOf(contact: Contact, session: ConnectionView | null): string | null {
+function findConnectionProblem(contact: Contact, session: ConnectionView | null): string | null {
   if (contact === "refused") return null;
   if (contact === "lost") {
     return "The console has ended, or cannot be reached. This page connects again by itself.";

@@ -11,7 +11,7 @@ export interface Place {
 }
 
 /** @returns The root if the address names no place. */
-export function placeOf(hash: string): Place {
+export function parsePlace(hash: string): Place {
   if (hash === "#servers" || hash === "#locks") return { view: hash.slice(1) as View, path: "/" };
   try {
     const path = decodeURIComponent(hash.slice(1));
@@ -22,13 +22,13 @@ export function placeOf(hash: string): Place {
 }
 
 /** @returns The address of a znode. */
-export function hrefOf(path: string): string {
+export function toHref(path: string): string {
   return `#${path.split("/").map(encodeURIComponent).join("/")}`;
 }
 
 /** Shows a znode. */
 export function goTo(path: string): void {
-  location.hash = hrefOf(path);
+  location.hash = toHref(path);
 }
 
 /** @returns The path of the znode above; the root's is the root. */

@@ -11,7 +11,7 @@ export interface Run {
 const gapMs = 3_000;
 
 /** @param parts The parts in chronological order. */
-export function runsOf(parts: readonly Run[]): Run[] {
+export function mergeRuns(parts: readonly Run[]): Run[] {
   const runs: Run[] = [];
   for (const part of parts) {
     const last = runs.at(-1);

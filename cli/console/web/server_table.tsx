@@ -1,8 +1,8 @@
 /** A line for each server. */
 import type { DiskView, ServerAction, ServerView } from "../ensemble_messages.ts";
 import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
-import { actionHelp, actionsOf, isServing, nameOf, toneOf } from "./ensemble_state.ts";
-import { type Run, runsOf } from "./runs.ts";
+import { actionHelp, chooseStateTone, formatServerName, isServing, listActions } from "./ensemble_state.ts";
+import { mergeRuns, type Run } from "./runs.ts";
 import { Strip } from "./strip.tsx";
 import { amount, duration, size, visible } from "./text.ts";
 
@@ -30,20 +30,20 @@ function Server({ server, span, control }: {
 }) {
   const { state, isCut, problem, sickness, node, part } = server;
   return (
-    <section class="server" role="listitem" aria-label={nameOf(server)}>
+    <section class="server" role="listitem" aria-label={formatServerName(server)}>
       <h2>
-        {nameOf(server)} <span class={`state ${toneOf(state)}`}>{state}</span>
+        {formatServerName(server)} <span class={`state ${chooseStateTone(state)}`}>{state}</span>
         {isCut && <span class="state warn">cut off</span>}
         {sickness !== null && <span class="state warn">{sicknessNames[sickness.cause]}</span>}
         {part === "observer" && state !== "observer" && <span class="tag">observer</span>}
       </h2>
-      <Strip runs={statesOf(server, span)} span={span} />
+      <Strip runs={listStateRuns(server, span)} span={span} />
       {problem !== null && <p class="quiet">{visible(problem)}</p>}
       {sickness !== null && <p class="quiet">{visible(sickness.text)}</p>}
       {isServing(server) && <Facts server={server} />}
       {control !== null && node !== null && (
         <p class="actions">
-          {actionsOf(server).map((action) => {
+          {listActions(server).map((action) => {
             const [name, help] = actionHelp[action];
             return (
               <button key={action} type="button" title={help} onClick={() => control(action, node)}>
@@ -73,7 +73,7 @@ function Facts({ server }: { readonly server: ServerView }) {
     ["Znodes", znodes === null ? null : amount(znodes)],
     ["Data", dataBytes === null ? null : size(dataBytes)],
     ["Watches", watches === null ? null : amount(watches)],
-    ["On disk", disk === null ? null : size(bytesOf(disk))],
+    ["On disk", disk === null ? null : size(sumDiskBytes(disk))],
     ["Version", server.version],
   ];
   return (
@@ -91,14 +91,14 @@ function Facts({ server }: { readonly server: ServerView }) {
 }
 
 /** Snapshots and log in one directory are counted twice by the server. */
-function bytesOf({ log, snapshots }: DiskView): number {
+function sumDiskBytes({ log, snapshots }: DiskView): number {
   return log === snapshots ? log : log + snapshots;
 }
 
 /** The states of the last minutes. The word beside the server's name tells the newest one. */
-function statesOf({ samples }: ServerView, { endMs }: TimeSpan): Run[] {
-  return runsOf(samples.map(({ atMs, state }, i) => ({
-    tone: toneOf(state),
+function listStateRuns({ samples }: ServerView, { endMs }: TimeSpan): Run[] {
+  return mergeRuns(samples.map(({ atMs, state }, i) => ({
+    tone: chooseStateTone(state),
     startMs: atMs,
     endMs: samples[i + 1]?.atMs ?? endMs,
   })));

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import type { SessionView } from "../messages.ts";
 import { get } from "./api.ts";
 import { duration } from "./text.ts";
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 /** A session, and on request the client behind it. */
 export function Session({ id }: { readonly id: string }) {
@@ -41,6 +41,6 @@ export function sessionText(
     : timeoutMs !== null
     ? `expires after ${duration(timeoutMs)} of silence`
     : "";
-  const owned = ephemerals > 0 ? `owns ${counted(ephemerals, "ephemeral znode")}` : "";
+  const owned = ephemerals > 0 ? `owns ${formatCount(ephemerals, "ephemeral znode")}` : "";
   return [place, life, owned].filter((part) => part !== "").join("; ");
 }

@@ -1,4 +1,4 @@
-import { placeIn, type TimeSpan } from "../../lib/kit/text/chart_lines.ts";
+import { positionInSpan, type TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import type { Run } from "./runs.ts";
 
 const width = 300;
@@ -15,8 +15,8 @@ export function Strip({ runs, span }: { readonly runs: readonly Run[]; readonly 
   return (
     <svg class="strip" viewBox={`0 0 ${width} 10`} preserveAspectRatio="none" aria-hidden="true">
       {inOrder.map(({ tone, startMs, endMs }) => {
-        const start = Math.max(0, placeIn(span, startMs) * width);
-        const end = placeIn(span, endMs) * width;
+        const start = Math.max(0, positionInSpan(span, startMs) * width);
+        const end = positionInSpan(span, endMs) * width;
         const least = calm.has(tone) ? 0 : troubleWidth;
         return end > 0 && (
           <rect key={startMs} class={tone} x={start} width={Math.max(least, end - start)} height="10" />

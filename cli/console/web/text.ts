@@ -7,7 +7,7 @@
 const hidden = /[\0-\x1f\x7f-\x9f\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
 const hiddenInText = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]/g;
 
-function escapeOf(character: string): string {
+function escapeCharacter(character: string): string {
   const code = character.charCodeAt(0);
   return code < 0x100
     ? `\\x${code.toString(16).padStart(2, "0")}`
@@ -16,12 +16,12 @@ function escapeOf(character: string): string {
 
 /** @returns One line with escapes for what could not be seen. */
 export function visible(text: string): string {
-  return text.replace(hidden, escapeOf);
+  return text.replace(hidden, escapeCharacter);
 }
 
 /** Like {@link visible}, but keeps tabs and ends of lines. */
 export function visibleLines(text: string): string {
-  return text.replace(/\r\n/g, "\n").replace(hiddenInText, escapeOf);
+  return text.replace(/\r\n/g, "\n").replace(hiddenInText, escapeCharacter);
 }
 
 const units: readonly (readonly [string, number])[] = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]];

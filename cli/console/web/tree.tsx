@@ -2,7 +2,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
 import { get, post } from "./api.ts";
-import { goTo, parentOf, placeOf } from "./place.ts";
+import { goTo, parentOf, parsePlace } from "./place.ts";
 import { amount, size, visible } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 
@@ -31,7 +31,7 @@ function isScaled({ total }: RowsReply): boolean {
 }
 
 /** @returns The paths above a znode, without the root. */
-function ancestorsOf(path: string): string[] {
+function listAncestors(path: string): string[] {
   const names = path.split("/").slice(1, -1);
   return names.map((_, i) => `/${names.slice(0, i + 1).join("/")}`);
 }
@@ -136,7 +136,7 @@ export function Tree({ selected, isShown, changes, marks }: {
   }, [changes, isShown]);
   useLayoutEffect(() => {
     const isShown = latest.current.rows.some(({ path }) => path === selected);
-    for (const path of ancestorsOf(selected)) loader.current?.open.add(path);
+    for (const path of listAncestors(selected)) loader.current?.open.add(path);
     if (isShown) {
       showLine(latest.current.rows.findIndex(({ path }) => path === selected) + latest.current.from);
     } else loadVisible(selected);
@@ -196,7 +196,7 @@ export function Tree({ selected, isShown, changes, marks }: {
   const onKeyDown = (event: KeyboardEvent) => {
     const { from, rows } = latest.current;
     // The page may not have been drawn since the last key.
-    const { path: current } = placeOf(location.hash);
+    const { path: current } = parsePlace(location.hash);
     const at = rows.findIndex(({ path }) => path === current);
     const row = rows[at];
     const line = at < 0 ? Math.floor(topLine()) : from + at;
@@ -268,7 +268,7 @@ function Name({ text }: { readonly text: string }) {
 }
 
 /** The deepest levels stand closer together: names must keep some room. */
-function indentOf(depth: number): string {
+function computeIndent(depth: number): string {
   return `min(${6 + Math.min(depth, 8) * 16 + Math.max(0, depth - 8) * 5}px, 55%)`;
 }
 
@@ -290,7 +290,7 @@ function Line({ row, line, top, isSelected, marks, onToggle }: {
       aria-level={depth + 1}
       aria-selected={isSelected}
       aria-expanded={hasChildren ? isOpen : undefined}
-      style={{ top: `${top}px`, paddingLeft: indentOf(depth) }}
+      style={{ top: `${top}px`, paddingLeft: computeIndent(depth) }}
       onClick={(event) => {
         // The second click of a double-click would close it again.
         if (event.detail > 1) return;

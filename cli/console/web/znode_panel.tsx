@@ -6,11 +6,11 @@ import { get, isUnanswered, Refused } from "./api.ts";
 import { aclText } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
-import { bytesOf, type DataForm, type ReadableData, readData } from "./data_view.ts";
+import { type DataForm, decodeBase64, type ReadableData, readData } from "./data_view.ts";
 import { Deleted } from "./deleted.tsx";
 import { History } from "./history.tsx";
 import { LongText } from "./long_text.tsx";
-import { hrefOf } from "./place.ts";
+import { toHref } from "./place.ts";
 import { size, visible } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 import { ZnodeFacts } from "./znode_facts.tsx";
@@ -46,7 +46,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
     (async () => {
       try {
         const details = await get<ZnodeDetails>("znode", { path }, own.signal);
-        const bytes = bytesOf(details.data ?? "");
+        const bytes = decodeBase64(details.data ?? "");
         const data = await readData(bytes);
         if (own.signal.aborted) return;
         setShown({ details, bytes, data });
@@ -63,7 +63,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
     <ChangeForm
       key={change.op}
       change={change}
-      now={shown === null || problem !== null ? null : presentOf(shown)}
+      now={shown === null || problem !== null ? null : toPresent(shown)}
       onDone={() => {
         setChange(null);
         setReads((count) => count + 1);
@@ -134,7 +134,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
   );
 }
 
-function presentOf({ details: { stat, acl }, bytes }: Shown): Present {
+function toPresent({ details: { stat, acl }, bytes }: Shown): Present {
   return { data: bytes, version: stat.version, acl: acl.map(aclText), aclVersion: stat.aversion };
 }
 
@@ -147,7 +147,7 @@ function Head({ path, children }: { readonly path: string; readonly children?: C
         {names.map((name, i) => (
           <span key={i}>
             {i > 0 && <i>/</i>}
-            <a href={hrefOf(`/${names.slice(0, i + 1).join("/")}`)}>
+            <a href={toHref(`/${names.slice(0, i + 1).join("/")}`)}>
               <bdi>{visible(name)}</bdi>
             </a>
           </span>

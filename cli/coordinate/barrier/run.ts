@@ -35,8 +35,8 @@ export async function runBarrier(
   try {
     return await run.withSession((zk) =>
       flags.count === undefined
-        ? passSimple(new Barrier(zk, path), run, flags)
-        : passTogether(zk, path, flags.count, command, run, flags)
+        ? runSimpleBarrier(new Barrier(zk, path), run, flags)
+        : runDoubleBarrier(zk, path, flags.count, command, run, flags)
     );
   } catch (error) {
     if (run.signalExitCode !== null) return run.signalExitCode;
@@ -50,14 +50,14 @@ export async function runBarrier(
   }
 }
 
-async function passSimple(barrier: Barrier, run: HeldRun, flags: BarrierFlags): Promise<number> {
+async function runSimpleBarrier(barrier: Barrier, run: HeldRun, flags: BarrierFlags): Promise<number> {
   if (flags.set === true) await barrier.set(run.answerLimits);
   else if (flags.remove === true) await barrier.remove(run.answerLimits);
   else await barrier.wait({ timeoutMs: flags.timeout, signal: run.signal });
   return ExitCode.done;
 }
 
-async function passTogether(
+async function runDoubleBarrier(
   zk: ZooKeeper,
   path: string,
   count: number,

@@ -42,7 +42,7 @@ export interface DiscoverOperands {
 export async function runDiscover(operands: DiscoverOperands, flags: DiscoverFlags): Promise<number> {
   const path = checkedPath(operands.path);
   const { name, command } = operands;
-  const registration = registrationOf(name, flags);
+  const registration = parseRegistration(name, flags);
   if (registration === null && command.length > 0) {
     throw wrongUsage(`a command needs --register; "${command[0]}" is one word too many`);
   }
@@ -109,7 +109,10 @@ async function waitForInstances(query: Query, run: HeldRun, timeoutMs?: number):
 }
 
 /** @returns Null without `--register`. @throws {CliError} */
-function registrationOf(name: string | undefined, { register, payload }: DiscoverFlags): Registration | null {
+function parseRegistration(
+  name: string | undefined,
+  { register, payload }: DiscoverFlags,
+): Registration | null {
   if (register === undefined) {
     if (payload !== undefined) throw wrongUsage("--payload needs --register");
     return null;

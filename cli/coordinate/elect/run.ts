@@ -2,7 +2,7 @@ import { ZkError } from "../../../mod.ts";
 import { type Candidate, Election, type Lock, LockTimeoutError } from "../../../src/recipes/mod.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
-import { graceOf, type HeldEnd, HeldRun } from "../../lib/kit/process/held_command.ts";
+import { chooseGraceMs, type HeldEnd, HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -64,7 +64,7 @@ async function lead(
   let graceMs = 0;
   const deadlineMs = performance.now() + (flags.timeout ?? Infinity);
   const leadership = await run.withSession(async (zk) => {
-    graceMs = graceOf(zk, flags.grace);
+    graceMs = chooseGraceMs(zk, flags.grace);
     if (flags.timeout === undefined) await run.refuseSelfDeadlock(zk, path);
     const election = new Election(zk, path, { id: flags.id, graceMs, strict: flags.strict === true });
     // Leave enough time for one reply, even if connecting used up the timeout.

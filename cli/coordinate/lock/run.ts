@@ -9,7 +9,7 @@ import {
 } from "../../../src/recipes/mod.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { CliError, ExitCode } from "../../lib/kit/errors.ts";
-import { graceOf, HeldRun } from "../../lib/kit/process/held_command.ts";
+import { chooseGraceMs, HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
@@ -46,12 +46,12 @@ export async function runLock(text: string, command: readonly string[], flags: L
   try {
     const deadlineMs = performance.now() + waitMs;
     lock = await run.withSession(async (zk) => {
-      graceMs = graceOf(zk, flags.grace);
+      graceMs = chooseGraceMs(zk, flags.grace);
       if (waitMs === Infinity) {
         await run.refuseSelfDeadlock(zk, path, flags.shared === true);
       }
       const timeoutMs = Math.max(0, deadlineMs - performance.now());
-      const held = await acquire(lockableOf(zk, path, flags, graceMs), timeoutMs, run);
+      const held = await acquire(createLockable(zk, path, flags, graceMs), timeoutMs, run);
       await refuseOtherKind(flags.holders === undefined ? "lock" : "semaphore", zk, path, held);
       return held;
     });
@@ -92,7 +92,7 @@ async function acquire(
   return lock;
 }
 
-function lockableOf(zk: ZooKeeper, path: string, flags: LockFlags, graceMs: number): Lockable {
+function createLockable(zk: ZooKeeper, path: string, flags: LockFlags, graceMs: number): Lockable {
   const { data, layout, strict, holders, shared } = flags;
   const options = { data, layout, graceMs, strict: strict === true };
   if (holders !== undefined) return new Semaphore(zk, path, holders, options);

@@ -18,7 +18,7 @@ import { nodeName } from "../../../src/protocol/path.ts";
 import { decodeStat } from "../../../src/protocol/stat.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
-import { znodeOf } from "../../lib/subtrees/tree_znodes.ts";
+import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
 
 /** The part of a client that reads znodes. */
 type Reads = Pick<
@@ -50,12 +50,12 @@ class PastClient implements Reads {
 
   exists(path: string): Promise<Stat | null> {
     const ref = this.#tree.store.findPath(path);
-    return Promise.resolve(ref === noZnode ? null : this.#statOf(ref));
+    return Promise.resolve(ref === noZnode ? null : this.#readStat(ref));
   }
 
   async getData(path: string): Promise<NodeContent> {
     const ref = await this.#find("getData", path);
-    return new ReadContent(this.#tree.store.copyDataOf(ref), this.#statOf(ref), path);
+    return new ReadContent(this.#tree.store.copyDataOf(ref), this.#readStat(ref), path);
   }
 
   async getChildren(path: string): Promise<NodeChildren> {
@@ -65,12 +65,12 @@ class PastClient implements Reads {
     for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
       children.push(nodeName(store.pathOf(child)));
     }
-    return { children, stat: this.#statOf(ref) };
+    return { children, stat: this.#readStat(ref) };
   }
 
   async getAcl(path: string): Promise<NodeAcl> {
     const ref = await this.#find("getAcl", path);
-    return { acl: [...this.#tree.acls.get(this.#tree.store.aclKeyOf(ref))], stat: this.#statOf(ref) };
+    return { acl: [...this.#tree.acls.get(this.#tree.store.aclKeyOf(ref))], stat: this.#readStat(ref) };
   }
 
   async getAllChildrenNumber(path: string): Promise<number> {
@@ -90,7 +90,7 @@ class PastClient implements Reads {
     const path = opCode === OpCode.getData ? new JuteReader(body).string() ?? "" : "";
     if (!path.startsWith(kindFolder)) return await unimplemented("rawRequest");
     const ref = await this.#find("getData", path.slice(kindFolder.length));
-    const kind = znodeOf(this.#tree, ref, "")?.kind ?? "ephemeral";
+    const kind = readZnodeContent(this.#tree, ref, "")?.kind ?? "ephemeral";
     this.#writer.reset(4096);
     this.#writer.string(typeof kind === "string" ? kind : `ttl ${kind.ttlMs}`);
     return { zxid: this.#tree.lastProcessedZxid, body: this.#writer.copy() };
@@ -103,7 +103,7 @@ class PastClient implements Reads {
       : Promise.resolve(ref);
   }
 
-  #statOf(ref: ZnodeRef): Stat {
+  #readStat(ref: ZnodeRef): Stat {
     this.#writer.reset(4096);
     this.#tree.store.writeStat(ref, this.#writer);
     return decodeStat(new JuteReader(this.#writer.bytes, 0, this.#writer.length));

@@ -21,14 +21,14 @@ export async function checkServing(storage: ServerStorage, isRequired: boolean):
   if (isRequired && !address) {
     throw wrongUsage("--require-serving asks the server: name its zoo.cfg, which must have its client port");
   }
-  const problem = await problemOf(storage, address);
+  const problem = await findProblem(storage, address);
   if (problem === undefined) return;
   const text = staleText(storage, problem);
   if (isRequired) throw failure(`${text}. Nothing was saved: save from a server that serves`);
   writeErr(`zoon: warning: ${text}\n`);
 }
 
-async function problemOf(storage: ServerStorage, address: string | undefined): Promise<string | undefined> {
+async function findProblem(storage: ServerStorage, address: string | undefined): Promise<string | undefined> {
   if (!address) return isRunning(storage) ? undefined : notRunning;
   const status = await readStatus(readConnectionString(address).servers[0], answerMaxMs);
   if (stateOf(status) === "looking") return "has no leader";

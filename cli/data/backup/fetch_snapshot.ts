@@ -111,20 +111,20 @@ async function ask(server: string, authorization: string | undefined): Promise<R
     });
   } catch (error) {
     return `${
-      reasonOf(error)
+      explainFetchError(error)
     }. It must be the HTTP port (admin.serverPort), which admin.enableServer=true opens`;
   }
   const isFile = response.headers.get("content-type")?.startsWith("application/octet-stream") === true;
-  return response.ok && isFile ? response : refusalOf(response.status, await response.text());
+  return response.ok && isFile ? response : explainRefusal(response.status, await response.text());
 }
 
-function reasonOf(error: unknown): string {
+function explainFetchError(error: unknown): string {
   const { code = "", message } = error as Error & { readonly code?: string };
   if (/refused/i.test(code)) return "nothing listens there";
   return /CERT|TLS|SSL|ALTNAME/i.test(code) ? message : "does not answer over HTTP";
 }
 
-function refusalOf(status: number, body: string): string {
+function explainRefusal(status: number, body: string): string {
   const reason = /"error" : "([^"]*)"/.exec(body)?.[1] ?? `HTTP status ${status}`;
   if (status === 401 || status === 403) {
     return `${reason}. Name the super user by --auth digest:super:password`;

@@ -7,10 +7,10 @@ import { loadData } from "../../lib/kit/files/load_data.ts";
 import { newTree } from "../../lib/kit/new_tree.ts";
 import { readDisk } from "../../lib/kit/text/reading_progress.ts";
 import {
-  logElsewhere,
+  adviseOnDataLogDir,
+  findStorage,
   requireLog,
   type ServerStorage,
-  storageOf,
 } from "../../lib/server_files/server_storage.ts";
 import { otherMember } from "./other_member.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
@@ -31,11 +31,11 @@ export interface LoadedServer {
 /**
  * Loads the data of a server, running or not.
  *
- * @param source See {@link storageOf}.
+ * @param source See {@link findStorage}.
  * @throws {CliError} If the data is missing, incomplete or damaged. @throws {DiskError}
  */
 export async function loadServer(source: string, mustServe: boolean): Promise<LoadedServer> {
-  const storage = storageOf(source);
+  const storage = findStorage(source);
   requireData(source, storage);
   await checkServing(storage, mustServe);
   const { dirs, config } = storage;
@@ -58,7 +58,7 @@ export async function loadServer(source: string, mustServe: boolean): Promise<Lo
   }
   throw failure(
     `The txn log in ${storage.dirs.logs} ends before the newest snapshot was complete. ${
-      logElsewhere(source)
+      adviseOnDataLogDir(source)
     }`,
   );
 }

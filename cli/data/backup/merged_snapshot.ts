@@ -86,7 +86,7 @@ class LoggedPaths implements ZnodeChoice {
   /** Maps the snapshot's ACL keys to those of the tree. */
   readonly aclKeys = new Map([[openAclKey, openAclKey]]);
   readonly #paths: ReadonlySet<string>;
-  /** A bit for each value of {@link hashOf}, as it would take long to decode all paths of the snapshot. */
+  /** A bit for each value of {@link hashPath}, as it would take long to decode all paths of the snapshot. */
   readonly #hashes = new Int32Array(1 << (hashBits - 5));
   readonly #decoder = new TextDecoder();
 
@@ -96,7 +96,7 @@ class LoggedPaths implements ZnodeChoice {
     const encoder = new TextEncoder();
     for (const path of paths) {
       const bytes = encoder.encode(path);
-      const hash = hashOf(bytes, 0, bytes.length);
+      const hash = hashPath(bytes, 0, bytes.length);
       this.#hashes[hash >>> 5] |= 1 << (hash & 31);
     }
   }
@@ -129,7 +129,7 @@ class LoggedPaths implements ZnodeChoice {
   }
 
   has(bytes: Uint8Array, start: number, length: number): boolean {
-    const hash = hashOf(bytes, start, length);
+    const hash = hashPath(bytes, start, length);
     return (this.#hashes[hash >>> 5] & (1 << (hash & 31))) !== 0 &&
       this.#paths.has(this.#decoder.decode(bytes.subarray(start, start + length)));
   }
@@ -142,7 +142,7 @@ class LoggedPaths implements ZnodeChoice {
 const hashBits = 24;
 
 /** @returns A number of {@link hashBits} bits. Paths mostly differ near their end. */
-function hashOf(bytes: Uint8Array, start: number, length: number): number {
+function hashPath(bytes: Uint8Array, start: number, length: number): number {
   let hash = length;
   for (let at = Math.max(start, start + length - 16); at < start + length; at++) {
     hash = Math.imul(hash ^ bytes[at], 0x01000193);

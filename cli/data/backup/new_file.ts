@@ -8,7 +8,7 @@ import { compressionOfName, partialName } from "../../../src/storage/file_names.
 import type { SnapshotPacker } from "../../../src/storage/snapshots/snapshot_file.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { stopSignals } from "../../lib/kit/process/stop_signals.ts";
-import { calling, runAsync } from "../../../src/storage/disk_work.ts";
+import { fileCall, runAsync } from "../../../src/storage/disk_work.ts";
 
 /**
  * A server on the same disk that fsyncs its log waits for the unwritten bytes of this file, too. So the file
@@ -86,17 +86,17 @@ export class NewFile {
   }
 
   async #append(bytes: Uint8Array): Promise<void> {
-    await later({ op: "write", file: this.#file, chunks: [bytes], position: this.#position });
+    await runFileCall({ op: "write", file: this.#file, chunks: [bytes], position: this.#position });
     this.#position += bytes.length;
     this.#unfsyncedBytes += bytes.length;
   }
 
   async #fsync(): Promise<void> {
-    await later({ op: "fsync", file: this.#file });
+    await runFileCall({ op: "fsync", file: this.#file });
     this.#unfsyncedBytes = 0;
   }
 }
 
-function later(call: FileCall): Promise<unknown> {
-  return runAsync(nodeDisk, calling(call));
+function runFileCall(call: FileCall): Promise<unknown> {
+  return runAsync(nodeDisk, fileCall(call));
 }

@@ -4,7 +4,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { CliError } from "../../lib/kit/errors.ts";
 import { installedConfig } from "../../lib/kit/files/installed_config.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { storageOf } from "../../lib/server_files/server_storage.ts";
+import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";
 
 /**
@@ -15,7 +15,7 @@ import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";
 export function otherMember(config: ServerConfig, installed: string = installedConfig): string {
   const dataDir = resolve(config.storage.dataDir);
   const { ensemble, serverId } = config.ensemble === undefined
-    ? configOf(dataDir, installed) ?? config
+    ? findConfig(dataDir, installed) ?? config
     : config;
   const other = ensemble?.membership.servers.find(({ id }) => id !== serverId);
   if (other === undefined) {
@@ -33,11 +33,11 @@ export function otherMember(config: ServerConfig, installed: string = installedC
  * @returns The configuration of the server with this data directory; undefined if it is in none of the usual
  *   places.
  */
-function configOf(dataDir: string, installed: string): ServerConfig | undefined {
+function findConfig(dataDir: string, installed: string): ServerConfig | undefined {
   for (const path of [join(dirname(dataDir), "zoo.cfg"), installed]) {
     if (!existsSync(path)) continue;
     try {
-      const { config } = storageOf(path);
+      const { config } = findStorage(path);
       if (resolve(config.storage.dataDir) === dataDir) return config;
     } catch (error) {
       // The file may belong to another server. The message about the damage matters more than this error.

@@ -2,8 +2,12 @@ import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { readRest } from "../../lib/server_files/read_rest.ts";
-import { givenUpLines, givenUpOf, replaceBy } from "../../lib/server_files/replace_data.ts";
-import { isMember, storageOf } from "../../lib/server_files/server_storage.ts";
+import {
+  findDiscardedTxns,
+  formatDiscardedTxns,
+  replaceWithTree,
+} from "../../lib/server_files/replace_data.ts";
+import { findStorage, isMember } from "../../lib/server_files/server_storage.ts";
 import { refuseRunning } from "./restore.ts";
 
 /**
@@ -13,7 +17,7 @@ import { refuseRunning } from "./restore.ts";
  * @throws {CliError} If there is no data, or a server of the ensemble runs. No file has changed then.
  */
 export async function repairData(word: string, { json }: { readonly json?: true }): Promise<ExitCode> {
-  const storage = storageOf(word);
+  const storage = findStorage(word);
   const { config } = storage;
   await refuseRunning(
     [storage],
@@ -35,12 +39,12 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     );
     return ExitCode.done;
   }
-  const givenUp = givenUpOf(tree.lastProcessedZxid, [old]);
-  const oldData = replaceBy(tree, [{ ...storage, old }], { kind: "repair" });
+  const givenUp = findDiscardedTxns(tree.lastProcessedZxid, [old]);
+  const oldData = replaceWithTree(tree, [{ ...storage, old }], { kind: "repair" });
   const lines = [
     ...damages.map((damage) => `Damaged: ${damage}`),
     `Kept ${found.znodes} znodes, with all txns up to ${found.readUpTo} that can be read`,
-    ...givenUpLines(givenUp),
+    ...formatDiscardedTxns(givenUp),
     ...oldData.map((directory) => `Old data: ${directory}`),
     !isMember(storage)
       ? "Next: start the server"

@@ -7,14 +7,14 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { refuseUsed } from "../../lib/server_files/data_user.ts";
 import { readExactBackup } from "../../lib/server_files/read_backup.ts";
 import {
+  findDiscardedTxns,
+  formatDiscardedTxns,
   type GivenUp,
-  givenUpLines,
-  givenUpOf,
-  replaceBy,
+  replaceWithTree,
   type Target,
 } from "../../lib/server_files/replace_data.ts";
 import { runningMembers } from "../../lib/server_files/running_members.ts";
-import { type ServerStorage, storageOf } from "../../lib/server_files/server_storage.ts";
+import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 
 export interface RestoreFlags {
   readonly moveOld?: true;
@@ -37,7 +37,7 @@ export async function restoreBackup(
     throw wrongUsage(`${file} is a directory: name the backup first, then where to restore it`);
   }
   const targets = words.map((word): Target => {
-    const storage = storageOf(word);
+    const storage = findStorage(word);
     return { ...storage, old: findOldData(nodeDisk, storage.dirs) };
   });
   const occupied = targets.find(({ old }) => old.files.length > 0);
@@ -54,7 +54,7 @@ export async function restoreBackup(
     "Stop them, restore the same backup for all, and start them then. To give one member its data back, start it with an empty data directory instead",
   );
   const { tree, zxid, sessions, ephemerals } = readExactBackup(file);
-  const moved = replaceBy(tree, targets);
+  const moved = replaceWithTree(tree, targets);
   const restored = {
     file,
     directories: targets.map(({ config }) => config.storage.dataDir),
@@ -63,11 +63,11 @@ export async function restoreBackup(
     znodes: tree.store.size,
     closedSessions: sessions,
     deletedEphemerals: ephemerals,
-    givenUp: givenUpOf(zxid, targets.map(({ old }) => old)),
+    givenUp: findDiscardedTxns(zxid, targets.map(({ old }) => old)),
     oldData: moved,
   };
   writeOut(
-    json ? `${JSON.stringify(restored)}\n` : textOf(restored),
+    json ? `${JSON.stringify(restored)}\n` : formatRestored(restored),
   );
   return ExitCode.done;
 }
@@ -96,7 +96,7 @@ interface Restored {
   readonly oldData: readonly string[];
 }
 
-function textOf(restored: Restored): string {
+function formatRestored(restored: Restored): string {
   const { directories, backupZxid, zxid, znodes, closedSessions, deletedEphemerals, oldData } = restored;
   return [
     `Restored ${znodes} znodes to ${directories.join(", ")}`,
@@ -104,7 +104,7 @@ function textOf(restored: Restored): string {
     ...(closedSessions + deletedEphemerals > 0
       ? [`Left out: ${closedSessions} sessions and their ${deletedEphemerals} ephemeral znodes`]
       : []),
-    ...givenUpLines(restored.givenUp),
+    ...formatDiscardedTxns(restored.givenUp),
     ...oldData.map((directory) => `Old data: ${directory}`),
     "Next: restore the same file for all other servers, then start them",
   ].map((line) => `${line}\n`).join("");

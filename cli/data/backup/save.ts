@@ -53,7 +53,7 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
         )
         : await fetchSnapshot(server, flags, file);
       const saved = { file: file.path, zxid: `0x${zxidToHex(zxid)}`, znodes, fileBytes: await file.finish() };
-      writeOut(json ? `${JSON.stringify(saved)}\n` : textOf(saved));
+      writeOut(json ? `${JSON.stringify(saved)}\n` : formatSaved(saved));
     } finally {
       file.discard();
     }
@@ -73,7 +73,7 @@ async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<
   return { zxid: tree.lastProcessedZxid, znodes: cursor?.znodes ?? tree.store.size };
 }
 
-function textOf(saved: { file: string; zxid: string; znodes: number; fileBytes: number }): string {
+function formatSaved(saved: { file: string; zxid: string; znodes: number; fileBytes: number }): string {
   const { file, zxid, znodes, fileBytes } = saved;
   return `Saved ${znodes} znodes at zxid ${zxid} in ${file} (${bytesText(fileBytes)})\n`;
 }

@@ -22,7 +22,7 @@ export function showBackup(file: string, { json }: { readonly json?: true }): Ex
     digest: isExact === null ? "absent" : isExact ? "matches" : "differs",
     exact: isExact,
   } as const;
-  writeOut(json ? `${JSON.stringify(status)}\n` : textOf(status));
+  writeOut(json ? `${JSON.stringify(status)}\n` : formatStatus(status));
   return isExact === false ? ExitCode.failed : ExitCode.done;
 }
 
@@ -40,7 +40,7 @@ const digestTexts = {
   absent: "none in the file. It is exact only if no writes went on while it was taken",
 } as const;
 
-function textOf(status: BackupStatus): string {
+function formatStatus(status: BackupStatus): string {
   const { file, fileBytes, zxid, newestChange, znodes, dataBytes, sessions, ephemerals, digest } = status;
   const lines = [
     ["file", `${file}, ${bytesText(fileBytes)}`],

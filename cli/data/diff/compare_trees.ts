@@ -39,7 +39,7 @@ export function* compareTrees(before: DataTree, after: DataTree, path: string): 
   const comparison = new Comparison(new Side(before), new Side(after));
   const waiting = [comparison.pairAt(path)];
   for (let pair = waiting.pop(); pair !== undefined; pair = waiting.pop()) {
-    if (pair.differs) yield comparison.differenceOf(pair);
+    if (pair.differs) yield comparison.buildDifference(pair);
     for (const each of comparison.pairsBelow(pair)) waiting.push(each);
   }
 }
@@ -58,8 +58,8 @@ class Comparison {
     return { path, before, after, differs: this.#differ(before, after) };
   }
 
-  differenceOf({ path, before, after }: Pair): Difference {
-    return { path, before: this.#old.stateOf(before), after: this.#now.stateOf(after) };
+  buildDifference({ path, before, after }: Pair): Difference {
+    return { path, before: this.#old.readState(before), after: this.#now.readState(after) };
   }
 
   /**
@@ -96,9 +96,9 @@ class Comparison {
 
   #differ(before: ZnodeRef, after: ZnodeRef): boolean {
     if (before === noZnode || after === noZnode) return before !== after;
-    return this.#old.aclTextOf(before) !== this.#now.aclTextOf(after) ||
+    return this.#old.formatAcl(before) !== this.#now.formatAcl(after) ||
       this.#old.isEphemeral(before) !== this.#now.isEphemeral(after) ||
-      Buffer.compare(this.#old.viewDataOf(before), this.#now.viewDataOf(after)) !== 0;
+      Buffer.compare(this.#old.viewData(before), this.#now.viewData(after)) !== 0;
   }
 }
 
@@ -117,7 +117,7 @@ class Side {
     this.tree = tree;
   }
 
-  stateOf(ref: ZnodeRef): ZnodeState | null {
+  readState(ref: ZnodeRef): ZnodeState | null {
     if (ref === noZnode) return null;
     const { store, acls } = this.tree;
     return {
@@ -140,7 +140,7 @@ class Side {
   }
 
   /** @returns The data, until the next call. It begins with its length, which is -1 for null data. */
-  viewDataOf(ref: ZnodeRef): Uint8Array {
+  viewData(ref: ZnodeRef): Uint8Array {
     const writer = this.#writer;
     writer.reset();
     this.tree.store.writeData(ref, writer);
@@ -152,7 +152,7 @@ class Side {
     return owner !== 0n && ownerKind(owner, extendedTypes) === "ephemeral";
   }
 
-  aclTextOf(ref: ZnodeRef): string {
+  formatAcl(ref: ZnodeRef): string {
     const key = this.tree.store.aclKeyOf(ref);
     let text = this.#aclTexts.get(key);
     if (text === undefined) {

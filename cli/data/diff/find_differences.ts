@@ -4,7 +4,7 @@ import { parentPath } from "../../../src/protocol/path.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { CliError, wrongUsage } from "../../lib/kit/errors.ts";
-import { isServersOwn } from "../../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { isAuthEntry, isProtected, isSameAcl } from "../../lib/subtrees/acls.ts";
 import { isHidden, isSameData } from "../../lib/subtrees/subtree.ts";
@@ -33,7 +33,7 @@ export async function findDifferences(
   const logins = sides[0].logins ?? sides[1].logins ?? null;
   return compareTrees(sides[0].tree, sides[1].tree, root).flatMap((found): FoundDifference[] => {
     const { path, before, after } = found;
-    if (skipsOwn && isServersOwn(path)) return [];
+    if (skipsOwn && isReservedPath(path)) return [];
     if (hasDirectory && isHidden(path.slice(root === "/" ? 0 : root.length))) return [];
     const isPair = before !== null && after !== null;
     if (exports.length > 0 && !isPair && (before ?? after)!.isEphemeral) return [];

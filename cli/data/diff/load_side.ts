@@ -17,9 +17,9 @@ import { readBackup } from "../../lib/server_files/read_backup.ts";
 import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
 import { readCredentials } from "../../lib/kit/connect/credentials.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { isServersOwn } from "../../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
 import { loadMoment } from "../../lib/server_files/load_moment.ts";
-import { storageOf } from "../../lib/server_files/server_storage.ts";
+import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { chooseTargetData } from "../../lib/server_files/target_data.ts";
 import { readNamedFile } from "../../lib/kit/files/read_named_file.ts";
 import { type Logins, readLogins } from "../../lib/subtrees/logins.ts";
@@ -27,7 +27,7 @@ import { newTree } from "../../lib/kit/new_tree.ts";
 import { isMoment } from "../../lib/kit/text/times.ts";
 import { openSession } from "../../lib/kit/connect/session.ts";
 import { fetchAcl } from "../../lib/subtrees/acls.ts";
-import { placeIn, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
+import { joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts";
 import { readDirectory } from "../../lib/subtrees/subtree_directory.ts";
 import { isJsonFile, startsLikeJson, subtreeFromJson } from "../../lib/subtrees/subtree_json.ts";
@@ -84,7 +84,7 @@ function isExportedDirectory(path: string): boolean {
     return false;
   }
   try {
-    const { snapshots, logs } = storageOf(path).dirs;
+    const { snapshots, logs } = findStorage(path).dirs;
     return listDated(nodeDisk, snapshots, "snapshot").length + listDated(nodeDisk, logs, "log").length === 0;
   } catch {
     // It has no data directory, or a zoo.cfg that no server would take.
@@ -98,7 +98,8 @@ function isExportedDirectory(path: string): boolean {
  */
 export function placeExport({ path: own, znodes }: Export, path: string): DataTree {
   const isPart = own !== null &&
-    (path.startsWith(`${own}/`) || znodes.some(({ relativePath }) => placeIn(own, relativePath) === path));
+    (path.startsWith(`${own}/`) ||
+      znodes.some(({ relativePath }) => joinSubtreePath(own, relativePath) === path));
   return buildTree(isPart ? own : path, znodes);
 }
 
@@ -202,13 +203,13 @@ function buildTree(
   }
   apply({ type: OpCode.setACL, path: "/", acl: aclAbove, aversion: 0 });
   for (const znode of znodes) {
-    const place = placeIn(path, znode.relativePath);
+    const place = joinSubtreePath(path, znode.relativePath);
     if (place !== "/") create(place, znode, znode.stat?.ephemeralOwner ?? 0n);
   }
   // A create does not set these: a new tree has them already, or computes their data (the usage of quotas).
   for (const { relativePath, data, acl } of znodes) {
-    const place = placeIn(path, relativePath);
-    if (place !== "/" && !isServersOwn(place)) continue;
+    const place = joinSubtreePath(path, relativePath);
+    if (place !== "/" && !isReservedPath(place)) continue;
     apply({ type: OpCode.setData, path: place, data, version: 0 });
     apply({ type: OpCode.setACL, path: place, acl, aversion: 0 });
   }

@@ -24,7 +24,11 @@ export async function runDiff(
   let count = 0;
   for (const found of await findDifferences(before, after, path, flags)) {
     output.print(
-      `${flags.json ? JSON.stringify(jsonOf(found)) : formatDifference(found, flags.showData === true)}\n`,
+      `${
+        flags.json
+          ? JSON.stringify(differenceToJson(found))
+          : formatDifference(found, flags.showData === true)
+      }\n`,
     );
     count++;
   }
@@ -32,7 +36,7 @@ export async function runDiff(
   return count === 0 ? ExitCode.done : ExitCode.failed;
 }
 
-function kindOf({ before, after }: Difference): "created" | "changed" | "deleted" {
+function classifyDifference({ before, after }: Difference): "created" | "changed" | "deleted" {
   return before === null ? "created" : after === null ? "deleted" : "changed";
 }
 
@@ -40,7 +44,7 @@ function kindOf({ before, after }: Difference): "created" | "changed" | "deleted
 export function formatDifference(difference: FoundDifference, showsData: boolean): string {
   const { path, before, after, hasOtherData, hasOtherAcl } = difference;
   const isShown = showsData || !difference.isProtected;
-  const parts = [kindOf(difference), showText(path)];
+  const parts = [classifyDifference(difference), showText(path)];
   let diff: string[] = [];
   if (before === null || after === null) {
     const { data, isEphemeral } = (before ?? after)!;
@@ -64,9 +68,9 @@ function showValue(data: Uint8Array | null): string {
   return data === null ? "(no data)" : data.length === 0 ? "(empty)" : dataExcerpt(data);
 }
 
-function jsonOf(difference: Difference) {
+function differenceToJson(difference: Difference) {
   const { path, before, after } = difference;
-  return { change: kindOf(difference), path, before: stateJson(before), after: stateJson(after) };
+  return { change: classifyDifference(difference), path, before: stateJson(before), after: stateJson(after) };
 }
 
 function stateJson(state: ZnodeState | null) {

@@ -4,8 +4,8 @@ import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { CorruptLogError } from "../../../src/storage/errors.ts";
-import { changesOf, type ZnodeChange } from "../../lib/server_files/look_back/history.ts";
-import { noDataError, storageOf } from "../../lib/server_files/server_storage.ts";
+import { readChanges, type ZnodeChange } from "../../lib/server_files/look_back/history.ts";
+import { findStorage, noDataError } from "../../lib/server_files/server_storage.ts";
 import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { LineOutput, writeErr } from "../../lib/kit/output.ts";
@@ -26,7 +26,7 @@ export interface HistoryFlags {
 export async function runHistory(path: string, flags: HistoryFlags): Promise<ExitCode> {
   checkedPath(path);
   const sinceMs = flags.since === undefined ? undefined : await readTime(flags.since);
-  const storage = storageOf(await chooseData(flags.dataDir));
+  const storage = findStorage(await chooseData(flags.dataDir));
   const directory = storage.dirs.logs;
   if (!nodeDisk.exists(directory)) throw noDataError(directory, storage.config);
   warnOfStoppedMember(storage);
@@ -38,7 +38,7 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
   let begin = "";
   let count = 0;
   try {
-    const changes = changesOf({
+    const changes = readChanges({
       disk: readDisk,
       directory,
       path,
@@ -55,7 +55,7 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
       },
     });
     for (const change of changes) {
-      output.print(flags.json ? `${JSON.stringify(jsonOf(change))}\n` : `${lineOf(change)}\n`);
+      output.print(flags.json ? `${JSON.stringify(changeToJson(change))}\n` : `${formatChange(change)}\n`);
       count++;
     }
   } catch (error) {
@@ -70,15 +70,15 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
   return ExitCode.failed;
 }
 
-function lineOf(change: ZnodeChange): string {
-  const { zxid, session } = originOf(change);
+function formatChange(change: ZnodeChange): string {
+  const { zxid, session } = describeOrigin(change);
   const { kind, path, header: { timeMs } } = change;
   return `${showTime(timeMs)}  ${zxid.padEnd(11)}  ${session}  ${kind.padEnd(7)} ${showText(path)}${
-    detailOf(change)
+    formatDetail(change)
   }`;
 }
 
-function originOf({ header }: ZnodeChange) {
+function describeOrigin({ header }: ZnodeChange) {
   return {
     time: new Date(header.timeMs).toISOString(),
     zxid: `0x${zxidToHex(header.zxid)}`,
@@ -86,7 +86,7 @@ function originOf({ header }: ZnodeChange) {
   };
 }
 
-function detailOf({ txn, kind }: ZnodeChange): string {
+function formatDetail({ txn, kind }: ZnodeChange): string {
   if (kind === "delete") return "paths" in txn ? "  (its session closed)" : "";
   if ("aversion" in txn) {
     return `  ${txn.acl.map(({ perms, scheme, id }) => `${scheme}:${id}:${perms}`).join(",")}`;
@@ -95,10 +95,10 @@ function detailOf({ txn, kind }: ZnodeChange): string {
   return `  ${dataExcerpt(txn.data)}`;
 }
 
-function jsonOf(change: ZnodeChange) {
+function changeToJson(change: ZnodeChange) {
   const { kind, path, txn } = change;
   return {
-    ...originOf(change),
+    ...describeOrigin(change),
     kind,
     path,
     ...("version" in txn ? { version: txn.version } : {}),

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { whole } from "../../lib/kit/flags.ts";
+import { wholeNumberParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -32,7 +32,11 @@ export function defineMirrorCommand() {
     .usage("[options] <hosts> <directory>\n       zoon mirror --promote [options] <directory>")
     .argument("[hosts]", "servers to copy from: host:port,host:port… (not with --promote)")
     .argument("[directory]", "directory of the copy")
-    .option("--client-port <port>", "port for clients (default: none; with --promote 2181)", whole(0, 65_535))
+    .option(
+      "--client-port <port>",
+      "port for clients (default: none; with --promote 2181)",
+      wholeNumberParser(0, 65_535),
+    )
     .option("--client-address <host>", "address for clients who read the copy (default: 127.0.0.1)")
     .option("--config <file>", "a zoo.cfg with the keys for connections between the servers")
     .option("--promote", "make the copy an ensemble of its own")

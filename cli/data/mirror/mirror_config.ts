@@ -47,7 +47,7 @@ const fieldBytesMax = 0x3fffffff;
 export function mirrorConfig({ directory, membership, file, client }: MirrorOptions): ServerConfig {
   try {
     const given = file === undefined ? [] : readEntries(file, { readFile });
-    const listed = listedIn(given);
+    const listed = parseListedMembers(given);
     const members = listed ?? membership;
     if (members === undefined) throw wrongUsage(noMembers);
     const entry = (key: string, value: string): ConfigEntry => ({
@@ -92,7 +92,7 @@ export function mirrorConfig({ directory, membership, file, client }: MirrorOpti
 }
 
 /** @returns The members that a zoo.cfg lists; undefined if it lists none. @throws {ConfigError} */
-function listedIn(entries: readonly ConfigEntry[]): Membership | undefined {
+function parseListedMembers(entries: readonly ConfigEntry[]): Membership | undefined {
   const lines = entries.filter(({ key }) => isMemberKey(key));
   const { membership, problems } = parseMemberLines(lines, { version: 0, multiAddress: true });
   if (problems.length > 0) throw new ConfigError(problems.map(({ line, rule }) => ({ ...line, rule })));

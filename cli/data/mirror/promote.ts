@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { bracketed } from "../../../src/base/host.ts";
+import { bracketIpv6 } from "../../../src/base/host.ts";
 import { commaList } from "../../../src/base/text.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
@@ -13,7 +13,7 @@ import { loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { findDataUser } from "../../lib/server_files/data_user.ts";
-import { replaceBy } from "../../lib/server_files/replace_data.ts";
+import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
 import { copyStorage, readSource, removeSource } from "./copy_directory.ts";
 import type { MirrorFlags } from "./run.ts";
 
@@ -53,7 +53,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   }
   const copied = `0x${zxidToHex(tree.lastProcessedZxid)}`;
   const target = { ...storage, old: findOldData(nodeDisk, storage.dirs) };
-  const oldData = replaceBy(tree, [target], { kind: "promote", keepsSessions: true });
+  const oldData = replaceWithTree(tree, [target], { kind: "promote", keepsSessions: true });
   writeFileSync(zooCfg, zooCfgText(resolve(directory), servers, tree, flags));
   removeSource(directory);
   const promoted = {
@@ -64,7 +64,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     config: zooCfg,
     oldData,
   };
-  writeOut(flags.json ? `${JSON.stringify(promoted)}\n` : textOf(promoted, servers.length));
+  writeOut(flags.json ? `${JSON.stringify(promoted)}\n` : formatPromoted(promoted, servers.length));
   return ExitCode.done;
 }
 
@@ -72,7 +72,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
 function serverLines(members: string | undefined): MemberLine[] {
   const lines = commaList(members ?? "").map((host, index) => ({
     key: `server.${index + 1}`,
-    value: /:[0-9]+:[0-9]+$/.test(host) ? host : `${bracketed(host)}:2888:3888`,
+    value: /:[0-9]+:[0-9]+$/.test(host) ? host : `${bracketIpv6(host)}:2888:3888`,
   }));
   const [problem] = parseMemberLines(lines, { version: 0, multiAddress: false }).problems;
   if (problem === undefined) return lines;
@@ -107,7 +107,10 @@ interface Promoted {
   readonly oldData: readonly string[];
 }
 
-function textOf({ directory, copiedZxid, zxid, znodes, config, oldData }: Promoted, servers: number): string {
+function formatPromoted(
+  { directory, copiedZxid, zxid, znodes, config, oldData }: Promoted,
+  servers: number,
+): string {
   const start = `zoon server ${shellWord(config)}`;
   return [
     `The copy in ${directory} is a new ensemble: ${znodes} znodes, up to zxid ${copiedZxid} of the source`,

@@ -1,8 +1,8 @@
 import type { MirrorStatus, StatusView } from "../../../src/admin/status_view.ts";
 import { mirrorText } from "../../../src/admin/words/mirror.ts";
-import { reasonOf } from "../../../src/base/disk.ts";
+import { describeDiskError } from "../../../src/base/disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { durationText, grouped } from "../../lib/kit/text/quantities.ts";
+import { durationText, groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** The state of a mirror at one moment. */
 export interface MirrorReport extends MirrorStatus {
@@ -11,9 +11,11 @@ export interface MirrorReport extends MirrorStatus {
 }
 
 /** @returns The state that a mirror's status shows. */
-export function reportOf({ ensemble, lastZxid, znodeCount, diskError }: StatusView): MirrorReport {
+export function buildMirrorReport({ ensemble, lastZxid, znodeCount, diskError }: StatusView): MirrorReport {
   const status = ensemble!.mirror!;
-  const problem = diskError === undefined ? status.problem : `${diskError.path}: ${reasonOf(diskError.code)}`;
+  const problem = diskError === undefined
+    ? status.problem
+    : `${diskError.path}: ${describeDiskError(diskError.code)}`;
   return { ...status, problem, zxid: `0x${zxidToHex(Math.max(0, lastZxid))}`, znodes: znodeCount };
 }
 
@@ -22,9 +24,9 @@ export function reportLine(report: MirrorReport): string {
   const state = mirrorText(report);
   const { phase, zxid, znodes, behindTxns = 0, behindMs, problem } = report;
   const facts = phase === "following"
-    ? `: zxid ${zxid}, ${grouped(behindTxns)} txns behind`
+    ? `: zxid ${zxid}, ${groupDigits(behindTxns)} txns behind`
     : phase === "copying"
-    ? `: ${grouped(znodes)} znodes`
+    ? `: ${groupDigits(znodes)} znodes`
     : behindMs === undefined || behindMs < 1000
     ? ""
     : `, ${durationText(behindMs)} behind`;

@@ -20,8 +20,8 @@ import { isScreen } from "../../lib/kit/text/style.ts";
 import { startFailure } from "../../lib/servers/start_failure.ts";
 import { copyStorage, readSource, writeSource } from "./copy_directory.ts";
 import { mirrorConfig } from "./mirror_config.ts";
-import { type MirrorReport, reportLine, reportOf } from "./report.ts";
-import { membersOf, requireSameEnsemble } from "./source.ts";
+import { buildMirrorReport, type MirrorReport, reportLine } from "./report.ts";
+import { fetchMembers, requireSameEnsemble } from "./source.ts";
 import { requireFiles } from "../../lib/servers/open_files.ts";
 
 /** Values of the flags of `zoon mirror`. */
@@ -70,7 +70,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
     showProgress(server, json === true),
   ]);
   progressLine.clear();
-  const { zxid } = await stateOf(server);
+  const { zxid } = await fetchReport(server);
   await server.stop();
   await drain();
   if (end instanceof Error) throw failure(end.message);
@@ -110,7 +110,7 @@ async function examine(
   }
   const client = await openSession(source, {}, { forEver: true });
   try {
-    const membership = await membersOf(client);
+    const membership = await fetchMembers(client);
     const copy = hasData ? loadData(config) : undefined;
     // The leader replaces damaged data.
     if (copy !== undefined && !("problem" in copy)) {
@@ -128,7 +128,7 @@ async function showProgress(server: RunningServer, json: boolean): Promise<never
   let shown = "";
   let shownMs = -Infinity;
   for (;;) {
-    const report = await stateOf(server);
+    const report = await fetchReport(server);
     if (isLive) progressLine.update(() => reportLine(report).slice(0, (process.stdout.columns || 80) - 1));
     else if (stepOf(report) !== shown || (json && performance.now() - shownMs >= jsonEveryMs)) {
       writeOut(
@@ -145,6 +145,6 @@ async function showProgress(server: RunningServer, json: boolean): Promise<never
 
 const stepOf = ({ phase, leader }: MirrorReport) => `${phase} ${leader}`;
 
-async function stateOf(server: RunningServer): Promise<MirrorReport> {
-  return reportOf(await new Promise<StatusView>((done) => server.admin.status(undefined, done)));
+async function fetchReport(server: RunningServer): Promise<MirrorReport> {
+  return buildMirrorReport(await new Promise<StatusView>((done) => server.admin.status(undefined, done)));
 }

@@ -19,7 +19,7 @@ export interface Evidence extends History {
 const evidenceMax = 64;
 
 /** @returns The persistent znodes that have changed last. */
-export function evidenceOf({ store }: DataTree): Evidence[] {
+export function collectEvidence({ store }: DataTree): Evidence[] {
   const changeOf = (ref: ZnodeRef) => Math.max(store.mzxidOf(ref), store.pzxidOf(ref));
   let newest: ZnodeRef[] = [];
   let oldestChange = -1;

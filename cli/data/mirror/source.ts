@@ -3,7 +3,7 @@ import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { evidenceOf, isSameEnsemble } from "./same_ensemble.ts";
+import { collectEvidence, isSameEnsemble } from "./same_ensemble.ts";
 
 /**
  * Asks a server for the members of its ensemble: their quorum ports send the data.
@@ -11,7 +11,7 @@ import { evidenceOf, isSameEnsemble } from "./same_ensemble.ts";
  * @returns Undefined if clients may not read it.
  * @throws {CliError} If the server is standalone.
  */
-export async function membersOf(client: ZooKeeper): Promise<Membership | undefined> {
+export async function fetchMembers(client: ZooKeeper): Promise<Membership | undefined> {
   let text: string;
   try {
     const { data } = await client.getConfig();
@@ -49,7 +49,7 @@ export async function requireSameEnsemble(
 ): Promise<void> {
   // A follower may lag behind the copy.
   await client.sync("/");
-  const evidence = evidenceOf(copy);
+  const evidence = collectEvidence(copy);
   const found = await Promise.all(evidence.map(({ path }) => client.exists(path)));
   if (isSameEnsemble(evidence, found, copy.lastProcessedZxid) ?? isSameSource) return;
   throw failure(

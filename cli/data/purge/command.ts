@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { whole } from "../../lib/kit/flags.ts";
+import { wholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Replaces ZooKeeper's zkCleanup.sh. The server may be running. Only snapshots and txn logs are
@@ -20,7 +20,7 @@ export function definePurgeCommand() {
   return new Command("purge")
     .description("Delete old snapshots and txn logs.")
     .argument("[directories...]", "dataDir; or dataLogDir and dataDir (default: those in zoo.cfg)")
-    .option("-n, --keep <count>", "snapshots to keep, at least 3", whole(3, 1_000_000), 3)
+    .option("-n, --keep <count>", "snapshots to keep, at least 3", wholeNumberParser(3, 1_000_000), 3)
     .option("--older-than <time>", "remove only files that no state of this period needs, such as 7d")
     .option("--dry-run", "only print what would be removed")
     .addHelpText("after", more)

@@ -2,12 +2,12 @@ import { statSync } from "node:fs";
 import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { joinPath } from "../../../src/storage/file_names.ts";
-import { removingOldFile } from "../../../src/storage/recovery/moved_files.ts";
-import { findingPurgeable } from "../../../src/storage/snapshots/purge.ts";
+import { removeOldFile } from "../../../src/storage/recovery/moved_files.ts";
+import { findPurgeable } from "../../../src/storage/snapshots/purge.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { readTime } from "../../lib/kit/text/times.ts";
-import { configOf, configPath } from "../../lib/server_files/installation.ts";
+import { configPath, loadZooCfg } from "../../lib/server_files/installation.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 export interface PurgeFlags {
@@ -17,7 +17,7 @@ export interface PurgeFlags {
 }
 
 function directoriesInConfig(): string[] {
-  const { storage } = configOf(configPath());
+  const { storage } = loadZooCfg(configPath());
   return [storage.dataLogDir, storage.dataDir];
 }
 
@@ -50,12 +50,12 @@ export async function runPurge(
   try {
     const paths = runNow(
       nodeDisk,
-      findingPurgeable({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
+      findPurgeable({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
     );
     for (const path of paths) {
       const time = times.format(statSync(path).mtimeMs).replaceAll("\u202f", " ");
       writeOut(`${dryRun ? "Would remove" : "Removing"} file: ${time}\t${path}\n`);
-      if (!dryRun) runNow(nodeDisk, removingOldFile(path));
+      if (!dryRun) runNow(nodeDisk, removeOldFile(path));
     }
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;

@@ -20,7 +20,7 @@ import { failure } from "../../lib/kit/errors.ts";
  * @returns A copy of the old file.
  * @throws {CliError} If it cannot be written. The message has the lines to write by hand.
  */
-export function listOnly(zooCfg: string, member: EnsembleMember): string {
+export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
   try {
     const path = realpathSync(zooCfg);
     const old = `${path}.${movedName("before", Date.now()).slice("version-2.".length)}`;

@@ -3,7 +3,7 @@ import type { ClientAddress, EnsembleMember } from "../../../src/quorum/membersh
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { connectionProblem } from "../../lib/kit/connect/connection_problem.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
-import { problemOf } from "../../lib/servers/server_status.ts";
+import { findServerProblem } from "../../lib/servers/server_status.ts";
 
 const timeoutMs = 2_000;
 
@@ -22,7 +22,7 @@ export interface OtherMember {
  *
  * @param client That of the server here. A member without one in its server line has the same port.
  */
-export async function lookFor(
+export async function probeMember(
   { id, addresses, client: own }: EnsembleMember,
   client: ClientAddress | undefined,
 ): Promise<OtherMember> {
@@ -53,5 +53,5 @@ async function stateAt(
   const { report, figures } = status;
   if (report !== undefined) return `${report.mode}, last txn ${report.zxid}`;
   const zxid = figures?.get("last_zxid");
-  return zxid === undefined ? problemOf(status) ?? undefined : `has no quorum, last txn ${zxid}`;
+  return zxid === undefined ? findServerProblem(status) ?? undefined : `has no quorum, last txn ${zxid}`;
 }

@@ -1,11 +1,11 @@
-import { bestOf } from "../../../src/consensus/data_order.ts";
+import { chooseBestData } from "../../../src/consensus/data_order.ts";
 import { lacksCommitted } from "../../../src/consensus/history.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import {
   type EnsembleMember,
+  findMember,
+  makeQuorum,
   type Membership,
-  quorumOf,
-  serverOf,
   votersOf,
 } from "../../../src/quorum/membership.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
@@ -13,10 +13,10 @@ import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { refuseUsed } from "../../lib/server_files/data_user.ts";
-import { replaceBy } from "../../lib/server_files/replace_data.ts";
-import { type ServerStorage, storageOf } from "../../lib/server_files/server_storage.ts";
-import { listOnly } from "./list_only.ts";
-import { lookFor, type OtherMember } from "./other_member.ts";
+import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
+import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { makeOnlyMember } from "./list_only.ts";
+import { type OtherMember, probeMember } from "./other_member.ts";
 import { readSource, type Source } from "./sources.ts";
 import { foundText, nextText, planText, serversText } from "./texts.ts";
 
@@ -39,22 +39,22 @@ export async function recoverQuorum(
   { lost, yes }: RecoverQuorumFlags,
 ): Promise<ExitCode> {
   const ids = readIds(lost);
-  const target = storageOf(zooCfg);
+  const target = findStorage(zooCfg);
   const { own, membership } = ownMember(zooCfg, target);
   const old = findOldData(nodeDisk, target.dirs);
   // This server's disk may be new, and the data may come from another server's disk.
   const words = old.files.length === 0 && data.length > 0 ? data : [zooCfg, ...data];
   const sources = words.map(readSource);
   refuseUsed([target, ...sources.map(({ storage }) => storage)]);
-  const best = bestOf(sources.map((source) => ({ ...source.survivor.data, source })))!.source;
+  const best = chooseBestData(sources.map((source) => ({ ...source.survivor.data, source })))!.source;
 
   const members = allMembers(membership, sources);
   const here = new Set([own.id, ...sources.map(({ id }) => id)]);
   const others = await Promise.all(
-    members.filter(({ id }) => !here.has(id)).map((member) => lookFor(member, target.config.client)),
+    members.filter(({ id }) => !here.has(id)).map((member) => probeMember(member, target.config.client)),
   );
   writeOut(foundText(sources, best, others));
-  refuseLiving(others, ids);
+  refuseIfOthersAlive(others, ids);
   refuseQuorum(membership, sources);
   refuseForeign(sources);
 
@@ -63,11 +63,11 @@ export async function recoverQuorum(
   if (!yes && !/^y(es)?$/i.test(prompt("Go on? (yes/no)")?.trim() ?? "")) {
     throw failure("nothing was changed. Scripts need --yes");
   }
-  const moved = replaceBy(best.survivor.tree, [{ ...target, old }], {
+  const moved = replaceWithTree(best.survivor.tree, [{ ...target, old }], {
     kind: "recover-quorum",
     seen: sources.map(({ survivor }) => survivor.old),
   });
-  const oldConfig = listOnly(target.config.configFile!, own);
+  const oldConfig = makeOnlyMember(target.config.configFile!, own);
   writeOut(nextText(own.id, gone, zooCfg, [...moved, oldConfig]));
   return ExitCode.done;
 }
@@ -81,7 +81,7 @@ function ownMember(
     throw wrongUsage(`${word} is not a zoo.cfg. Name the zoo.cfg of the surviving server`);
   }
   const membership = ensemble?.membership;
-  const own = membership && serverOf(membership, serverId);
+  const own = membership && findMember(membership, serverId);
   if (own !== undefined && membership!.servers.length > 1) return { own, membership: membership! };
   throw wrongUsage(
     `${word} lists no other servers, so there is no quorum to recover. If the data is damaged: zoon backup repair`,
@@ -107,7 +107,7 @@ function readIds(text = ""): ReadonlySet<ServerId> {
 }
 
 /** @throws {CliError} If another member may be alive. */
-function refuseLiving(others: readonly OtherMember[], lost: ReadonlySet<ServerId>): void {
+function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<ServerId>): void {
   const alive = others.filter(({ id, answers }) => answers && !lost.has(id)).map(({ id }) => id);
   if (alive.length === 0) return;
   throw failure([
@@ -121,7 +121,7 @@ function refuseLiving(others: readonly OtherMember[], lost: ReadonlySet<ServerId
 /** @throws {CliError} If enough servers with whole data are left to form a quorum. */
 function refuseQuorum(membership: Membership, sources: readonly Source[]): void {
   const whole = sources.filter(({ survivor }) => survivor.data.state === "whole").map(({ id }) => id ?? -1);
-  if (!quorumOf(membership).contains(new Set(whole))) return;
+  if (!makeQuorum(membership).contains(new Set(whole))) return;
   throw failure(
     `${serversText(whole)} are a quorum of the ${
       votersOf(membership).length

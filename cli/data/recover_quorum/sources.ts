@@ -4,7 +4,7 @@ import type { ServerId } from "../../../src/quorum/quorum.ts";
 import type { Survivor } from "../../../src/storage/recovery/survivor.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { readRest } from "../../lib/server_files/read_rest.ts";
-import { requireLog, type ServerStorage, storageOf } from "../../lib/server_files/server_storage.ts";
+import { findStorage, requireLog, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 
 /** A server whose data can be read here. */
 export interface Source {
@@ -18,18 +18,18 @@ export interface Source {
 
 /** @param word A zoo.cfg or a data directory. @throws {CliError} If it has no data. */
 export function readSource(word: string): Source {
-  const storage = storageOf(word);
+  const storage = findStorage(word);
   const { ensemble, serverId: id } = storage.config;
   const survivor = readRest(storage);
   requireLog(word, storage);
   const listed = ensemble === undefined
     ? []
     : [ensemble.membership, ensemble.lastSeen ?? ensemble.membership];
-  return { id, storage, survivor, memberships: [...listed, ...membershipIn(survivor.tree)] };
+  return { id, storage, survivor, memberships: [...listed, ...readMembership(survivor.tree)] };
 }
 
 /** @returns The membership in /zookeeper/config, if there is one. */
-function membershipIn(tree: DataTree): Membership[] {
+function readMembership(tree: DataTree): Membership[] {
   try {
     return tree.configData() === "" ? [] : [parseMembershipText(tree.configData())];
   } catch (error) {

@@ -1,11 +1,11 @@
-import { givenUp } from "../../../src/consensus/history.ts";
+import { findLostTxns } from "../../../src/consensus/history.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { selfName } from "../../lib/kit/self.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { tableLines } from "../../lib/kit/text/table.ts";
 import { showTime } from "../../lib/kit/text/times.ts";
-import { givenUpLines, rangeOf } from "../../lib/server_files/replace_data.ts";
+import { formatDiscardedTxns, formatZxidRange } from "../../lib/server_files/replace_data.ts";
 import type { OtherMember } from "./other_member.ts";
 import type { Source } from "./sources.ts";
 
@@ -66,10 +66,10 @@ export function planText(
     `- Server ${own} is the only member, and serves alone. Its old data and zoo.cfg are kept.`,
     `- Writes after ${since} are lost, if there were any: only lost servers can have them.`,
     ...new Set(sources.flatMap(({ survivor }) => {
-      const txns = givenUp(survivor.data, data);
-      return givenUpLines(txns === null ? undefined : rangeOf(txns.after, txns.upTo)).map((line) =>
-        `- ${line}.`
-      );
+      const txns = findLostTxns(survivor.data, data);
+      return formatDiscardedTxns(txns === null ? undefined : formatZxidRange(txns.after, txns.upTo)).map((
+        line,
+      ) => `- ${line}.`);
     })),
     ...newer.map(({ storage }) =>
       `- ${storage.config.storage.dataDir} has newer txns, and damage. To go on with those, repair it first: zoon backup repair`

@@ -2,14 +2,14 @@ import { withChroot } from "../../../src/client/connection_string.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { readExactBackup } from "../../lib/server_files/read_backup.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
-import { openFlagged, serversOf } from "../../lib/kit/connect/client_session.ts";
+import { openFlagged, resolveServers } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { type PlanFlags, restorePath } from "../../lib/subtrees/restore_path.ts";
 import { isJsonFile } from "../../lib/subtrees/subtree_json.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
-import { isServersOwn } from "../../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
 
 export interface RestoreFlags extends ClientFlags, PlanFlags {
   readonly path: string;
@@ -26,7 +26,7 @@ export interface RestoreFlags extends ClientFlags, PlanFlags {
 export async function runRestore(file: string, flags: RestoreFlags): Promise<ExitCode> {
   const path = checkedPath(flags.path);
   const to = flags.to === undefined ? undefined : checkedPath(flags.to);
-  const foreign = [path, to ?? path].find(isServersOwn);
+  const foreign = [path, to ?? path].find(isReservedPath);
   if (foreign !== undefined) {
     throw wrongUsage(`${foreign} belongs to the servers, and a client cannot restore it`);
   }
@@ -37,7 +37,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
       }`,
     );
   }
-  const servers = await serversOf(flags);
+  const servers = await resolveServers(flags);
   // The backup has the paths of the server.
   const { chroot } = readConnectionString(servers);
   // Read before the session is opened, which could expire meanwhile.

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { whole } from "../../lib/kit/flags.ts";
+import { wholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Replaces ZooKeeper's zkSnapShotToolkit.sh and zkSnapshotRecursiveSummaryToolkit.sh, with the same
@@ -24,7 +24,7 @@ Example:
   $ zoon snapshot compare -l snapshot.1a2 -r snapshot.2b0 -b 1000 -n 10`;
 
 function defineCompareCommand() {
-  const threshold = whole(0, 0x7fff_ffff);
+  const threshold = wholeNumberParser(0, 0x7fff_ffff);
   return new Command("compare")
     .description("Compare the sizes of the subtrees of two snapshots.")
     .requiredOption("-l, --left <file>", "the left snapshot")
@@ -46,7 +46,7 @@ export function defineSnapshotCommand() {
     .description("Print the znodes or subtree sizes of a snapshot file.")
     .argument("<file>", "a snapshot.<zxid>, compressed or not")
     .argument("[path]", "with --sizes: the znode to begin with", "/")
-    .argument("[depth]", "with --sizes: levels below it; 0 for all", whole(0, 1_000_000), 0)
+    .argument("[depth]", "with --sizes: levels below it; 0 for all", wholeNumberParser(0, 1_000_000), 0)
     .option("-d, --data", "print the data too, as base64")
     .option("--json", "print one JSON array with names and sizes")
     .option("--sizes", "print number and bytes of the znodes below each znode")

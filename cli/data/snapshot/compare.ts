@@ -5,7 +5,7 @@ import { readBackup } from "../../lib/server_files/read_backup.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { newTree } from "../../lib/kit/new_tree.ts";
 import { LineOutput } from "../../lib/kit/output.ts";
-import { linesOf } from "../../lib/kit/text/lines.ts";
+import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 
 export interface CompareFlags {
@@ -34,7 +34,7 @@ export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
   const right = measure(flags.right, output);
   output.print(`${left.summary()}\n${right.summary()}\n`);
   const comparison = new Comparison(left, right, flags, output);
-  if (flags.interactive) await comparison.answer(linesOf(process.stdin));
+  if (flags.interactive) await comparison.answer(decodeLines(process.stdin));
   else comparison.printAll();
   output.end();
   return ExitCode.done;
@@ -42,11 +42,15 @@ export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
 
 function measure(file: string, output: LineOutput): MeasuredTree {
   const name = showText(basename(file));
-  const tree = timed(output, `Deserialized snapshot in ${name}`, () => readBackup(file, newTree(false)).tree);
-  return timed(output, "Processed data tree", () => new MeasuredTree(tree));
+  const tree = runTimed(
+    output,
+    `Deserialized snapshot in ${name}`,
+    () => readBackup(file, newTree(false)).tree,
+  );
+  return runTimed(output, "Processed data tree", () => new MeasuredTree(tree));
 }
 
-function timed<T>(output: LineOutput, what: string, work: () => T): T {
+function runTimed<T>(output: LineOutput, what: string, work: () => T): T {
   const beganMs = performance.now();
   const result = work();
   output.print(`${what} in ${((performance.now() - beganMs) / 1000).toFixed(6)} seconds\n`);
@@ -87,7 +91,7 @@ class MeasuredTree {
     }
   }
 
-  childrenOf(path: string): MeasuredZnode[] | null {
+  listChildren(path: string): MeasuredZnode[] | null {
     const own = path === "/" ? "" : path;
     const depth = own.split("/").length - 1;
     const znode = this.layers[depth]?.find((each) => each.path === own);
@@ -177,7 +181,7 @@ class Comparison {
   #printChildren(path: string): void {
     const shown = showText(path);
     this.#print(`Analysis for node ${shown}\n`);
-    const [left, right] = [this.#left.childrenOf(path), this.#right.childrenOf(path)];
+    const [left, right] = [this.#left.listChildren(path), this.#right.listChildren(path)];
     if (left !== null || right !== null) this.#compare(left ?? [], right ?? []);
     else this.#print(`Path ${shown} is neither found in left tree nor right tree.\n`);
   }

@@ -11,7 +11,7 @@ import { LogFileReader } from "../../../src/storage/log/log_file_reader.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { damageRemedy, storageOf } from "../../lib/server_files/server_storage.ts";
+import { damageRemedy, findStorage } from "../../lib/server_files/server_storage.ts";
 import { readZxid } from "../../lib/kit/text/times.ts";
 import { txnLine } from "./txn_text.ts";
 import { callNow } from "../../../src/base/file_calls.ts";
@@ -39,7 +39,7 @@ export function runTxnLog(path: string, flags: TxnLogFlags): ExitCode {
   });
   try {
     reader.open(path, true);
-    if (flags.chop) return chop(reader, path, zxidOf(flags.zxid));
+    if (flags.chop) return chop(reader, path, parseChopZxid(flags.zxid));
     return flags.recover ? recover(reader, path, flags, damages) : dump(reader);
   } catch (error) {
     if (!(error instanceof CorruptLogError) && !(error instanceof DiskError)) throw error;
@@ -47,7 +47,7 @@ export function runTxnLog(path: string, flags: TxnLogFlags): ExitCode {
   }
 }
 
-function zxidOf(text: string | undefined): number {
+function parseChopZxid(text: string | undefined): number {
   const zxid = text === undefined ? null : readZxid(text);
   if (zxid === null) {
     throw wrongUsage("--chop needs --zxid, the last txn to keep, such as 0x1a3");
@@ -59,7 +59,7 @@ function dump(reader: LogFileReader): ExitCode {
   let text = headLine;
   let count = 0;
   for (; reader.isOpen && reader.next(); count++) {
-    const line = lineOf(reader);
+    const line = formatEntry(reader);
     text += reader.hasBadChecksum ? `CRC ERROR - ${line}\n${line}\n` : `${line}\n`;
     if (text.length < chunkBytes) continue;
     writeOut(text);
@@ -81,7 +81,7 @@ function recover(
   let fixed = 0;
   while (reader.isOpen && reader.next()) {
     if (reader.hasBadChecksum) {
-      const line = lineOf(reader);
+      const line = formatEntry(reader);
       writeOut(yes ? `CRC FIXED - ${line}\n` : `CRC ERROR - ${line}\n`);
       const answer = yes
         ? "y"
@@ -95,10 +95,10 @@ function recover(
       if (answer !== "y") break;
       fixed++;
     } else if (verbose) {
-      writeOut(`${lineOf(reader)}\n`);
+      writeOut(`${formatEntry(reader)}\n`);
     }
     // Drop digests from the first damaged txn on: no server loads data that contradicts its digests.
-    copy.add(reader, fixed + damages.length > 0 ? bodyEndOf(reader) : reader.end);
+    copy.add(reader, fixed + damages.length > 0 ? findBodyEnd(reader) : reader.end);
   }
   copy.finish();
   writeOut(`Recovery file ${copy.path} has been written with ${fixed} fixed CRC error(s)\n`);
@@ -107,7 +107,7 @@ function recover(
       `${
         damages.map((damage) => `Left out: ${damage}\n`).join("")
       }A server does not start with a log that lacks txns. ` +
-        `Instead, ${damageRemedy(storageOf(dirname(resolve(path))))}\n`,
+        `Instead, ${damageRemedy(findStorage(dirname(resolve(path))))}\n`,
     );
   }
   return ExitCode.done;
@@ -134,7 +134,7 @@ function chop(reader: LogFileReader, path: string, lastZxid: number): ExitCode {
 const headLine = "ZooKeeper Transactional Log File with dbid 0 txnlog format version 2\n";
 
 /** A damaged txn may have no readable body. */
-function lineOf({ bytes, start, end }: LogFileReader): string {
+function formatEntry({ bytes, start, end }: LogFileReader): string {
   const reader = new JuteReader(bytes, start, end);
   const header = decodeTxnHeader(reader);
   try {
@@ -146,7 +146,7 @@ function lineOf({ bytes, start, end }: LogFileReader): string {
 }
 
 /** @returns Where the body of the present txn ends, and its digest begins. */
-function bodyEndOf({ bytes, start, end }: LogFileReader): number {
+function findBodyEnd({ bytes, start, end }: LogFileReader): number {
   const reader = new JuteReader(bytes, start, end);
   try {
     decodeTxnBody(decodeTxnHeader(reader).type, reader);

@@ -18,10 +18,10 @@ export function txnLine(header: TxnHeader, txn: TxnBody): string {
   const ids = `session ${sessionIdToHex(clientId)} cxid 0x${(cxid >>> 0).toString(16)} zxid 0x${
     zxidToHex(zxid)
   }`;
-  return `${times.format(timeMs).replaceAll("\u202f", " ")} ${ids} ${nameOf(type)} ${bodyText(txn)}`;
+  return `${times.format(timeMs).replaceAll("\u202f", " ")} ${ids} ${formatTxnType(type)} ${bodyText(txn)}`;
 }
 
-function nameOf(type: number): string {
+function formatTxnType(type: number): string {
   return names.get(type) ?? `unknown ${type}`;
 }
 
@@ -36,7 +36,7 @@ const records: ReadonlySet<number> = new Set([
 function bodyText(txn: TxnBody): string {
   // Apache prints the raw bytes of each part.
   if (txn.type === OpCode.multi) {
-    return txn.txns.map((part) => `${nameOf(part.type)}:${bodyText(part)}`).join(";");
+    return txn.txns.map((part) => `${formatTxnType(part.type)}:${bodyText(part)}`).join(";");
   }
   const values = txn as unknown as Readonly<Record<string, Parameters<typeof valueText>[0]>>;
   return typeOfTxn(txn.type)!.fields.map(([name]) => valueText(values[name], records.has(txn.type))).join(

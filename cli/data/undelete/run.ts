@@ -6,12 +6,12 @@ import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { openFlagged } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { chooseTargetData } from "../../lib/server_files/target_data.ts";
-import { loadMoment, momentText, pastFilesOf } from "../../lib/server_files/load_moment.ts";
+import { findPastFiles, loadMoment, momentText } from "../../lib/server_files/load_moment.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { ephemeral, loadBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
+import { ephemeralError, loadBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
 import { type PlanFlags, restorePath } from "../../lib/subtrees/restore_path.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { znodeOf } from "../../lib/subtrees/tree_znodes.ts";
+import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 
@@ -36,7 +36,7 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
     : await loadMoment(flags.dataDir, flags.at);
   const top = tree.store.findPath(oldPath);
   if (top === noZnode) throw failure(`${oldPath} did not exist at ${flags.at}`);
-  if (znodeOf(tree, top, "") === null) throw ephemeral(oldPath);
+  if (readZnodeContent(tree, top, "") === null) throw ephemeralError(oldPath);
   const client = await openFlagged(flags);
   try {
     await restorePath(client, tree, { servers, path, to }, { existing: "keep" }, flags);
@@ -47,7 +47,7 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
 }
 
 function loadDeleted(path: string, { dataDir, json }: UndeleteFlags & { dataDir: string }): DataTree {
-  const files = pastFilesOf(dataDir);
+  const files = findPastFiles(dataDir);
   const found = loadBeforeDeletion(files, path);
   if (found === null) {
     throw failure(

@@ -5,7 +5,7 @@ import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { PeerIdentities } from "../../../src/io/tls/peer_identities.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
-import { serverOf } from "../../../src/quorum/membership.ts";
+import { findMember } from "../../../src/quorum/membership.ts";
 import type { AddFinding } from "../servers/finding.ts";
 
 /** Reads the TLS files as a server would, and reports what it would log. */
@@ -30,7 +30,7 @@ export async function checkCertificates(
         new TlsIdentity(settings, logger, expiry);
         continue;
       }
-      const own = serverId === undefined ? undefined : serverOf(ensemble.membership, serverId);
+      const own = serverId === undefined ? undefined : findMember(ensemble.membership, serverId);
       const hosts = own?.addresses.map(({ host }) => host) ?? [];
       const problem = await new PeerIdentities(ensemble.tls, logger, expiry)
         .findProblem(hosts, (name) => new BunNetwork().resolve(name));

@@ -41,7 +41,7 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
 function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefined {
   const { dataDir, dataLogDir } = config.storage;
   const dirs = dataDirsOf(config);
-  const misplaced = misplacedDataOf(config);
+  const misplaced = findMisplacedData(config);
   if (misplaced !== undefined) {
     add("error", misplaced, "run that command; the server does not start before", dataDir);
     return undefined;
@@ -93,7 +93,7 @@ function checkLimits(
 }
 
 /** @returns Why a standalone server would not start although it has data; undefined if that is not so. */
-export function misplacedDataOf(config: ServerConfig): string | undefined {
+export function findMisplacedData(config: ServerConfig): string | undefined {
   const dirs = dataDirsOf(config);
   return config.ensemble !== undefined || hasTxns(nodeDisk, dirs) ? undefined : misplacedData(nodeDisk, dirs);
 }

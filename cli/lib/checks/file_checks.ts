@@ -47,7 +47,7 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   const configFiles: string[] = [];
   const { config, findings } = checkConfig(zooCfg, (path) => configFiles.push(path));
   if (config === undefined) return findings;
-  const add = collector(findings, zooCfg);
+  const add = createCollector(findings, zooCfg);
   for (const { key, path, reason } of emptiedDirectories(config)) {
     add(
       "warning",
@@ -115,7 +115,7 @@ export function checkConfig(
       }
       : { severity: "note", advice: "nothing, if all servers run Zoon" },
   }));
-  const add = collector(findings, zooCfg);
+  const add = createCollector(findings, zooCfg);
   checkAccess(config, add);
   checkSharedPorts(config, add);
   checkSpace(config, add);
@@ -125,7 +125,7 @@ export function checkConfig(
   return { config, findings };
 }
 
-function collector(findings: Finding[], zooCfg: string): AddFinding {
+function createCollector(findings: Finding[], zooCfg: string): AddFinding {
   return (severity, seen, advice, where = zooCfg) => void findings.push({ severity, where, seen, advice });
 }
 
@@ -181,7 +181,7 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   }
   const needed = 2 * snapshots.newestBytes + storage.logPreallocateBytes;
   for (const directory of new Set([storage.dataDir, storage.dataLogDir])) {
-    for (const path of longMoved(directory)) {
+    for (const path of findOldMovedDirectories(directory)) {
       add(
         "warning",
         "old data that a restore or a leader's data replaced is still there",
@@ -226,7 +226,7 @@ function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
 }
 
 /** @returns Directories of moved files that are so old that a server would have purged them. */
-function longMoved(directory: string): string[] {
+function findOldMovedDirectories(directory: string): string[] {
   return namesIn(directory).filter((name) => /^version-2\.(before|replaced)-/.test(name))
     .map((name) => join(directory, name))
     .filter((path) =>

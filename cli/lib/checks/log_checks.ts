@@ -90,7 +90,7 @@ const signs: readonly {
 /** Searches the log of a server for signs of trouble. @throws {CliError} If it cannot be read. */
 export function checkLog(path: string): Finding[] {
   const counts = new Map<string, Finding & { count: number; readonly line: string }>();
-  for (const line of endOf(path).split("\n")) {
+  for (const line of readTail(path).split("\n")) {
     for (const { pattern, severity, seen, advice } of signs) {
       const match = pattern.exec(line);
       const text = match === null ? undefined : seen(match);
@@ -108,7 +108,7 @@ export function checkLog(path: string): Finding[] {
   }));
 }
 
-function endOf(path: string): string {
+function readTail(path: string): string {
   try {
     const file = openSync(path, "r");
     try {

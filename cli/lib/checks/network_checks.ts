@@ -28,7 +28,7 @@ export async function checkNetwork(
   const { servers } = config.ensemble!.membership;
   const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host));
   const lookups = new Map(
-    hosts.map((host) => [host, isIP(host) === 0 ? inTime(resolve(host), timeoutMs) : [host]]),
+    hosts.map((host) => [host, isIP(host) === 0 ? awaitLookup(resolve(host), timeoutMs) : [host]]),
   );
   for (const server of servers) {
     for (const address of server.addresses) {
@@ -52,7 +52,7 @@ export async function checkNetwork(
       const used = chooseListenAddress(addresses, isOwn);
       if (!server.observer && isIP(host) === 0) voters.set(used, [...voters.get(used) ?? [], host]);
       if (server.id !== config.serverId) {
-        await checkPortsOf(server, { ...address, host: used }, timeoutMs, add);
+        await checkMemberPorts(server, { ...address, host: used }, timeoutMs, add);
       } else if (!config.ensemble!.listenOnAllAddresses) checkOwnName(name, host, used, add);
     }
   }
@@ -95,7 +95,7 @@ function checkOwnName(name: string, host: string, address: string, add: AddFindi
 }
 
 /** All members listen on their election port. Apache's listen on the quorum port only while they lead. */
-async function checkPortsOf(
+async function checkMemberPorts(
   { id, observer }: EnsembleMember,
   address: EnsembleAddress,
   timeoutMs: number,
@@ -115,7 +115,10 @@ async function checkPortsOf(
 }
 
 /** @returns The addresses, which are none for an unknown name; or why DNS gave no answer. */
-function inTime(lookup: Promise<readonly string[]>, timeoutMs: number): Promise<readonly string[] | string> {
+function awaitLookup(
+  lookup: Promise<readonly string[]>,
+  timeoutMs: number,
+): Promise<readonly string[] | string> {
   return new Promise((done) => {
     const timer = setTimeout(done, timeoutMs, `no answer within ${explainTimeout(timeoutMs)}`);
     lookup.then(done, ({ code }) => done(code === noAddress ? [] : `the name service fails (${code})`))

@@ -9,7 +9,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
 import { askWord } from "../kit/connect/four_letter_word.ts";
-import { distinct, findPorts, listedPorts } from "../servers/ensemble_ports.ts";
+import { distinctPorts, findPorts, listedPorts } from "../servers/ensemble_ports.ts";
 import type { Finding } from "../servers/finding.ts";
 import {
   openPortAdvice,
@@ -29,10 +29,10 @@ export async function checkOpenPorts(
 ): Promise<Finding[]> {
   const tls = clientTls() ?? null;
   const hasTls = tls !== null || evidence.some(({ conf }) => Number(conf?.get("secureClientPort")) > 0) ||
-    (await Promise.all(servers.map((each) => tellsOfTls(each, timeoutMs)))).includes(true);
+    (await Promise.all(servers.map((each) => reportsTlsPort(each, timeoutMs)))).includes(true);
   if (!hasTls) return [];
   const { ports, problem } = await findPorts(servers, tls, timeoutMs);
-  const findings = await findingsOf(ports, timeoutMs);
+  const findings = await probePorts(ports, timeoutMs);
   if (problem === undefined) return findings;
   const seen = "the ports between the servers were not tried without a certificate";
   return [...findings, { severity: "note", where: "ensemble", seen, advice: problem }];
@@ -49,11 +49,11 @@ export async function checkListedPorts(
 ): Promise<Finding[]> {
   const { ensemble, tls } = config;
   if (ensemble === undefined || (tls ?? ensemble.tls) === undefined) return [];
-  const ports = distinct(listedPorts(ensemble.membership, "127.0.0.1")).filter(({ kind }) =>
+  const ports = distinctPorts(listedPorts(ensemble.membership, "127.0.0.1")).filter(({ kind }) =>
     kind !== "client"
   );
   // checkNetwork() names the members that cannot be reached.
-  const measured = (await findingsOf(ports, timeoutMs)).filter(({ severity }) => severity !== "note");
+  const measured = (await probePorts(ports, timeoutMs)).filter(({ severity }) => severity !== "note");
   const { takesPlain = true, clientAuth } = ensemble.tls ?? {};
   if (measured.length > 0 || ensemble.sasl?.demandsLogin || (!takesPlain && clientAuth === "need")) {
     return measured;
@@ -67,12 +67,12 @@ export async function checkListedPorts(
   }];
 }
 
-async function tellsOfTls(server: ServerAddress, timeoutMs: number): Promise<boolean> {
+async function reportsTlsPort(server: ServerAddress, timeoutMs: number): Promise<boolean> {
   const answer = await askWord(server, "srvr", timeoutMs);
   return answer.kind === "text" && answer.text.includes(`\n${tlsLineNames.clientPort}: `);
 }
 
-async function findingsOf(ports: readonly ServerPort[], timeoutMs: number): Promise<Finding[]> {
+async function probePorts(ports: readonly ServerPort[], timeoutMs: number): Promise<Finding[]> {
   const tried = await tryPorts(ports, timeoutMs);
   const findings = await Promise.all(tried.map(async (port): Promise<Finding[]> => {
     const where = port.host;

@@ -121,7 +121,7 @@ export function checkMembers(members: readonly string[], where: string): Finding
       advice: voters.length === 2 ? "add a third server" : "add one, or make one an observer",
     });
   }
-  const hosts = Map.groupBy(voters, (line) => hostOf(line));
+  const hosts = Map.groupBy(voters, (line) => parseMemberHost(line));
   for (const [host, lines] of hosts) {
     if (lines.length < 2 || host === "0.0.0.0") continue;
     findings.push({
@@ -134,7 +134,7 @@ export function checkMembers(members: readonly string[], where: string): Finding
   return findings;
 }
 
-function hostOf(line: string): string {
+function parseMemberHost(line: string): string {
   const address = line.slice(line.indexOf("=") + 1).trim();
   return /^\[([^\]]+)\]/.exec(address)?.[1] ?? address.slice(0, address.indexOf(":"));
 }

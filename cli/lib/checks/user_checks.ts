@@ -16,10 +16,10 @@ const serviceUser = "zookeeper";
  * @param configFiles What the configuration was read from.
  */
 export function checkUser(config: ServerConfig, configFiles: readonly string[], add: AddFinding): void {
-  const user = process.getuid?.() === 0 ? userOf(config) : undefined;
+  const user = process.getuid?.() === 0 ? findServerUser(config) : undefined;
   if (user === undefined) return;
   const { storage: { dataDir, dataLogDir }, auth } = config;
-  const paths = new Set([...configFiles, ...tlsFilesOf(config)]);
+  const paths = new Set([...configFiles, ...listTlsFiles(config)]);
   const kerberosKeys = auth.sasl?.kerberos?.keyTab;
   if (kerberosKeys !== undefined) paths.add(kerberosKeys);
   const { closed, fixed } = asUser(user, () => ({
@@ -50,7 +50,7 @@ export function checkUser(config: ServerConfig, configFiles: readonly string[], 
  * @returns The owner of `dataDir`; if that is root or nobody yet, the user of the installed service.
  *   Undefined if nobody else is known.
  */
-function userOf({ storage: { dataDir }, configFile }: ServerConfig): SystemUser | undefined {
+function findServerUser({ storage: { dataDir }, configFile }: ServerConfig): SystemUser | undefined {
   const owner = existsSync(dataDir) ? statSync(dataDir) : undefined;
   if (owner !== undefined && owner.uid !== 0) {
     const { uid, gid } = owner;
@@ -68,7 +68,7 @@ function realPath(path: string): string | undefined {
   }
 }
 
-function tlsFilesOf({ tls, ensemble, http }: ServerConfig): string[] {
+function listTlsFiles({ tls, ensemble, http }: ServerConfig): string[] {
   const all = [tls, ensemble?.tls, http.admin?.tls, http.secureMetrics?.tls];
   const stores = [...all, ensemble?.tls?.dialStores].flatMap((each) => [each?.keyStore, each?.trustStore]);
   return [

@@ -110,20 +110,20 @@ export function noNode(path: string): CliError {
 }
 
 /** @returns True if the error, or one that caused it, is that of a write whose reply was lost. */
-export function isFateUnknown(error: unknown): boolean {
+export function isOutcomeUnknown(error: unknown): boolean {
   if (error instanceof ConnectionLossError) return error.mayHaveHappened;
-  return error instanceof Error && isFateUnknown(error.cause);
+  return error instanceof Error && isOutcomeUnknown(error.cause);
 }
 
 /** Describes anything that a command threw. */
-export function failureOf(error: unknown): Failure {
-  const plain = plainFailureOf(error);
-  return isFateUnknown(error)
+export function describeFailure(error: unknown): Failure {
+  const plain = describePlainFailure(error);
+  return isOutcomeUnknown(error)
     ? { ...plain, exitCode: ExitCode.unknown, json: { ...plain.json, mayHaveHappened: true } }
     : plain;
 }
 
-function plainFailureOf(error: unknown): Failure {
+function describePlainFailure(error: unknown): Failure {
   if (error instanceof CliError) {
     const { message, code, path, sentence } = error;
     const [firstLine] = sentence.split("\n");

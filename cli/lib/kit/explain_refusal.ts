@@ -20,7 +20,7 @@ const lookTimeoutMs = 1_000;
 export async function explainRefusal(error: unknown, client: ZooKeeper | null): Promise<unknown> {
   if (!(error instanceof ZkError) || error instanceof MultiError) return error;
   const look = client === null ? null : lookAtServer(error, client).catch(() => null);
-  const sentence = await within(look, lookTimeoutMs) ?? sentenceFor(error);
+  const sentence = await within(look, lookTimeoutMs) ?? explainLocally(error);
   if (sentence === null) return error;
   return failure(sentence, {
     code: errorName(error.code),
@@ -70,13 +70,13 @@ export const limitsName = "zookeeper_limits";
 export const noRootQuota = "/ cannot have a quota; set one on each znode below it";
 const quotaZnodePattern = /^\/zookeeper\/quota\/(.*\/)?zookeeper_(limits|stats)$/;
 
-export function limitsOf(path: string): string {
+export function quotaLimitsPath(path: string): string {
   return `${quotaRoot}${path}/${limitsName}`;
 }
 
 async function quotaAbove(client: ZooKeeper, path: string): Promise<string | null> {
   for (let at = path; at !== "/"; at = parentPath(at)) {
-    if (await client.exists(limitsOf(at)) !== null) return at;
+    if (await client.exists(quotaLimitsPath(at)) !== null) return at;
   }
   return null;
 }
@@ -99,7 +99,7 @@ const forbidden: Readonly<Record<string, (path: string) => string>> = {
 };
 
 /** @returns An explanation that needs no further request; null if Apache's message is enough. */
-function sentenceFor(error: ZkError): string | null {
+function explainLocally(error: ZkError): string | null {
   const { code, op, path, reason } = error;
   switch (code) {
     case ErrorCode.noAuth: {
@@ -109,7 +109,7 @@ function sentenceFor(error: ZkError): string | null {
         : `No permission to ${what}; credentials may give it: --auth digest:user:password, or addauth at the prompt`;
     }
     case ErrorCode.badArguments:
-      if (op === "delete" && path !== null && (path === "/" || isServersOwn(path))) {
+      if (op === "delete" && path !== null && (path === "/" || isReservedPath(path))) {
         return `${path} belongs to the server and cannot be deleted`;
       }
       if ((op === "create" || op === "setData") && path !== null && quotaZnodePattern.test(path)) {
@@ -154,6 +154,6 @@ function sentenceFor(error: ZkError): string | null {
 }
 
 /** True if the path is reserved for the server's own use. */
-export function isServersOwn(path: string): boolean {
+export function isReservedPath(path: string): boolean {
   return path === "/zookeeper" || path.startsWith("/zookeeper/") || keeperPaths.has(path);
 }

@@ -59,14 +59,14 @@ export class Authority {
       name: [{ CN: [name] }],
       keys,
       ...period(until),
-      signingAlgorithm: signatureOf(keys.privateKey),
+      signingAlgorithm: chooseSigningAlgorithm(keys.privateKey),
       extensions: [
         new BasicConstraintsExtension(true, undefined, true),
         new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
         await SubjectKeyIdentifierExtension.create(keys.publicKey),
       ],
     });
-    const files = { certificate: pemOf(certificate), key: await keyPem(keys.privateKey) };
+    const files = { certificate: certificateToPem(certificate), key: await keyPem(keys.privateKey) };
     return { authority: new Authority(certificate, keys), files };
   }
 
@@ -104,10 +104,10 @@ export class Authority {
       name: subjectName,
       keys: this.#keys,
       ...period(until),
-      signingAlgorithm: signatureOf(this.#keys.privateKey),
+      signingAlgorithm: chooseSigningAlgorithm(this.#keys.privateKey),
       extensions,
     });
-    return { authority: new Authority(certificate, this.#keys), certificate: pemOf(certificate) };
+    return { authority: new Authority(certificate, this.#keys), certificate: certificateToPem(certificate) };
   }
 
   /** Makes a key and signs a certificate for it, which expires no later than the authority's own. */
@@ -118,7 +118,7 @@ export class Authority {
       issuer: this.#certificate.subjectName,
       publicKey: keys.publicKey,
       signingKey: this.#keys.privateKey,
-      signingAlgorithm: signatureOf(this.#keys.privateKey),
+      signingAlgorithm: chooseSigningAlgorithm(this.#keys.privateKey),
       ...period(until < this.expires ? until : this.expires),
       extensions: [
         new BasicConstraintsExtension(false, undefined, true),
@@ -137,7 +137,7 @@ export class Authority {
         ]),
       ],
     });
-    return { certificate: pemOf(certificate), key: await keyPem(keys.privateKey) };
+    return { certificate: certificateToPem(certificate), key: await keyPem(keys.privateKey) };
   }
 
   /**
@@ -154,7 +154,7 @@ export class Authority {
       // Servers refuse every client once the list is out of date, and nothing updates it by itself.
       nextUpdate: this.expires,
       signingKey: this.#keys.privateKey,
-      signingAlgorithm: signatureOf(this.#keys.privateKey),
+      signingAlgorithm: chooseSigningAlgorithm(this.#keys.privateKey),
       // Without a reason the library writes an empty list of extensions, which TLS libraries refuse.
       entries: [...before, { serialNumber, revocationDate: new Date(), reason: undefined }].map((entry) => ({
         serialNumber: entry.serialNumber,
@@ -171,11 +171,11 @@ function period(until: Date) {
 }
 
 /** SHA-256 for every key: old Java versions do not accept a longer hash with each of them. */
-function signatureOf({ algorithm }: CryptoKey) {
+function chooseSigningAlgorithm({ algorithm }: CryptoKey) {
   return { hash: "SHA-256", ...algorithm };
 }
 
-function pemOf(certificate: X509Certificate): string {
+function certificateToPem(certificate: X509Certificate): string {
   return toPem("CERTIFICATE", new Uint8Array(certificate.rawData));
 }
 

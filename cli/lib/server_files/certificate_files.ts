@@ -97,18 +97,22 @@ export class CertificateFiles {
       make(directory);
       write(keyPath, files.key, 0o600);
       write(path, files.certificate, 0o644);
-      return new CertificateFiles(directory, fileOf(path, files.certificate, "new"), authority);
+      return new CertificateFiles(
+        directory,
+        describeCertificateFile(path, files.certificate, "new"),
+        authority,
+      );
     }
     if (missing.length === 1) {
       throw failure(`${missing[0]} is missing: ${path} and ${keyPath} sign together`);
     }
     const signer = await openAuthority(path, keyPath);
-    const found = new CertificateFiles(directory, fileOf(path, read(path), "kept"), signer);
+    const found = new CertificateFiles(directory, describeCertificateFile(path, read(path), "kept"), signer);
     if (renew && signer.expires < daysFromNow(days)) {
       const renewed = await signer.renew(until);
       if (renewed !== undefined) {
         write(path, renewed.certificate, 0o644);
-        const file = fileOf(path, renewed.certificate, "renewed");
+        const file = describeCertificateFile(path, renewed.certificate, "renewed");
         return new CertificateFiles(directory, file, renewed.authority);
       }
     }
@@ -143,7 +147,7 @@ export class CertificateFiles {
       daysFromNow(days),
     );
     write(path, key + certificate, 0o600);
-    return fileOf(path, certificate, found === undefined ? "new" : "renewed");
+    return describeCertificateFile(path, certificate, found === undefined ? "new" : "renewed");
   }
 
   /**
@@ -164,7 +168,7 @@ export class CertificateFiles {
   }
 
   #read(path: string): CertificateFile {
-    return fileOf(path, read(path), "kept");
+    return describeCertificateFile(path, read(path), "kept");
   }
 
   #pathOf(name: string): string {
@@ -203,7 +207,11 @@ function randomName(): string {
 }
 
 /** @throws {CliError} */
-function fileOf(path: string, text: string, state: CertificateFile["state"]): CertificateFile {
+function describeCertificateFile(
+  path: string,
+  text: string,
+  state: CertificateFile["state"],
+): CertificateFile {
   const certificate = certificateIn(text, path);
   const [, name = path] = /^CN=(.*)$/m.exec(certificate.subject) ?? [];
   const hosts = certificate.subjectAltName?.split(", ").map((each) =>

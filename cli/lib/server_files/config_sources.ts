@@ -33,7 +33,7 @@ export function configSources(file: string | undefined, flags: ServerFlags): Con
   const overrides: ConfigEntry[] = (flags.set ?? []).map(readSetting);
   for (const [flag, key] of Object.entries(configFlags) as [keyof typeof configFlags, string][]) {
     const value = flags[flag];
-    if (value !== undefined) overrides.push(overrideOf(key, value, flagName(flag)));
+    if (value !== undefined) overrides.push(parseOverride(key, value, flagName(flag)));
   }
   return {
     file,
@@ -64,11 +64,11 @@ function readSetting(setting: string): ConfigEntry {
     );
   }
   const key = setting.slice(0, at).trim();
-  return overrideOf(key, setting.slice(at + 1).trim(), "--set");
+  return parseOverride(key, setting.slice(at + 1).trim(), "--set");
 }
 
 /** A relative directory on the command line starts at the current directory. */
-function overrideOf(key: string, value: string, where: string): ConfigEntry {
+function parseOverride(key: string, value: string, where: string): ConfigEntry {
   if (/^~(?:\/|$)/.test(value)) {
     throw wrongUsage(`${where}: the shell left the ~ of ${value} as it is; write the whole path`);
   }

@@ -7,8 +7,8 @@ import { join, resolve } from "node:path";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { CliError, failure } from "../kit/errors.ts";
 import { systemFile } from "../../../src/io/process/system_file.ts";
-import { entriesOf, findPortOwner, linkOf, portOwnerText } from "../kit/process/port_owner.ts";
-import { type ServerStorage, storageOf } from "./server_storage.ts";
+import { findPortOwner, listProcEntries, portOwnerText, readProcLink } from "../kit/process/port_owner.ts";
+import { findStorage, type ServerStorage } from "./server_storage.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 
 /**
@@ -29,14 +29,14 @@ export function findDataUser(
   { config, dirs, isConfigured }: ServerStorage,
   procDirectory = "/proc",
 ): string | undefined {
-  const directories = directoriesOf(dirs);
+  const directories = resolveDirectories(dirs);
   for (
-    const pid of entriesOf(procDirectory).filter((name) =>
+    const pid of listProcEntries(procDirectory).filter((name) =>
       /^[0-9]+$/.test(name) && Number(name) !== process.pid
     )
   ) {
-    const files = entriesOf(`${procDirectory}/${pid}/fd`).map((descriptor) =>
-      linkOf(`${procDirectory}/${pid}/fd/${descriptor}`)
+    const files = listProcEntries(`${procDirectory}/${pid}/fd`).map((descriptor) =>
+      readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`)
     );
     const file = files.find((path) => directories.some((directory) => path.startsWith(`${directory}/`)));
     if (file !== undefined) {
@@ -67,7 +67,7 @@ function apacheDirectories(process: string): string[] {
   const [, server] = apacheMain.exec(systemFile(join(process, "cmdline"))) ?? [];
   if (server === undefined) return [];
   try {
-    return directoriesOf(storageOf(resolve(linkOf(join(process, "cwd")), server)).dirs);
+    return resolveDirectories(findStorage(resolve(readProcLink(join(process, "cwd")), server)).dirs);
   } catch (error) {
     // Its zoo.cfg cannot be read, or has changed since the start.
     if (error instanceof CliError) return [];
@@ -75,7 +75,7 @@ function apacheDirectories(process: string): string[] {
   }
 }
 
-function directoriesOf({ logs, snapshots }: DataDirs): string[] {
+function resolveDirectories({ logs, snapshots }: DataDirs): string[] {
   return [...new Set([logs, snapshots])].map(realPath);
 }
 

@@ -19,12 +19,12 @@ export interface EmptiedDirectory {
 export function emptiedDirectories({ storage: { dataDir, dataLogDir } }: ServerConfig): EmptiedDirectory[] {
   const directories = [["dataDir", dataDir], ["dataLogDir", dataLogDir]] as const;
   return directories.filter(([key, path]) => key === "dataDir" || path !== dataDir).flatMap(([key, path]) => {
-    const reason = reasonOf(path);
+    const reason = explainWhyEmptied(path);
     return reason === undefined ? [] : [{ key, path, reason }];
   });
 }
 
-function reasonOf(directory: string): string | undefined {
+function explainWhyEmptied(directory: string): string | undefined {
   const real = realpathSync(existingPart(directory));
   // On macOS /tmp and /var are links.
   const place = emptiedPlaces.filter(existsSync).find((each) =>

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readEnvFiles } from "../../../src/config/env_files.ts";
-import { textOf } from "../../../src/config/shell_script.ts";
+import { resolveText } from "../../../src/config/shell_script.ts";
 import type { KnownValues } from "../../../src/config/keys.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { type ConfigSources, lenientValues, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
@@ -66,7 +66,7 @@ export function envFileVariable(name: string, zooCfg?: string): string | undefin
     for (const script of [other.debian, other.apache, main.debian, main.apache]) {
       const where = script.assignedAt.get(name);
       if (where === undefined) continue;
-      const text = textOf(script.valueOf(name) ?? []);
+      const text = resolveText(script.valueOf(name) ?? []);
       if (text !== undefined) return text || undefined;
       writeErr(`${where}: only a shell can evaluate ${name}, so it is ignored\n`);
     }
@@ -87,7 +87,7 @@ function readConfig<T>(zooCfg: string, read: (sources: ConfigSources) => T): T {
 }
 
 /** @throws {CliError} If the file is wrong. */
-export function configOf(zooCfg: string): ServerConfig {
+export function loadZooCfg(zooCfg: string): ServerConfig {
   return readConfig(zooCfg, loadServerConfig).config;
 }
 
@@ -95,11 +95,11 @@ export function configOf(zooCfg: string): ServerConfig {
  * @returns The valid keys, whatever is wrong with the others.
  * @throws {CliError} If the file cannot be read.
  */
-export function valuesOf(zooCfg: string): KnownValues {
+export function readZooCfgValues(zooCfg: string): KnownValues {
   return readConfig(zooCfg, lenientValues);
 }
 
 /** @throws {CliError} If `dataDir` is missing or wrong. */
 export function dataDirOf(zooCfg: string): string {
-  return valuesOf(zooCfg).dataDir ?? configOf(zooCfg).storage.dataDir;
+  return readZooCfgValues(zooCfg).dataDir ?? loadZooCfg(zooCfg).storage.dataDir;
 }

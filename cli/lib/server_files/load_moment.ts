@@ -9,9 +9,9 @@ import {
   MissingTxnsError,
   RecoveryError,
 } from "../../../src/storage/errors.ts";
-import { loadPast, type Moment, type PastFiles, reachOf, zxidAt } from "./look_back/past.ts";
+import { findReach, loadPast, type Moment, type PastFiles, zxidAt } from "./look_back/past.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { noDataError, storageOf } from "./server_storage.ts";
+import { findStorage, noDataError } from "./server_storage.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import { readTime, readZxid, showTime } from "../kit/text/times.ts";
@@ -20,8 +20,8 @@ import { warnOfStoppedMember } from "./stale_data.ts";
 import { chooseData } from "./target_data.ts";
 
 /** @returns The files of the server that `--data-dir` names. @throws {CliError} There are none. */
-export function pastFilesOf(path: string): PastFiles {
-  const storage = storageOf(path);
+export function findPastFiles(path: string): PastFiles {
+  const storage = findStorage(path);
   const { dirs, config } = storage;
   const missing = [dirs.snapshots, dirs.logs].find((directory) => !nodeDisk.exists(directory));
   if (missing !== undefined) throw noDataError(missing, config);
@@ -32,7 +32,7 @@ export function pastFilesOf(path: string): PastFiles {
 /**
  * Loads the tree as it was at a moment.
  *
- * @param dataDir Names a server, as for {@link pastFilesOf}.
+ * @param dataDir Names a server, as for {@link findPastFiles}.
  * @param moment A time, a zxid, or `now`.
  * @throws {CliError} If it is none of these, or the files do not reach back to it. The message says how far
  *   they reach.
@@ -40,8 +40,8 @@ export function pastFilesOf(path: string): PastFiles {
 export async function loadMoment(dataDir: string | undefined, moment: string): Promise<DataTree> {
   const zxid = moment === "now" ? Infinity : readZxid(moment);
   const timeMs = zxid === null ? await readTime(moment) : 0;
-  const files = pastFilesOf(await chooseData(dataDir));
-  return loadZxid(files, zxid ?? guarded(files, () => zxidAt(files, timeMs)), moment);
+  const files = findPastFiles(await chooseData(dataDir));
+  return loadZxid(files, zxid ?? explainStorageErrors(files, () => zxidAt(files, timeMs)), moment);
 }
 
 /**
@@ -52,10 +52,10 @@ export async function loadMoment(dataDir: string | undefined, moment: string): P
  * @throws {CliError}
  */
 export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): DataTree {
-  return guarded(files, () => {
+  return explainStorageErrors(files, () => {
     const tree = newTree();
     if (zxid !== null && loadPast(files, tree, zxid)) return tree;
-    const reach = reachOf(files, tree);
+    const reach = findReach(files, tree);
     throw failure(
       reach === null
         ? `There is no whole snapshot in ${files.dirs.snapshots}`
@@ -66,7 +66,7 @@ export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): D
 }
 
 /** Turns errors of the storage into messages. */
-export function guarded<T>(files: PastFiles, work: () => T): T {
+export function explainStorageErrors<T>(files: PastFiles, work: () => T): T {
   try {
     return work();
   } catch (error) {

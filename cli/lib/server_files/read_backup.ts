@@ -18,12 +18,12 @@ export interface Backup extends SnapshotSummary {
 
 /** Checks a backup. @throws {CliError} If the file is no whole snapshot. */
 export function examineBackup(path: string): SnapshotSummary {
-  return guarded(path, () => checkBackup(readDisk, path));
+  return explainReadErrors(path, () => checkBackup(readDisk, path));
 }
 
 /** Loads a backup. @throws {CliError} If the file is no whole snapshot. */
 export function readBackup(path: string, tree: DataTree = newTree()): Backup {
-  return { ...guarded(path, () => loadBackup(readDisk, path, tree)), tree };
+  return { ...explainReadErrors(path, () => loadBackup(readDisk, path, tree)), tree };
 }
 
 /** Loads a backup that is exact. @throws {CliError} If the file is no whole snapshot, or needs a txn log. */
@@ -33,7 +33,7 @@ export function readExactBackup(path: string): Backup {
   return backup;
 }
 
-function guarded<T>(path: string, work: () => T): T {
+function explainReadErrors<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {

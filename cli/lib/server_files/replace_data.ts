@@ -27,7 +27,7 @@ export interface Target extends ServerStorage {
  * @param decision It covers the old data of the servers, and that of `seen`.
  * @returns Directories with the old data. @throws {CliError}
  */
-export function replaceBy(
+export function replaceWithTree(
   tree: DataTree,
   targets: readonly Target[],
   { kind = "restore", seen = [], keepsSessions }: Partial<DecisionOptions> = {},
@@ -53,9 +53,9 @@ export interface GivenUp {
 }
 
 /** @returns The txns that the old data had after `kept`; undefined if it had none. */
-export function givenUpOf(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
+export function findDiscardedTxns(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
   const had = Math.max(...old.map(({ zxid, history }) => newestTxnBefore(zxid, history)));
-  return had > kept ? rangeOf(kept, had) : undefined;
+  return had > kept ? formatZxidRange(kept, had) : undefined;
 }
 
 /** The first zxid of a decision is not a txn. Data at that zxid ends with the txn it was made from. */
@@ -64,11 +64,11 @@ function newestTxnBefore(zxid: Zxid, history: History): Zxid {
   return decision === undefined || decision.from >= zxid ? zxid : newestTxnBefore(decision.from, history);
 }
 
-export function rangeOf(after: Zxid, upTo: Zxid): GivenUp {
+export function formatZxidRange(after: Zxid, upTo: Zxid): GivenUp {
   return { after: `0x${zxidToHex(after)}`, upTo: `0x${zxidToHex(upTo)}` };
 }
 
-export function givenUpLines(txns: GivenUp | undefined): string[] {
+export function formatDiscardedTxns(txns: GivenUp | undefined): string[] {
   return txns === undefined
     ? []
     : [`Given up: the txns after ${txns.after} up to ${txns.upTo}, which the old data had`];

@@ -6,7 +6,7 @@ import { nodeDisk } from "../../../src/io/node_disk.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { joinPath, listDated, nextLogName } from "../../../src/storage/file_names.ts";
 import { readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
-import { otherFormat } from "../../../src/storage/snapshots/snapshot_format.ts";
+import { detectOtherFormat } from "../../../src/storage/snapshots/snapshot_format.ts";
 import { CliError, wrongUsage } from "../kit/errors.ts";
 import { howToStart } from "../kit/files/installed_config.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
@@ -28,7 +28,7 @@ export interface ServerStorage {
  *   `version-2.replaced-20261221T080000`.
  * @throws {CliError} If the zoo.cfg is wrong.
  */
-export function storageOf(word: string): ServerStorage {
+export function findStorage(word: string): ServerStorage {
   // Some users name the version-2 directory itself, since they see the files there.
   const name = basename(word);
   const path = /^version-2($|\.)/.test(name) ? dirname(word) : word;
@@ -50,7 +50,7 @@ export function storageOf(word: string): ServerStorage {
     return { config, dirs, isConfigured };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const other = isConfigured ? otherFormatOf(zooCfg) : undefined;
+    const other = isConfigured ? detectFileFormat(zooCfg) : undefined;
     throw wrongUsage(other === undefined ? error.message : `${zooCfg} is not a zoo.cfg: ${other}`);
   }
 }
@@ -74,12 +74,12 @@ export function damageRemedy(storage: ServerStorage): string {
  * @returns The kind of a file that was given as a zoo.cfg but is not one, such as an archive; undefined if
  *   unknown.
  */
-function otherFormatOf(path: string): string | undefined {
+function detectFileFormat(path: string): string | undefined {
   const start = new Uint8Array(512);
   let file: number | undefined;
   try {
     file = openSync(path, "r");
-    return otherFormat(start, 0, readSync(file, start));
+    return detectOtherFormat(start, 0, readSync(file, start));
   } catch {
     // The file cannot be read. The original error already says so.
     return undefined;
@@ -109,7 +109,7 @@ export function requireLog(word: string, { dirs, isConfigured }: ServerStorage):
   const hasLog = nodeDisk.exists(joinPath(dirs.logs, nextLogName)) ||
     listDated(nodeDisk, dirs.logs, "log").length > 0;
   if (hasLog || isUnusedSinceDecision(dirs, snapshot)) return;
-  throw wrongUsage(`${dirs.logs} has snapshots and no txn log. ${logElsewhere(word)}`);
+  throw wrongUsage(`${dirs.logs} has snapshots and no txn log. ${adviseOnDataLogDir(word)}`);
 }
 
 /**
@@ -127,6 +127,6 @@ function isUnusedSinceDecision(
 }
 
 /** @returns What to do if the txn log of a server is not beside its snapshots. */
-export function logElsewhere(word: string): string {
+export function adviseOnDataLogDir(word: string): string {
   return `If the server has a dataLogDir, name its zoo.cfg in place of ${word}`;
 }

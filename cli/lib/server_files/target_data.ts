@@ -21,7 +21,7 @@ import { writeErr } from "../kit/output.ts";
 import { findPortOwner } from "../kit/process/port_owner.ts";
 import { layoutName } from "../kit/running_ensemble.ts";
 import { findDataUser, runningServer } from "./data_user.ts";
-import { isMember, storageOf } from "./server_storage.ts";
+import { findStorage, isMember } from "./server_storage.ts";
 
 const singleDataDir = "zoon-data";
 
@@ -62,7 +62,7 @@ export async function chooseTargetData({ server, dataDir }: TargetFlags): Promis
 
 /** Chooses the servers for data that the user has named. @param server The value of `-s`. */
 async function chooseServers(dataDir: string, server: string | undefined): Promise<TargetData> {
-  const { configFile, storage } = storageOf(dataDir).config;
+  const { configFile, storage } = findStorage(dataDir).config;
   const ensemble = existsSync(storage.dataDir) ? dirname(dirname(realpathSync(storage.dataDir))) : undefined;
   if (ensemble !== undefined && existsSync(join(ensemble, layoutName))) {
     const { servers, findEnsemble } = await chooseTarget({ server, dataDir: ensemble });
@@ -107,7 +107,7 @@ async function findSingleServer(servers: string): Promise<string> {
  */
 async function isServedFrom(servers: string, path: string): Promise<boolean | undefined> {
   const addresses = await resolveAll(servers);
-  const files = storageOf(path);
+  const files = findStorage(path);
   const { configFile, storage } = files.config;
   const pid = runningServer(storage.dataDir);
   const isInUse = (pid ?? findDataUser({ ...files, isConfigured: false })) !== undefined;

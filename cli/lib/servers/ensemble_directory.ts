@@ -78,7 +78,7 @@ export function readLayout(directory: string): Layout | undefined {
   if (layout.success) return layout.data;
   throw failure(
     `${path} is not in the format that zoon writes (${
-      problemOf(layout.error.issues)
+      describeFirstIssue(layout.error.issues)
     }): choose another --data-dir`,
   );
 }
@@ -103,7 +103,7 @@ function jsonIn(path: string): unknown {
   }
 }
 
-function problemOf(issues: readonly { path: readonly PropertyKey[]; message: string }[]): string {
+function describeFirstIssue(issues: readonly { path: readonly PropertyKey[]; message: string }[]): string {
   const [{ path, message }] = issues;
   return path.length === 0 ? "it is not a JSON object" : `${path.map(String).join(".")}: ${message}`;
 }

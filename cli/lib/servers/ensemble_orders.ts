@@ -14,7 +14,7 @@ import type { ServersAnswer } from "./servers_answer.ts";
 /** @returns The state of the launcher and its nodes. */
 export async function askState(dataDir: string): Promise<Extract<ControlReply, { kind: "status" }>> {
   const reply = await order(dataDir, { command: "status" });
-  if (reply.kind !== "status") throw unexpected(reply);
+  if (reply.kind !== "status") throw unexpectedReplyError(reply);
   return reply;
 }
 
@@ -51,7 +51,7 @@ export async function orderNodes(
   delayMs?: number,
 ): Promise<ServersAnswer> {
   const reply = await order(dataDir, { command: action, nodes: [...nodes], delayMs });
-  if (reply.kind !== "results") throw unexpected(reply);
+  if (reply.kind !== "results") throw unexpectedReplyError(reply);
   const { results } = reply;
   const problems = results.filter(({ done }) => !done).map(({ message }) => message);
   return {
@@ -65,7 +65,7 @@ export async function orderNodes(
 /** `ensemble down`. */
 export async function takeDown(dataDir: string): Promise<ServersAnswer> {
   const reply = await order(dataDir, { command: "down" });
-  if (reply.kind !== "down") throw unexpected(reply);
+  if (reply.kind !== "down") throw unexpectedReplyError(reply);
   return {
     text: () => `the ensemble in ${dataDir} is down\n`,
     json: { command: "down", dataDir },
@@ -83,7 +83,7 @@ async function order(dataDir: string, request: ControlRequest): Promise<ControlR
   throw failure(`${problem}: "${selfName()} ensemble${dataDirFlag(dataDir)}" ${starts}`);
 }
 
-function unexpected({ kind }: ControlReply): CliError {
+function unexpectedReplyError({ kind }: ControlReply): CliError {
   return failure(`the launcher sent an unexpected answer: ${kind}`);
 }
 

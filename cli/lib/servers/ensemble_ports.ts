@@ -7,7 +7,7 @@ import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { ownCredentials } from "../kit/connect/credentials.ts";
 import { askWord } from "../kit/connect/four_letter_word.ts";
 import type { ServerPort } from "./port_probes.ts";
-import { pairsOf } from "./server_report.ts";
+import { parsePairs } from "./server_report.ts";
 
 export interface EnsemblePorts {
   readonly ports: readonly ServerPort[];
@@ -39,21 +39,21 @@ export async function findPorts(
     );
   const named = await askAll(servers);
   const member = named.find(({ srvr }) => srvr.get("Mode") !== "standalone");
-  if (member === undefined) return { ports: distinct(named.flatMap(toldPorts)) };
+  if (member === undefined) return { ports: distinctPorts(named.flatMap(parseReportedPorts)) };
   try {
-    const membership = await membershipOf(member, tls, timeoutMs);
+    const membership = await fetchMembership(member, tls, timeoutMs);
     const unnamed = membership.servers.map(({ addresses: [{ host }], client, secureClient }) => ({
       host,
       port: (tls === null ? client : secureClient)?.port ?? member.address.port,
     })).filter(({ host }) => !isWildcard(host) && !servers.some((each) => each.host === host));
     const told = [...named, ...await askAll(unnamed)];
     const listed = listedPorts(membership, member.address.host);
-    return { membership, ports: distinct([...told.flatMap(toldPorts), ...listed]) };
+    return { membership, ports: distinctPorts([...told.flatMap(parseReportedPorts), ...listed]) };
   } catch (error) {
     const problem =
       `the members cannot be read at ${formatServer(member.address)}: ${(error as Error).message}. ` +
       "Add conf to its 4lw.commands.whitelist";
-    return { ports: distinct(named.flatMap(toldPorts)), problem };
+    return { ports: distinctPorts(named.flatMap(parseReportedPorts)), problem };
   }
 }
 
@@ -80,7 +80,7 @@ export function listedPorts({ servers }: Membership, ownHost: string): ServerPor
 }
 
 /** @returns Each port once. Port 0 stands for one that the system chooses, and is left out. */
-export function distinct(ports: readonly ServerPort[]): ServerPort[] {
+export function distinctPorts(ports: readonly ServerPort[]): ServerPort[] {
   return [
     ...new Map(ports.filter(({ port }) => port > 0).map((each) => [formatServer(each), each])).values(),
   ];
@@ -96,12 +96,12 @@ async function ask(
     const answer = await askWord(address, word, timeoutMs, tls);
     return answer.kind === "text" ? answer.text : "";
   };
-  const srvr = pairsOf(await textOf("srvr"), ": ");
+  const srvr = parsePairs(await textOf("srvr"), ": ");
   return srvr.has("Mode") ? { address, srvr, conf: await textOf("conf") } : undefined;
 }
 
-function toldPorts({ address: { host, port }, srvr, conf }: Told): ServerPort[] {
-  const keys = pairsOf(conf, "=");
+function parseReportedPorts({ address: { host, port }, srvr, conf }: Told): ServerPort[] {
+  const keys = parsePairs(conf, "=");
   // On this machine the usual ports may as well belong to another server.
   const isGuessed = !srvr.get("Zookeeper version")?.includes("zoon") &&
     !/^(?:127\.|::1$|localhost$)/.test(host);
@@ -116,7 +116,7 @@ function toldPorts({ address: { host, port }, srvr, conf }: Told): ServerPort[] 
 }
 
 /** Takes the members from `conf`, or else opens a session to read them. */
-async function membershipOf(
+async function fetchMembership(
   { address, conf }: Told,
   tls: TlsOptions | null,
   timeoutMs: number,

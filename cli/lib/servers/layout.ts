@@ -2,7 +2,7 @@ import { z } from "zod";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { observersMax, portStride, votersMax } from "./ensemble_limits.ts";
 import { nodeHost } from "../kit/running_ensemble.ts";
-import { counted } from "../kit/text/quantities.ts";
+import { formatCount } from "../kit/text/quantities.ts";
 
 /** The most nodes of one ensemble. */
 const nodesMax = votersMax + observersMax;
@@ -83,6 +83,6 @@ export function connectionString(layout: Layout): string {
 export function sizeText(layout: Layout): string {
   const voters = votersOf(layout);
   const observers = layout.nodes.length - voters;
-  const voting = counted(voters, "server");
-  return observers === 0 ? voting : `${voting} and ${counted(observers, "observer")}`;
+  const voting = formatCount(voters, "server");
+  return observers === 0 ? voting : `${voting} and ${formatCount(observers, "observer")}`;
 }

@@ -44,13 +44,13 @@ export function nodeTable(nodes: readonly NodeView[], options: TableOptions): st
       node.rssBytes === null ? "" : `${Math.round(node.rssBytes / 1024 / 1024)} MB`,
       node.pid === null ? "" : String(node.pid),
       node.client,
-      noteOf(node),
+      formatNote(node),
     ]),
     options,
   );
 }
 
-function noteOf({ reason, isCut, fsyncDelayMs }: NodeView): Cell {
+function formatNote({ reason, isCut, fsyncDelayMs }: NodeView): Cell {
   const faults = [
     isCut && "cut off from the others",
     fsyncDelayMs > 0 && `slow disk: ${fsyncDelayMs} ms per fsync`,

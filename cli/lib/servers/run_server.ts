@@ -85,7 +85,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   const consolePort = await openConsole(server, config, flags, logger);
   await service.onStarted(server, logger);
   void server.serving.then((mode) => {
-    logger.info("Serving", { mode, address: addressOf(server), dataDir: config.storage.dataDir });
+    logger.info("Serving", { mode, address: formatClientAddress(server), dataDir: config.storage.dataDir });
     // If the reader has closed stdout, the server keeps running.
     writeAll(1, readyLine(server, mode, config, flags.json === true));
   });
@@ -158,7 +158,11 @@ class ServiceStatus {
     this.#mode = mode;
     if (this.#running === null) return;
     const { server, notify } = this.#running;
-    notify(mode === null ? waitingStatus : `STATUS=Serving as ${mode} on ${addressOf(server) ?? "no port"}`);
+    notify(
+      mode === null
+        ? waitingStatus
+        : `STATUS=Serving as ${mode} on ${formatClientAddress(server) ?? "no port"}`,
+    );
   }
 
   onStopping(): void {
@@ -220,11 +224,11 @@ function readyLine(server: RunningServer, mode: string, config: ServerConfig, js
   const { dataDir } = config.storage;
   // The runtime counts from the start of the process.
   const startMs = Math.round(performance.now());
-  const address = addressOf(server);
+  const address = formatClientAddress(server);
   if (json) return `${JSON.stringify({ event: "ready", mode, address, dataDir, startMs })}\n`;
   return `ready ${mode} ${address ?? "without a port for clients,"} data ${dataDir} in ${startMs} ms\n`;
 }
 
-function addressOf({ address, port }: RunningServer): string | undefined {
+function formatClientAddress({ address, port }: RunningServer): string | undefined {
   return address === undefined || port === undefined ? undefined : hostAndPort(address, port);
 }

@@ -4,8 +4,14 @@ import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import { askWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
-import { figuresOf, findingOf, pairsOf, readSrvr, type ServerReport } from "./server_report.ts";
-import { type Waiting, waitingAmong, waitingOf } from "./waiting.ts";
+import {
+  parseMntrFigures,
+  parsePairs,
+  parseSrvrAnswer,
+  readSrvr,
+  type ServerReport,
+} from "./server_report.ts";
+import { parseWaiting, refineWaitingAdvice, type Waiting } from "./waiting.ts";
 
 /** A running server's replies to four-letter words; undefined where it gave none. */
 export interface ServerEvidence {
@@ -85,7 +91,7 @@ export async function readStatus(
 ): Promise<ServerEvidence> {
   const server = formatServer(address);
   const srvr = await ask(address, "srvr", timeoutMs);
-  const finding = findingOf(srvr);
+  const finding = parseSrvrAnswer(srvr);
   if (finding.kind === "unreachable") {
     const { problem, nothingListens } = finding;
     return { server, problem, nothingListens, isServing: false, refused: [] };
@@ -113,14 +119,14 @@ export function readReplies(server: string, replies: Replies): ServerEvidence {
 }
 
 /** @returns Why one of `servers` serves nobody, with advice that fits what the others have answered. */
-export function waitingIn(
+export function explainWaiting(
   { figures }: ServerEvidence,
   servers: readonly ServerEvidence[],
 ): Waiting | undefined {
-  const own = waitingOf(figures);
-  return own && waitingAmong(
+  const own = parseWaiting(figures);
+  return own && refineWaitingAdvice(
     own,
-    servers.map((each) => ({ ...each, mode: each.report?.mode, waiting: waitingOf(each.figures) })),
+    servers.map((each) => ({ ...each, mode: each.report?.mode, waiting: parseWaiting(each.figures) })),
   );
 }
 
@@ -130,16 +136,16 @@ function readTexts({ srvr, conf, mntr, cons, hash, dirs, envi }: Replies) {
     report: finding?.kind === "serving" ? finding.report : undefined,
     sickness: readSicknessLine(srvr ?? ""),
     failedLookups: readLookupLines(srvr ?? ""),
-    disk: dirs === undefined ? undefined : diskOf(pairsOf(dirs, ": ")),
-    environment: envi === undefined ? undefined : pairsOf(envi, "="),
-    conf: conf === undefined ? undefined : pairsOf(conf, "="),
+    disk: dirs === undefined ? undefined : parseDiskUsage(parsePairs(dirs, ": ")),
+    environment: envi === undefined ? undefined : parsePairs(envi, "="),
+    conf: conf === undefined ? undefined : parsePairs(conf, "="),
     members: conf?.split("\n").filter((line) => /^server\.\d+=/.test(line)).sort(),
-    figures: mntr === undefined ? undefined : figuresOf(mntr),
+    figures: mntr === undefined ? undefined : parseMntrFigures(mntr),
     connections: cons?.split("\n").filter((line) => line.startsWith(" /")),
-    digests: hash === undefined ? undefined : pairsOf(hash, ": "),
+    digests: hash === undefined ? undefined : parsePairs(hash, ": "),
   };
 }
 
-function diskOf(sizes: ReadonlyMap<string, string>): ServerEvidence["disk"] {
+function parseDiskUsage(sizes: ReadonlyMap<string, string>): ServerEvidence["disk"] {
   return { snapshots: Number(sizes.get("datadir_size")), log: Number(sizes.get("logdir_size")) };
 }

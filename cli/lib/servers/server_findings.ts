@@ -3,16 +3,16 @@ import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.
 import { hasFallenBehind, sicknessRemedy, sicknessText } from "../../../src/admin/sickness_text.ts";
 import { describeDiskError } from "../kit/connect/diagnosis.ts";
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
-import { bytesText, counted } from "../kit/text/quantities.ts";
+import { bytesText, formatCount } from "../kit/text/quantities.ts";
 import type { Finding } from "./finding.ts";
 import { limitFindings } from "./limit_findings.ts";
-import { type ServerEvidence, waitingIn } from "./server_evidence.ts";
+import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import {
   type FollowerFault,
   followerFaultsOf,
-  highestCounterOf,
-  limitsOf,
-  treeSizeOf,
+  parseHighestCounter,
+  parseLimits,
+  parseTreeSize,
 } from "./server_report.ts";
 import { frozenRemedy } from "./server_status.ts";
 
@@ -73,7 +73,7 @@ const table: readonly Row[] = [
   { isUrgent: true, find: findDiskError },
   {
     find: (server, all) => {
-      const waiting = waitingIn(server, all);
+      const waiting = explainWaiting(server, all);
       const serves = server.isServing ? "serves only reads" : "serves no clients";
       return waiting && { severity: "error", seen: `${serves}: ${waiting.seen}`, advice: waiting.next };
     },
@@ -179,7 +179,7 @@ const table: readonly Row[] = [
     find: ({ figures }) => {
       const days = Number(figures?.get("tls_certificate_days_left") ?? Infinity);
       if (!(days < certificateDaysMin)) return undefined;
-      const left = days === 0 ? "less than a day" : counted(days, "day");
+      const left = days === 0 ? "less than a day" : formatCount(days, "day");
       return {
         severity: days < 0 ? "error" : "warning",
         seen: `a certificate for TLS ${days < 0 ? "has expired" : `expires in ${left}`}`,
@@ -286,9 +286,9 @@ export function findFollowerFaults(servers: readonly ServerEvidence[]): Finding[
 export function findNearLimits(servers: readonly ServerEvidence[]): Finding[] {
   return limitFindings(servers.map(({ server, figures = new Map() }) => ({
     server,
-    highestCounter: highestCounterOf(figures),
-    treeSize: treeSizeOf(figures),
-    limits: limitsOf(figures),
+    highestCounter: parseHighestCounter(figures),
+    treeSize: parseTreeSize(figures),
+    limits: parseLimits(figures),
   })));
 }
 

@@ -63,7 +63,7 @@ function rounded(value: number): number {
  * @param newest Another server's. If it was read earlier, this server may seem to be ahead: that is no lag.
  * @returns Txns between them; undefined between epochs.
  */
-export function lagTxnsOf(zxid: string | undefined, newest: string | undefined): number | undefined {
+export function countLagTxns(zxid: string | undefined, newest: string | undefined): number | undefined {
   if (zxid === undefined || newest === undefined) return undefined;
   const [own, last] = [BigInt(zxid), BigInt(newest)];
   return own >> 32n === last >> 32n ? Math.max(0, Number(last - own)) : undefined;

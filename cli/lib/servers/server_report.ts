@@ -5,7 +5,7 @@ import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import type { HighCounter } from "../../../src/protocol/sequence_counter.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import type { WordAnswer } from "../kit/connect/four_letter_word.ts";
-import { type Waiting, waitingOf } from "./waiting.ts";
+import { parseWaiting, type Waiting } from "./waiting.ts";
 
 const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "observer", "read-only"];
 
@@ -44,11 +44,11 @@ export function epochIn(zxid: string): number {
 
 /** Sends `srvr` to a server. Never rejects. */
 export async function askServer(server: ServerAddress, timeoutMs: number): Promise<ServerFinding> {
-  return findingOf(await askOrExplain(server, "srvr", timeoutMs));
+  return parseSrvrAnswer(await askOrExplain(server, "srvr", timeoutMs));
 }
 
 /** @returns The meaning of what came back for `srvr`. */
-export function findingOf(answer: WordAnswer): ServerFinding {
+export function parseSrvrAnswer(answer: WordAnswer): ServerFinding {
   if (answer.kind === "text") return readSrvr(answer.text);
   return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };
 }
@@ -61,7 +61,7 @@ export function findingOf(answer: WordAnswer): ServerFinding {
 export function readSrvr(text: string): ServerFinding {
   if (text.includes("not currently serving requests")) return { kind: "looking" };
   if (text.includes("is not executed because it is not in the whitelist")) return { kind: "forbidden" };
-  const fields = pairsOf(text, ": ");
+  const fields = parsePairs(text, ": ");
   const mode = modes.find((each) => each === fields.get("Mode"));
   const [, zxid] = /^(0x[0-9a-f]{1,16})$/.exec(fields.get("Zxid") ?? "") ?? [];
   if (mode === undefined || zxid === undefined) {
@@ -163,13 +163,13 @@ export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | n
     digestMismatches: number("digest_mismatches_count"),
     diskError: values.get("disk_error_code"),
     healed: values.get("healed_reason"),
-    waiting: waitingOf(values),
+    waiting: parseWaiting(values),
     mirror: values.get("mirror_state"),
     mirrorBehindTxns: number("mirror_behind_txns"),
     certificateDaysLeft: number("tls_certificate_days_left"),
-    highestCounter: highestCounterOf(values),
-    treeSize: treeSizeOf(values),
-    limits: limitsOf(values),
+    highestCounter: parseHighestCounter(values),
+    treeSize: parseTreeSize(values),
+    limits: parseLimits(values),
     recentFsyncMs: number("recent_fsync_ms"),
     followerFaults: followerFaultsOf(values),
   };
@@ -196,7 +196,7 @@ export function followerFaultsOf(figures: ReadonlyMap<string, string>): Follower
 }
 
 /** @param figures The `mntr` of a server. @returns Undefined if it does not tell. */
-export function treeSizeOf(figures: ReadonlyMap<string, string>): TreeSizeStatus | undefined {
+export function parseTreeSize(figures: ReadonlyMap<string, string>): TreeSizeStatus | undefined {
   if (!figures.has("tree_bytes")) return undefined;
   const number = (name: string) => Number(figures.get(name));
   const path = figures.get("largest_subtree");
@@ -209,7 +209,7 @@ export function treeSizeOf(figures: ReadonlyMap<string, string>): TreeSizeStatus
 }
 
 /** @param figures The `mntr` of a server. @returns The limits on clients that the server reports. */
-export function limitsOf(figures: ReadonlyMap<string, string>): LimitUse[] {
+export function parseLimits(figures: ReadonlyMap<string, string>): LimitUse[] {
   return limitNames.filter((name) => figures.has(`limit_max_${name}`)).map((name) => {
     const number = (field: string) => Number(figures.get(`limit_${field}_${name}`));
     return { name, used: number("used"), max: number("max"), refusals: number("refusals") };
@@ -217,18 +217,18 @@ export function limitsOf(figures: ReadonlyMap<string, string>): LimitUse[] {
 }
 
 /** @param figures The `mntr` of a server. */
-export function highestCounterOf(figures: ReadonlyMap<string, string>): HighCounter | undefined {
+export function parseHighestCounter(figures: ReadonlyMap<string, string>): HighCounter | undefined {
   const path = figures.get("sequence_path");
   return path === undefined ? undefined : { path, numbersLeft: Number(figures.get("sequence_numbers_left")) };
 }
 
 /** Reads the reply to `mntr`. @returns Its values by name, without `zk_`. */
-export function figuresOf(mntr: string): ReadonlyMap<string, string> {
-  return pairsOf(mntr.replace(/^zk_/gm, ""), "\t");
+export function parseMntrFigures(mntr: string): ReadonlyMap<string, string> {
+  return parsePairs(mntr.replace(/^zk_/gm, ""), "\t");
 }
 
 /** Reads lines of a name, a separator and a value. Other lines are left out. */
-export function pairsOf(text: string, separator: string): ReadonlyMap<string, string> {
+export function parsePairs(text: string, separator: string): ReadonlyMap<string, string> {
   return new Map(
     text.split("\n").map((line) => [line, line.indexOf(separator)] as const).filter(([, at]) => at > 0)
       .map(([line, at]) => [line.slice(0, at), line.slice(at + separator.length).trim()]),

@@ -2,7 +2,7 @@
 import { sicknessRemedy, sicknessText } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
-import { type ServerEvidence, waitingIn } from "./server_evidence.ts";
+import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import { type MonitorReport, readMntr } from "./server_report.ts";
 import { waitingText } from "./waiting.ts";
 
@@ -41,7 +41,7 @@ export function leadersOf(servers: readonly ServerEvidence[]): readonly ServerEv
  * @param leader Another server, which leads.
  * @returns Why a server serves nobody, or only reads, and the remedy; null if it serves.
  */
-export function problemOf(
+export function findServerProblem(
   server: ServerEvidence,
   all: readonly ServerEvidence[] = [],
   leader?: ServerEvidence,
@@ -51,7 +51,7 @@ export function problemOf(
     return problem.endsWith(seemsFrozen) ? `${problem}. Next: ${frozenRemedy}` : problem;
   }
   if (refused.includes("srvr")) return "runs, but may not tell: add srvr to its 4lw.commands.whitelist";
-  const waiting = waitingIn(server, all);
+  const waiting = explainWaiting(server, all);
   if (report !== undefined) {
     return waiting && monitorOf(server) ? `serves only reads: ${waitingText(waiting)}` : null;
   }

@@ -1,6 +1,6 @@
 import { ExitCode } from "../kit/errors.ts";
 import { writeErr, writeOut } from "../kit/output.ts";
-import { isScreen, paintOf } from "../kit/text/style.ts";
+import { choosePaint, isScreen } from "../kit/text/style.ts";
 import type { TableOptions } from "../kit/text/table.ts";
 
 /** The result of `status` and `ensemble`, which are commands of both `zoon` and its shell. */
@@ -19,7 +19,7 @@ export function printAnswer({ text, json, isGood, problems = [] }: ServersAnswer
   if (isJson) writeOut(`${JSON.stringify(json)}\n`);
   else {
     const screen = isScreen();
-    writeOut(text({ paint: paintOf(screen), width: screen && process.stdout.columns || Infinity }));
+    writeOut(text({ paint: choosePaint(screen), width: screen && process.stdout.columns || Infinity }));
     for (const problem of problems) writeErr(`zoon: ${problem}\n`);
   }
   return isGood ? ExitCode.done : ExitCode.failed;

@@ -1,7 +1,7 @@
 import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
-import { readStatus, type ServerEvidence, waitingIn } from "./server_evidence.ts";
+import { explainWaiting, readStatus, type ServerEvidence } from "./server_evidence.ts";
 import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
-import { isServingLearner, leadersOf, monitorOf, problemOf, stateOf } from "./server_status.ts";
+import { findServerProblem, isServingLearner, leadersOf, monitorOf, stateOf } from "./server_status.ts";
 import { statusText } from "./status_text.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
@@ -24,7 +24,7 @@ export async function askStatus(
   const servers = await askAll(addresses, timeoutMs);
   const open = await openPorts(addresses, servers, timeoutMs);
   return {
-    text: ({ paint, width }) => statusText(servers, paint, width, voters) + openText(open ?? []),
+    text: ({ paint, width }) => statusText(servers, paint, width, voters) + formatOpenPorts(open ?? []),
     json: { ...statusJson(servers), ...(open && { openPorts: open }) },
     isGood: leadersOf(servers).length === 1,
     areAllLearners: servers.every(isServingLearner),
@@ -58,7 +58,7 @@ async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): P
   );
 }
 
-function openText(ports: readonly TriedPort[]): string {
+function formatOpenPorts(ports: readonly TriedPort[]): string {
   if (ports.length === 0) return "";
   const lines = ports.map((port) => `  ${openPortText(port)}\n`);
   return `\nOpen without a certificate ("zoon doctor" says how to close them):\n${lines.join("")}`;
@@ -76,11 +76,11 @@ function statusJson(servers: readonly ServerEvidence[]) {
       return {
         server,
         state: stateOf(status),
-        problem: problemOf(status, servers) ?? undefined,
+        problem: findServerProblem(status, servers) ?? undefined,
         sickness: sickness && { ...sickness, next: sicknessRemedy(sickness) },
         failedLookups,
         ...report,
-        ...(monitor && { ...monitor, waiting: waitingIn(status, servers) }),
+        ...(monitor && { ...monitor, waiting: explainWaiting(status, servers) }),
       };
     }),
   };

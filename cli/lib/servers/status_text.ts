@@ -1,5 +1,5 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
-import { counted, durationText, nounFor } from "../kit/text/quantities.ts";
+import { durationText, formatCount, nounFor } from "../kit/text/quantities.ts";
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
@@ -7,8 +7,8 @@ import type { ServerEvidence } from "./server_evidence.ts";
 import { findUrgentFaults } from "./server_findings.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
-import { isServingLearner, leadersOf, monitorOf, problemOf, stateOf } from "./server_status.ts";
-import { waitingOf } from "./waiting.ts";
+import { findServerProblem, isServingLearner, leadersOf, monitorOf, stateOf } from "./server_status.ts";
+import { parseWaiting } from "./waiting.ts";
 
 const columns: readonly Column[] = [
   { title: "server" },
@@ -41,10 +41,10 @@ export function statusText(
   width: number,
   voters?: readonly string[],
 ): string {
-  const lines = tableLines(columns, servers.map(rowOf), { width, paint });
+  const lines = tableLines(columns, servers.map(formatRow), { width, paint });
   const [leader] = leadersOf(servers);
   const problems = servers.flatMap((each) => {
-    const problem = problemOf(each, servers, leader);
+    const problem = findServerProblem(each, servers, leader);
     return problem === null ? [] : wrapText(`${each.server}: ${showText(problem)}`, width);
   });
   if (problems.length > 0) lines.push("", ...problems);
@@ -69,7 +69,7 @@ export function statusText(
   return lines.map((line) => `${line}\n`).join("");
 }
 
-function rowOf(status: ServerEvidence): Cell[] {
+function formatRow(status: ServerEvidence): Cell[] {
   const state = stateOf(status);
   const style = stateStyles[state];
   const first: Cell[] = [status.server, style === undefined ? state : { text: state, style }];
@@ -117,7 +117,7 @@ function verdict(
   // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
   const isOneBehind = servers.some((each) => hasFallenBehind(each.sickness)) ||
     monitorOf(leader)?.followerFaults?.some((fault) => "lateAckMs" in fault);
-  const inStep = isOneBehind || countsOneThatLeft(leader, servers) ? "" : " in step";
+  const inStep = isOneBehind || countsDisconnectedLearner(leader, servers) ? "" : " in step";
   return {
     text: `${leader.server} leads${learners === null ? "" : `, with ${learners}${inStep}`}.`,
     style: null,
@@ -125,7 +125,7 @@ function verdict(
 }
 
 /** A leader notices only after `syncLimit` that a learner is cut off. The learner knows it sooner. */
-function countsOneThatLeft(leader: ServerEvidence, servers: readonly ServerEvidence[]): boolean {
+function countsDisconnectedLearner(leader: ServerEvidence, servers: readonly ServerEvidence[]): boolean {
   const monitor = monitorOf(leader);
   const states = servers.map(stateOf);
   const learners = states.filter((state) => state === "follower" || state === "observer").length;
@@ -152,14 +152,14 @@ function noLeaderText(servers: readonly ServerEvidence[], listed?: readonly stri
   const voters = countVoters(servers, running, listed);
   const { up, all } = voters ?? { up: running.length, all: servers.length };
   const noun = all === servers.length && up === running.length ? "server" : "voter";
-  const count = `No leader: ${up} of ${counted(all, noun)} ${up === 1 ? "runs" : "run"}`;
+  const count = `No leader: ${up} of ${formatCount(all, noun)} ${up === 1 ? "runs" : "run"}`;
   const needed = Math.floor(all / 2) + 1;
   if (voters !== undefined && up < needed) {
     return `${count}, and ${needed} ${needed === 1 ? "is" : "are"} needed.${
       servers.length < all ? ` ${nameOthers}` : ""
     }`;
   }
-  if (up >= needed && running.some(({ report, figures }) => !report && waitingOf(figures))) {
+  if (up >= needed && running.some(({ report, figures }) => !report && parseWaiting(figures))) {
     return `${count}, and they say above what comes next.`;
   }
   return voters === undefined
@@ -193,6 +193,6 @@ function learnersText(monitor: MonitorReport | null): string | null {
   const voteless = syncedNonVotingFollowers === 0
     ? ""
     : ` (${syncedNonVotingFollowers} of them without a vote)`;
-  const observers = syncedObservers === 0 ? "" : ` and ${counted(syncedObservers, "observer")}`;
-  return counted(syncedFollowers, "follower") + voteless + observers;
+  const observers = syncedObservers === 0 ? "" : ` and ${formatCount(syncedObservers, "observer")}`;
+  return formatCount(syncedFollowers, "follower") + voteless + observers;
 }

@@ -13,7 +13,7 @@ export interface Waiting {
 }
 
 /** @param figures The `mntr` of a server. @returns Undefined if the server serves, or reports no reason. */
-export function waitingOf(figures: ReadonlyMap<string, string> | undefined): Waiting | undefined {
+export function parseWaiting(figures: ReadonlyMap<string, string> | undefined): Waiting | undefined {
   if (figures === undefined) return undefined;
   const next = figures.get("waiting_next"), reason = figures.get("waiting_reason");
   if (next !== undefined) {
@@ -52,7 +52,7 @@ export interface Answered {
  * that voter, which may lose data. A command that asks all servers can tell the two apart, and drops that
  * advice if the voter runs.
  */
-export function waitingAmong(waiting: Waiting, servers: readonly Answered[]): Waiting {
+export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered[]): Waiting {
   const { awaited, next } = waiting;
   if (awaited === undefined) {
     const blocked = servers.find(({ sickness }) => sickness?.cause === "port");

@@ -2,7 +2,7 @@
 import { type Acl, type NodeAcl, openAcl, Perms, type ZooKeeper } from "../../../mod.ts";
 import { hasUserAndHash } from "../../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../../src/auth/ip_auth.ts";
-import { impossibleId } from "../../../src/protocol/acl.ts";
+import { findIdProblem } from "../../../src/protocol/acl.ts";
 import { hasHiddenHash, permsText } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Logins } from "./logins.ts";
@@ -95,15 +95,15 @@ export function findLockout(acl: readonly Acl[], oldAcl?: readonly Acl[]): strin
     return "lets nobody in: no entry has a permission";
   }
   const hasAdmin = acl.some((entry) =>
-    (entry.perms & Perms.admin) !== 0 && impossibleId(entry) === undefined
+    (entry.perms & Perms.admin) !== 0 && findIdProblem(entry) === undefined
   );
   const wrong = acl.find((entry) =>
-    impossibleId(entry) !== undefined && (!hasAdmin || oldAcl?.every(({ id }) => id !== entry.id))
+    findIdProblem(entry) !== undefined && (!hasAdmin || oldAcl?.every(({ id }) => id !== entry.id))
   );
   if (wrong === undefined) return undefined;
   return hasHiddenHash([wrong])
     ? hiddenHashProblem
-    : `has an entry that lets nobody in: ${impossibleId(wrong)}`;
+    : `has an entry that lets nobody in: ${findIdProblem(wrong)}`;
 }
 
 /** @returns The syntax that every server requires for this scheme, if the entry does not match it. */

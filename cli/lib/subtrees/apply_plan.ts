@@ -15,7 +15,7 @@
  * the fate of the multi is unknown, neither ACL is safe, and the error names the znodes that stay locked.
  */
 import { MultiError, type Transaction, ZkError, type ZooKeeper } from "../../../mod.ts";
-import { isFateUnknown } from "../kit/error_text.ts";
+import { isOutcomeUnknown } from "../kit/error_text.ts";
 import { CliError, interrupted } from "../kit/errors.ts";
 import { LimitedParents } from "./limited_parents.ts";
 import type { PendingWrites } from "./pending_writes.ts";
@@ -143,7 +143,7 @@ class Apply {
       [this.#step, this.#newParents] = ["multi", newParents];
       await multi.commit().catch((error: unknown) => {
         // The old ACLs must not come back if the new data may be there.
-        if (!isFateUnknown(error)) this.#step = "interimAcls";
+        if (!isOutcomeUnknown(error)) this.#step = "interimAcls";
         throw error;
       });
     }

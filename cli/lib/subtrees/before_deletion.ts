@@ -1,7 +1,7 @@
-import { type Deletion, lastDeletionOf } from "../server_files/look_back/deletion.ts";
+import { type Deletion, findLastDeletion } from "../server_files/look_back/deletion.ts";
 import type { PastFiles } from "../server_files/look_back/past.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { guarded, loadZxid } from "../server_files/load_moment.ts";
+import { explainStorageErrors, loadZxid } from "../server_files/load_moment.ts";
 import { CliError, failure } from "../kit/errors.ts";
 
 /**
@@ -16,14 +16,14 @@ export function loadBeforeDeletion(
   path: string,
 ): { readonly deletion: Deletion; readonly tree: DataTree } | null {
   const { disk, dirs } = files;
-  const deletion = guarded(files, () => lastDeletionOf({ disk, directory: dirs.logs, path }));
+  const deletion = explainStorageErrors(files, () => findLastDeletion({ disk, directory: dirs.logs, path }));
   if (deletion === null) return null;
-  if (deletion.isEnd) throw ephemeral(path);
+  if (deletion.isEnd) throw ephemeralError(path);
   const before = deletion.firstZxid - 1;
   return { deletion, tree: loadZxid(files, before, `zxid 0x${before.toString(16)}`) };
 }
 
 /** @returns The error for a znode that cannot come back. */
-export function ephemeral(path: string): CliError {
+export function ephemeralError(path: string): CliError {
   return failure(`${path} was ephemeral: it belonged to a session that has ended, and is not put back`);
 }

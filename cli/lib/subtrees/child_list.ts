@@ -12,7 +12,7 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
-import { errorOf } from "../../../src/client/errors.ts";
+import { createZkError } from "../../../src/client/errors.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -65,7 +65,9 @@ export class ChildList {
       ? await listByClient(client, path, watch)
       : (withStats ? await listWithStats(client, path) : null) ?? await listRaw(client, path);
     const list = new ChildList(reply);
-    if (list.length > 1) list.#order = await sorted(list.#order, (one, other) => list.#compare(one, other));
+    if (list.length > 1) {
+      list.#order = await mergeSort(list.#order, (one, other) => list.#compare(one, other));
+    }
     return list;
   }
 
@@ -116,7 +118,7 @@ async function listRaw(client: ZooKeeper, path: string): Promise<JuteReader> {
     }
     if (!(error instanceof ZkError)) throw error;
     const reason = error instanceof ConnectionLossError ? undefined : error.reason;
-    throw errorOf(error.code, { op: "getChildren", path, reason });
+    throw createZkError(error.code, { op: "getChildren", path, reason });
   }
 }
 
@@ -131,14 +133,14 @@ async function listByClient(client: ZooKeeper, path: string, watch?: WatchListen
 }
 
 /** A merge sort that lets the event loop run in between. */
-async function sorted(
+async function mergeSort(
   items: Uint32Array,
   compare: (one: number, other: number) => number,
 ): Promise<Uint32Array> {
   if (items.length <= runLength) return items.sort(compare);
   await pause();
-  const left = await sorted(items.subarray(0, items.length >> 1), compare);
-  const right = await sorted(items.subarray(items.length >> 1), compare);
+  const left = await mergeSort(items.subarray(0, items.length >> 1), compare);
+  const right = await mergeSort(items.subarray(items.length >> 1), compare);
   const merged = new Uint32Array(items.length);
   for (let at = 0, one = 0, other = 0; at < merged.length; at++) {
     const isLeft = other === right.length || (one < left.length && compare(left[one], right[other]) <= 0);

@@ -1,9 +1,9 @@
 /** Explains a stopped apply: why it stopped, what was written, which ACLs are left, and what to do. */
 import { errorName, type ZkError, type ZooKeeper } from "../../../mod.ts";
-import { isFateUnknown, zkErrorSentence } from "../kit/error_text.ts";
+import { isOutcomeUnknown, zkErrorSentence } from "../kit/error_text.ts";
 import { CliError, ExitCode } from "../kit/errors.ts";
 import { explainRefusal } from "../kit/explain_refusal.ts";
-import { counted } from "../kit/text/quantities.ts";
+import { formatCount } from "../kit/text/quantities.ts";
 import { showText } from "../kit/text/show.ts";
 import type { ApplyError } from "./apply_plan.ts";
 import { isWrite } from "./plan.ts";
@@ -38,7 +38,7 @@ export async function explainApply(
     ...describeLeftAcls(error),
     describeState(error, context),
   ];
-  const isUnknown = isMultiUnanswered || isFateUnknown(error);
+  const isUnknown = isMultiUnanswered || isOutcomeUnknown(error);
   return new CliError(isUnknown ? ExitCode.unknown : ExitCode.failed, lines.join("\n"), {
     code: context.code ?? (refusal === null ? "INTERRUPTED" : errorName(refusal.code)),
     path: context.path ?? refusal?.path ?? undefined,
@@ -58,12 +58,14 @@ export async function describeRefusal(client: ZooKeeper, refusal: ZkError): Prom
 function* describeLeftAcls({ state: { locked, extended } }: ApplyError): Generator<string> {
   if (locked.length > 0) {
     yield `${
-      counted(locked.length, "znode")
+      formatCount(locked.length, "znode")
     } may be locked: a temporary ACL keeps out the users of the old ACL ` +
       "and of the new one";
   }
   if (extended.length > 0) {
-    yield `${counted(extended.length, "znode")} may have extra ACL entries, which let this client continue`;
+    yield `${
+      formatCount(extended.length, "znode")
+    } may have extra ACL entries, which let this client continue`;
   }
 }
 
@@ -75,7 +77,7 @@ function describeState(error: ApplyError, context: ApplyContext): string {
   if (writes.length === 0 && done < plan.changes.length && !hasLeftAcls && !isMultiUnanswered) {
     // A restored ACL has a new version, and the version is part of the plan's id.
     const isIdStale = context.wasReviewed === true && setsAcls;
-    const undone = isFateUnknown(error) ? ": the old ACLs are back" : "";
+    const undone = isOutcomeUnknown(error) ? ": the old ACLs are back" : "";
     return `Nothing was written${undone}${isIdStale ? ". --plan may need the id of a new --dry-run" : ""}`;
   }
   const sentences: string[] = [];

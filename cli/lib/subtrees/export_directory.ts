@@ -25,7 +25,7 @@ import { fileReason } from "../kit/files/file_reason.ts";
 import { showText } from "../kit/text/show.ts";
 import { type Fact, hashFacts } from "./plan_id.ts";
 import { listSome } from "./plan_text.ts";
-import { countChildren, placeIn, type ZnodeContent } from "./subtree.ts";
+import { countChildren, joinSubtreePath, type ZnodeContent } from "./subtree.ts";
 import { dataFile, type FileOptions, filesPerTurn, takeBreak } from "./subtree_directory.ts";
 
 /** Names that Windows reads as a path or a device, or alters. */
@@ -296,7 +296,7 @@ function explainFileError(error: unknown, directory: string, state: string): Cli
 }
 
 function refuseName(root: string, relativePath: string, reason: string): CliError {
-  const path = placeIn(root, relativePath);
+  const path = joinSubtreePath(root, relativePath);
   return failure(
     `${showText(path)} cannot be a file: ${reason}. Nothing was written; export to JSON instead`,
     { path },

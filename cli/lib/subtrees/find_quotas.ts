@@ -8,7 +8,7 @@ import { sendRaw } from "./keeper_server.ts";
 export async function findQuotas(client: ZooKeeper, root: string): Promise<string[]> {
   const start = `${quotaRoot}${withChroot(client.chroot, root)}`.replace(/\/$/, "");
   const below = async (relativePath: string): Promise<string[]> => {
-    const names = await childrenOf(client, start + relativePath);
+    const names = await listChildren(client, start + relativePath);
     // No quota lies below another one.
     if (names.includes(limitsName)) return [relativePath];
     return (await Promise.all(names.sort().map((name) => below(`${relativePath}/${name}`)))).flat();
@@ -17,7 +17,7 @@ export async function findQuotas(client: ZooKeeper, root: string): Promise<strin
 }
 
 /** @param path A path of the server, which may be outside of the client's chroot. */
-async function childrenOf(client: ZooKeeper, path: string): Promise<string[]> {
+async function listChildren(client: ZooKeeper, path: string): Promise<string[]> {
   try {
     if (client.chroot === "") return [...(await client.getChildren(path)).children];
     const reply = await sendRaw(client, OpCode.getChildren2, (body) => {

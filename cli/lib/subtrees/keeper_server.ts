@@ -68,7 +68,7 @@ export function listWithStats(client: ZooKeeper, path: string): Promise<JuteRead
 
 /** True for ClickHouse Keeper, and for Zoon. */
 export async function hasKeeperFeatures(client: ZooKeeper): Promise<boolean> {
-  return (await featuresOf(client)).size > 0;
+  return (await getFeatures(client)).size > 0;
 }
 
 /**
@@ -81,7 +81,7 @@ async function ask(
   opCode: number,
   write: (body: JuteWriter) => void,
 ): Promise<JuteReader | null> {
-  if (!(await featuresOf(client)).has(feature)) return null;
+  if (!(await getFeatures(client)).has(feature)) return null;
   return await sendRaw(client, opCode, write).catch((error: unknown) => {
     if (error instanceof UnimplementedError || (error instanceof ZkError && client.state === "connected")) {
       return null;
@@ -90,7 +90,7 @@ async function ask(
   });
 }
 
-function featuresOf(client: ZooKeeper): Promise<ReadonlySet<string>> {
+function getFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
   let features = known.get(client);
   if (features === undefined) {
     features = readFeatures(client);
@@ -123,7 +123,7 @@ async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
  *
  * @throws {ZkError} No new connection came.
  */
-export async function outlastClose(client: ZooKeeper): Promise<void> {
+export async function waitForReconnect(client: ZooKeeper): Promise<void> {
   await client.exists("/").catch(() => {});
   await client.connected(reconnectMs);
 }

@@ -71,7 +71,7 @@ export class LimitedParents {
    * @returns The ACL for the moment in which data and ACL of a znode are replaced: only clients that may read
    *   under both the old and the new ACL can read.
    */
-  async between(before: readonly Acl[], after: readonly Acl[]): Promise<readonly Acl[]> {
+  async makeInterimAcl(before: readonly Acl[], after: readonly Acl[]): Promise<readonly Acl[]> {
     const both = [
       ...after.filter((entry) => letsRead(before, entry)),
       ...before.filter((entry) => letsRead(after, entry)),

@@ -1,7 +1,7 @@
 /** The logins of a session. A server replaces an `auth` entry of an ACL by an entry for each login. */
 import { type Identity, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { hasKeeperFeatures, outlastClose, sendRaw } from "./keeper_server.ts";
+import { hasKeeperFeatures, sendRaw, waitForReconnect } from "./keeper_server.ts";
 import { kindOf } from "./znode_kind.ts";
 
 /** Null if the server does not report logins: ClickHouse Keeper, and Apache before 3.7. */
@@ -24,7 +24,7 @@ export async function readLogins(client: ZooKeeper): Promise<Logins> {
     return ids.filter(({ scheme }) => scheme !== "ip");
   } catch (error) {
     if (!(error instanceof ZkError)) throw error;
-    await outlastClose(client);
+    await waitForReconnect(client);
     return null;
   }
 }

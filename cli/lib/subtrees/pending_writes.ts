@@ -11,7 +11,7 @@ import {
 } from "../../../mod.ts";
 import { isAuthEntry } from "./acls.ts";
 import { readLogins } from "./logins.ts";
-import { sequenceOf } from "./sequence_counters.ts";
+import { nextSequenceNumber } from "./sequence_counters.ts";
 import { addSizes, noSize, type Size, WriteSizes } from "./write_sizes.ts";
 
 /** The state of an existing znode, as far as a plan knows it. */
@@ -33,7 +33,14 @@ export interface TargetZnode {
 
 export function toTargetZnode(stat: Stat, data?: Uint8Array | null): TargetZnode {
   const { version, mzxid, ephemeralOwner, numChildren: children } = stat;
-  return { data, version, mzxid, isEphemeral: ephemeralOwner !== 0n, children, sequence: sequenceOf(stat) };
+  return {
+    data,
+    version,
+    mzxid,
+    isEphemeral: ephemeralOwner !== 0n,
+    children,
+    sequence: nextSequenceNumber(stat),
+  };
 }
 
 export const newZnode: TargetZnode = { version: 0, mzxid: 0, isEphemeral: false, children: 0, sequence: 0 };

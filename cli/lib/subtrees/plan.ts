@@ -12,7 +12,7 @@ import { findMissedForm, hiddenHashProblem, isAuthEntry } from "./acls.ts";
 import { LimitedParents, withOwnEntries } from "./limited_parents.ts";
 import type { TargetZnode } from "./pending_writes.ts";
 import { type Counter, planCounters } from "./sequence_counters.ts";
-import { countChildren, placeIn, type ZnodeContent } from "./subtree.ts";
+import { countChildren, joinSubtreePath, type ZnodeContent } from "./subtree.ts";
 import { multiBytesMax, neededBufferBytes, noSize, type Size, WriteSizes } from "./write_sizes.ts";
 
 /** Maximum changes per batch of a non-atomic plan. Other clients wait while a server writes a batch. */
@@ -87,7 +87,7 @@ export function isDrift(change: Change): boolean {
 export function placeAll(target: string, znodes: readonly ZnodeContent[]): SourceZnode[] {
   const children = countChildren(znodes);
   return znodes.map((znode) => ({
-    path: placeIn(target, znode.relativePath),
+    path: joinSubtreePath(target, znode.relativePath),
     znode,
     isParent: children.has(znode.relativePath) || znode.sequence !== undefined,
   }));

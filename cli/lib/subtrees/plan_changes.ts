@@ -1,11 +1,11 @@
 /** Compares a source with what the servers have at its target. The result is a plan. */
 import { type Acl, ErrorCode, NoAuthError, NoNodeError, type ZooKeeper } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
-import { impossibleId } from "../../../src/protocol/acl.ts";
-import { errorOf } from "../../../src/client/errors.ts";
+import { findIdProblem } from "../../../src/protocol/acl.ts";
+import { createZkError } from "../../../src/client/errors.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import { type CliError, failure, wrongUsage } from "../kit/errors.ts";
-import { isServersOwn } from "../kit/explain_refusal.ts";
+import { isReservedPath } from "../kit/explain_refusal.ts";
 import { hasHiddenHash, isOpenAcl } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import { fetchAcl, findLockout, findMissedForm, isAuthEntry, isSameAcl } from "./acls.ts";
@@ -24,7 +24,7 @@ import {
   type SourceZnode,
 } from "./plan.ts";
 import { listSome } from "./plan_text.ts";
-import { batchesFor, type ReadBatches } from "./read_batches.ts";
+import { createReadBatches, type ReadBatches } from "./read_batches.ts";
 import { planCounters } from "./sequence_counters.ts";
 import {
   forEachPipelined,
@@ -124,7 +124,7 @@ class Planner {
   async plan(znodes: readonly ZnodeContent[]): Promise<Plan> {
     const { deleteOthers, acls, signal } = this.#options;
     const sources = placeAll(this.#target, znodes).filter(({ path }) => !this.#isSpared(path));
-    this.#batches = batchesFor(this.#client, sources.length);
+    this.#batches = createReadBatches(this.#client, sources.length);
     // Read the users before any other read is in flight.
     if (znodes.some(({ acl }) => acl.some(isAuthEntry))) this.#users = await this.#parents.readUsers();
     let changes = await this.#listChanges(sources);
@@ -150,7 +150,7 @@ class Planner {
     if (await this.#read(target, false) === null) {
       return [...await this.#listMissingParents(), ...sources].map(planCreate);
     }
-    if (existing === "refuse") throw errorOf(ErrorCode.nodeExists, { op: "create", path: target });
+    if (existing === "refuse") throw createZkError(ErrorCode.nodeExists, { op: "create", path: target });
     const compared = new Array<Change[]>(sources.length);
     await forEachPipelined([...sources.keys()], 2 * walkRequestsMax, signal, async (at) => {
       const { path } = sources[at];
@@ -243,7 +243,7 @@ class Planner {
   }
 
   #isSpared(path: string): boolean {
-    return this.#sparesForeign && isServersOwn(withChroot(this.#client.chroot, path));
+    return this.#sparesForeign && isReservedPath(withChroot(this.#client.chroot, path));
   }
 
   #isHidden(path: string): boolean {
@@ -258,7 +258,7 @@ class Planner {
       path = parentPath(path);
       if (await this.#read(path, false) !== null) break;
       if (!this.#options.isDirectory || path === "/") {
-        throw errorOf(ErrorCode.noNode, { op: "create", path: this.#target });
+        throw createZkError(ErrorCode.noNode, { op: "create", path: this.#target });
       }
       missing.unshift({ path, znode: { relativePath: "", data: null, acl: [] }, isParent: true });
     }
@@ -407,7 +407,7 @@ class Planner {
     const acls = new Map(creates.map(({ path, znode }) => [path, znode.acl]));
     // The root of a chroot is created below a znode that this session cannot name.
     if ([...heirs].some(({ path }) => path === "/")) {
-      throw errorOf(ErrorCode.noNode, { op: "getAcl", path: "/" });
+      throw createZkError(ErrorCode.noNode, { op: "getAcl", path: "/" });
     }
     const tops = new Set([...heirs].map(({ path }) => parentPath(path)).filter((path) => !acls.has(path)));
     await forEachPipelined([...tops], walkRequestsMax, signal, async (path) => {
@@ -463,5 +463,5 @@ function ifMissing(error: unknown): null {
 
 function letsNobodyIn(entry: Acl): boolean {
   return entry.scheme === "digest" && findMissedForm(entry) === undefined &&
-    impossibleId(entry) !== undefined;
+    findIdProblem(entry) !== undefined;
 }

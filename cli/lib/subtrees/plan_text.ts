@@ -1,6 +1,6 @@
 /** Formats the changes of a plan as text. */
 import { BadVersionError, NodeExistsError, NoNodeError, NotEmptyError, type ZkError } from "../../../mod.ts";
-import { counted, grouped } from "../kit/text/quantities.ts";
+import { formatCount, groupDigits } from "../kit/text/quantities.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Counter } from "./sequence_counters.ts";
 
@@ -90,7 +90,7 @@ export class ApplyReport {
   /** Counts the steps that were not named. @param withSummary False if the caller prints its own. */
   end(withSummary = true): void {
     if (this.#others > reportedMax) {
-      this.#print(`… and ${counted(this.#others - reportedMax, "more change")}`);
+      this.#print(`… and ${formatCount(this.#others - reportedMax, "more change")}`);
     }
     if (withSummary && this.steps.length > 0) this.#print(summarizeSteps(this.steps, "done"));
   }
@@ -99,7 +99,7 @@ export class ApplyReport {
 /** @returns Such as `a, b, c and 2 more`. */
 export function listSome(names: readonly string[], max = namedMax): string {
   const more = names.length - max;
-  return names.slice(0, max).map(showText).join(", ") + (more > 0 ? ` and ${grouped(more)} more` : "");
+  return names.slice(0, max).map(showText).join(", ") + (more > 0 ? ` and ${groupDigits(more)} more` : "");
 }
 
 /** @returns What happened to a znode since the plan was made; null if the refusal has another cause. */

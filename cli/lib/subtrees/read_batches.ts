@@ -3,7 +3,7 @@
  * request for each. It is used only as long as the data is small: a walk wants only the Stats.
  */
 import type { ReadResult, ZooKeeper } from "../../../mod.ts";
-import { outlastClose } from "./keeper_server.ts";
+import { waitForReconnect } from "./keeper_server.ts";
 
 /** Maximum znodes per request. Their data fits into a reply even if each has the largest size. */
 const batchMax = 48;
@@ -17,7 +17,7 @@ interface Wanted {
 }
 
 /** @returns Null for a few znodes: they are not worth a request that old servers lack. */
-export function batchesFor(client: ZooKeeper, znodes: number): ReadBatches | null {
+export function createReadBatches(client: ZooKeeper, znodes: number): ReadBatches | null {
   return znodes > 4 * batchMax ? new ReadBatches(client) : null;
 }
 
@@ -48,7 +48,7 @@ export class ReadBatches {
   async #readBatch(batch: readonly Wanted[]): Promise<void> {
     const reads = batch.map(({ path }) => ({ op: "getData", path } as const));
     const results = !this.#isWorthIt ? [] : await this.#client.multiRead(reads).catch(async () => {
-      await outlastClose(this.#client).catch(() => {});
+      await waitForReconnect(this.#client).catch(() => {});
       return [];
     });
     const bytes = results.reduce(

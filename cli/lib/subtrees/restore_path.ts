@@ -5,7 +5,7 @@ import { CliError } from "../kit/errors.ts";
 import { LineOutput, writeErr, writeOut } from "../kit/output.ts";
 import { exitCodeAfter, interruptedTooLate, Interruption } from "../kit/process/interruption.ts";
 import { stopSignals } from "../kit/process/stop_signals.ts";
-import { counted } from "../kit/text/quantities.ts";
+import { formatCount } from "../kit/text/quantities.ts";
 import { progressLine } from "../kit/text/reading_progress.ts";
 import type { Change, Plan } from "./plan.ts";
 import { formatPlanId, identifyPlan, requireReviewed } from "./plan_id.ts";
@@ -13,7 +13,7 @@ import { describeDryRun, formatStep, summarizeSteps } from "./plan_text.ts";
 import { applyRestore, checkRestore, planRestore, type RestoreOptions } from "./restore_subtree.ts";
 import { showSteps } from "./show_plan.ts";
 import type { ZnodeContent } from "./subtree.ts";
-import { znodeOf, znodesOf } from "./tree_znodes.ts";
+import { listZnodes, readZnodeContent } from "./tree_znodes.ts";
 
 /** A subtree to restore. Both paths are without the client's chroot. */
 export interface RestoredPath {
@@ -55,7 +55,7 @@ export async function restorePath(
     ...rules,
     isShown: dryRun && !json,
     signal: new AbortController().signal,
-    onCompared: (count) => progressLine.update(() => `${counted(count, "znode")} compared`),
+    onCompared: (count) => progressLine.update(() => `${formatCount(count, "znode")} compared`),
   }).finally(() => progressLine.clear());
   for (const warning of plan.warnings) note(warning);
   requireReviewed(flags.plan, () => identifyPlan(plan));
@@ -152,9 +152,9 @@ function* withParents(
 ): Generator<ZnodeContent> {
   for (const parent of parents) {
     const ref = tree.store.findPath(withChroot(chroot, parent));
-    yield znodeOf(tree, ref, parent.slice(parents[0].length))!;
+    yield readZnodeContent(tree, ref, parent.slice(parents[0].length))!;
   }
-  for (const znode of znodesOf(tree, withChroot(chroot, path))) {
+  for (const znode of listZnodes(tree, withChroot(chroot, path))) {
     yield { ...znode, relativePath: place + znode.relativePath };
   }
 }

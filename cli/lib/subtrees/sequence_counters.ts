@@ -11,7 +11,7 @@ import { childPath, parentPath } from "../../../src/protocol/path.ts";
 import { interrupted } from "../kit/errors.ts";
 import { showText } from "../kit/text/show.ts";
 import { forEachPipelined, type ZnodeContent } from "./subtree.ts";
-import { grouped } from "../kit/text/quantities.ts";
+import { groupDigits } from "../kit/text/quantities.ts";
 
 /** Maximum number of steps by which one command advances all counters together. */
 const stepsMax = 200_000;
@@ -46,7 +46,7 @@ interface FoundParent {
 }
 
 /** @returns The number of the next sequential child. `cversion` counts deleted children, too. */
-export function sequenceOf({ cversion, numChildren }: Stat): number {
+export function nextSequenceNumber({ cversion, numChildren }: Stat): number {
   return ((cversion + numChildren) >>> 0) >>> 1;
 }
 
@@ -109,7 +109,7 @@ export function planCounters(
   let stepsLeft = stepsMax;
   const counters = gaps.filter(({ from, to }) => (stepsLeft -= to - from) >= 0);
   const losses = gaps.slice(counters.length)
-    .map((gap) => describeLoss(gap, `one command advances counters by ${grouped(stepsMax)} at most`));
+    .map((gap) => describeLoss(gap, `one command advances counters by ${groupDigits(stepsMax)} at most`));
   return { counters, warnings: shorten(losses) };
 }
 
@@ -146,7 +146,7 @@ function describeLoss({ path, from, to }: Counter, reason: string): string {
 function shorten(losses: string[]): string[] {
   const more = losses.length - namedMax;
   return more > 1
-    ? [...losses.slice(0, namedMax), `The same holds for ${grouped(more)} more znodes`]
+    ? [...losses.slice(0, namedMax), `The same holds for ${groupDigits(more)} more znodes`]
     : losses;
 }
 
@@ -157,7 +157,7 @@ async function advance(
   signal: AbortSignal,
 ): Promise<boolean> {
   const stat = await client.exists(path);
-  const steps = stat === null ? 0 : to - Math.max(from, sequenceOf(stat));
+  const steps = stat === null ? 0 : to - Math.max(from, nextSequenceNumber(stat));
   const child = childPath(path, stepName);
   // A step is two operations.
   const stepBytes = 2 * Buffer.byteLength(client.chroot + child);

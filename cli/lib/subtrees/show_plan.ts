@@ -1,7 +1,7 @@
 /** The text of a dry run. It has sizes in place of data that not everybody may read, before or after. */
 import { isOpenAcl } from "../kit/text/acl_text.ts";
 import { describeData } from "../kit/text/data_excerpt.ts";
-import { counted } from "../kit/text/quantities.ts";
+import { formatCount } from "../kit/text/quantities.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
 import { isProtected, showAcl, showAclChange } from "./acls.ts";
 import type { Change, Plan } from "./plan.ts";
@@ -60,7 +60,7 @@ function listDetails(step: Change | Counter, showsData: boolean, isExposed: bool
       const { data, acl, kind = "persistent" } = step.znode;
       return [
         isExposed && !showsData
-          ? `(${counted(data!.length, "byte")})`
+          ? `(${formatCount(data!.length, "byte")})`
           : describeData(data, showsData || !isProtected(acl)),
         isOpenAcl(acl) ? "" : `ACL ${showAcl(acl, showsData)}`,
         typeof kind === "object" ? `(TTL ${kind.ttlMs} ms)` : kind === "container" ? "(container)" : "",
@@ -77,7 +77,7 @@ function listDetails(step: Change | Counter, showsData: boolean, isExposed: bool
     case "keep":
       return step.reason === undefined ? [] : [keptReasons[step.reason]];
     case "advanceCounter":
-      return [`${step.from} -> ${step.to}`, `(${counted(2 * (step.to - step.from), "write")})`];
+      return [`${step.from} -> ${step.to}`, `(${formatCount(2 * (step.to - step.from), "write")})`];
     default:
       return [];
   }

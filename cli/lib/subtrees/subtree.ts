@@ -27,7 +27,7 @@ export interface ZnodeContent {
 }
 
 /** @returns The path of a znode of a subtree whose root is `root`. */
-export function placeIn(root: string, relativePath: string): string {
+export function joinSubtreePath(root: string, relativePath: string): string {
   return root === "/" && relativePath !== "" ? relativePath : `${root}${relativePath}`;
 }
 

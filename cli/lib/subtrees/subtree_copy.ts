@@ -4,21 +4,21 @@
  */
 import { MultiError, NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { failure } from "../kit/errors.ts";
-import { isServersOwn } from "../kit/explain_refusal.ts";
+import { isReservedPath } from "../kit/explain_refusal.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import { fetchAcl } from "./acls.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
 import { type ApplyContext, explainApply } from "./explain_apply.ts";
 import { toTargetZnode } from "./pending_writes.ts";
 import { type Change, completePlan, type Plan, planCreation } from "./plan.ts";
-import { batchesFor } from "./read_batches.ts";
-import { sequenceOf } from "./sequence_counters.ts";
+import { createReadBatches } from "./read_batches.ts";
+import { nextSequenceNumber } from "./sequence_counters.ts";
 import {
   countChildren,
   forEachPipelined,
   groupPaths,
+  joinSubtreePath,
   listSubtree,
-  placeIn,
   type ZnodeContent,
 } from "./subtree.ts";
 import { kindOf, readKinds } from "./znode_kind.ts";
@@ -52,9 +52,9 @@ export async function readSubtree(
   onRead: (count: number) => void = () => {},
 ): Promise<ZnodeCopy[]> {
   const all = await listSubtree(client, root, { signal, readsData: true });
-  const paths = root === "/" && client.chroot === "" ? all.filter((path) => !isServersOwn(path)) : all;
+  const paths = root === "/" && client.chroot === "" ? all.filter((path) => !isReservedPath(path)) : all;
   const tellsKinds = await kindOf(client, root) !== null;
-  const batches = batchesFor(client, paths.length);
+  const batches = createReadBatches(client, paths.length);
   const readZnode = async (path: string): Promise<ZnodeCopy | null> => {
     try {
       const read = await batches?.read(path);
@@ -84,11 +84,11 @@ export async function readSubtree(
 }
 
 /** @returns The znodes that are not ephemeral, with the sequence counters that a copy of them needs. */
-export function lastingZnodes(nodes: readonly ZnodeCopy[]): ZnodeCopy[] {
+export function dropEphemerals(nodes: readonly ZnodeCopy[]): ZnodeCopy[] {
   const lasting = nodes.filter(({ stat }) => stat.ephemeralOwner === 0n);
   const children = countChildren(lasting);
   return lasting.map((node) => {
-    const sequence = sequenceOf(node.stat);
+    const sequence = nextSequenceNumber(node.stat);
     return sequence > (children.get(node.relativePath) ?? 0) ? { ...node, sequence } : node;
   });
 }
@@ -119,7 +119,7 @@ export async function moveSubtree(
 ): Promise<void> {
   const { from, to, nodes } = move;
   const deletes = nodes.toReversed().map(({ relativePath, stat }): Change => (
-    { action: "delete", path: placeIn(from, relativePath), old: toTargetZnode(stat) }
+    { action: "delete", path: joinSubtreePath(from, relativePath), old: toTargetZnode(stat) }
   ));
   const whole = await planCreation(client, to, nodes, deletes);
   const isAtomic = whole.batches.length === 1;

@@ -2,11 +2,11 @@
 import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { failure } from "../kit/errors.ts";
 import { zkErrorSentence } from "../kit/error_text.ts";
-import { isServersOwn } from "../kit/explain_refusal.ts";
+import { isReservedPath } from "../kit/explain_refusal.ts";
 import { deleteAtOnce } from "./keeper_server.ts";
 import { forEachPipelined, groupPaths } from "./subtree.ts";
 import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";
-import { grouped } from "../kit/text/quantities.ts";
+import { groupDigits } from "../kit/text/quantities.ts";
 
 /** Maximum number of transactions in flight, as in Apache's shell. */
 const multisMax = 10;
@@ -67,7 +67,7 @@ export async function deleteSubtree(
       // Only the walk fails like this, at its root. In a later round another client has deleted the rest.
       if (error instanceof NoNodeError && round > 1) return deleted;
       if (error instanceof NoNodeError || !isRace(error) || round === roundsMax) {
-        throw failed(root, error, deleted);
+        throw explainDeleteFailure(root, error, deleted);
       }
     }
   }
@@ -135,10 +135,10 @@ function isRace(error: unknown): boolean {
   return cause instanceof NoNodeError || cause instanceof NotEmptyError;
 }
 
-function failed(root: string, error: unknown, deleted: number): unknown {
+function explainDeleteFailure(root: string, error: unknown, deleted: number): unknown {
   if (error instanceof NoAuthError && deleted > 0) {
     const message = `Only ${
-      grouped(deleted)
+      groupDigits(deleted)
     } znodes below ${root} were deleted: ${error.path}: ${error.reason}`;
     return failure(message, {
       code: "NOAUTH",
@@ -149,7 +149,7 @@ function failed(root: string, error: unknown, deleted: number): unknown {
   }
   if (!(error instanceof MultiError)) return error;
   const { path, reason } = error.cause;
-  const why = path !== null && isServersOwn(path) ? "it belongs to the server" : reason;
+  const why = path !== null && isReservedPath(path) ? "it belongs to the server" : reason;
   return failure(`Some znodes below ${root} were not deleted: ${path}: ${why}`, {
     code: "PARTIAL",
     path: root,

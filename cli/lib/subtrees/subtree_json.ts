@@ -129,7 +129,7 @@ export function isJsonFile(path: string): boolean {
  */
 export function subtreeFromJson(text: string): { readonly path: string; readonly znodes: ZnodeContent[] } {
   try {
-    const { path, znode } = checked(fileSchema, parseJson(text), []);
+    const { path, znode } = parseWithSchema(fileSchema, parseJson(text), []);
     return { path, znodes: readZnodes(znode) };
   } catch (error) {
     if (error instanceof LineError) {
@@ -156,7 +156,7 @@ class WrongValue extends Error {
   }
 }
 
-function checked<S extends z.ZodMiniObject>(schema: S, value: unknown, keys: Keys): z.infer<S> {
+function parseWithSchema<S extends z.ZodMiniObject>(schema: S, value: unknown, keys: Keys): z.infer<S> {
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   const [issue] = result.error.issues;
@@ -177,7 +177,7 @@ function readZnodes(root: unknown): ZnodeContent[] {
       nodes.push({ relativePath, data: readData(value, keys), ...defaultAcl, kind: "persistent" });
       continue;
     }
-    const znode = checked(znodeSchema, value, keys);
+    const znode = parseWithSchema(znodeSchema, value, keys);
     nodes.push({
       relativePath,
       data: readData(znode, keys),
@@ -209,10 +209,12 @@ function readSequence({ sequence, children = {} }: JsonZnode): Pick<ZnodeContent
 
 function readData({ data }: JsonZnode, keys: Keys): Uint8Array | null {
   if (data === undefined) return null;
-  if (typeof data !== "string") return fromBase64(data.base64) ?? wrong(keys, "data", "it is not base64");
+  if (typeof data !== "string") {
+    return fromBase64(data.base64) ?? throwWrongValue(keys, "data", "it is not base64");
+  }
   return data.isWellFormed()
     ? encoder.encode(data)
-    : wrong(keys, "data", "it has an unpaired Unicode surrogate");
+    : throwWrongValue(keys, "data", "it has an unpaired Unicode surrogate");
 }
 
 function readAcl({ acl: entries }: JsonZnode, keys: Keys): Pick<ZnodeContent, "acl" | "hasDefaultAcl"> {
@@ -220,14 +222,14 @@ function readAcl({ acl: entries }: JsonZnode, keys: Keys): Pick<ZnodeContent, "a
   if (entries === undefined || entries.length === 0) return defaultAcl;
   const complaints: string[] = [];
   const acl = entries.flatMap((entry) => parseAclEntry(entry, complaints) ?? []);
-  return complaints.length === 0 ? { acl } : wrong(keys, "acl", complaints[0]);
+  return complaints.length === 0 ? { acl } : throwWrongValue(keys, "acl", complaints[0]);
 }
 
 function readKind({ container, ttlMs }: JsonZnode, keys: Keys): ZnodeContent["kind"] {
   if (ttlMs === undefined) return container === true ? "container" : "persistent";
-  return container === true ? wrong(keys, "ttlMs", "a container has no time to live") : { ttlMs };
+  return container === true ? throwWrongValue(keys, "ttlMs", "a container has no time to live") : { ttlMs };
 }
 
-function wrong(keys: Keys, key: string, message: string): never {
+function throwWrongValue(keys: Keys, key: string, message: string): never {
   throw new WrongValue([...keys, key], message);
 }

@@ -10,7 +10,7 @@ import {
   NoNodeError,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { isFateUnknown } from "../kit/error_text.ts";
+import { isOutcomeUnknown } from "../kit/error_text.ts";
 import type { LimitedParents } from "./limited_parents.ts";
 import { type AclChange, type Change, findWrittenAcl } from "./plan.ts";
 import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
@@ -49,12 +49,17 @@ export class TemporaryAcls {
     return this.#forEach(changes, (hasFailed) => hasFailed || signal.aborted, async (change) => {
       const { path, znode, oldAcl, aclVersion, hasNewData } = change;
       // The readers of the old data must not see the new data, nor the other way round.
-      const acl =
-        await (hasNewData ? this.#parents.between(oldAcl, znode.acl) : this.#parents.extend(znode.acl));
-      if (signal.aborted) return;
+      const acl = await (hasNewData
+        ? this.#parents.makeInterimAcl(oldAcl, znode.acl)
+        : this.#parents.extend(znode.acl));
+      if (signal.aborted) {
+        return;
+      }
       this.#interim.set(change, acl);
       await this.#client.setAcl(path, acl, aclVersion).catch((error: unknown) => {
-        if (!isFateUnknown(error)) this.#interim.delete(change);
+        if (!isOutcomeUnknown(error)) {
+          this.#interim.delete(change);
+        }
         throw error;
       });
     });

@@ -1,6 +1,6 @@
 import { structuredPatch } from "diff";
 import { dataExcerpt } from "../kit/text/data_excerpt.ts";
-import { counted, grouped } from "../kit/text/quantities.ts";
+import { formatCount, groupDigits } from "../kit/text/quantities.ts";
 import { showText, utf8Text } from "../kit/text/show.ts";
 
 /** The time for a comparison grows with the square of this number of added and removed lines. */
@@ -23,7 +23,9 @@ export function diffData(before: Uint8Array | null, after: Uint8Array | null): s
   if (old === null || now === null || old === now) {
     const at = before?.length && after?.length ? countCommon(before, after) : 0;
     return [
-      `(${describe(before)} -> ${describe(after)}${at > 0 ? `; the first ${grouped(at)} are the same` : ""})`,
+      `(${describe(before)} -> ${describe(after)}${
+        at > 0 ? `; the first ${groupDigits(at)} are the same` : ""
+      })`,
     ];
   }
   const isOneLine = (text: string) => text !== "" && !text.includes("\n");
@@ -118,5 +120,5 @@ function replaceAll(before: string, after: string) {
 }
 
 function describe(data: Uint8Array | null): string {
-  return data === null ? "no data" : counted(data.length, "byte");
+  return data === null ? "no data" : formatCount(data.length, "byte");
 }

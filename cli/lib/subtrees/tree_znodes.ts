@@ -9,13 +9,13 @@ const ownerRules: OwnerRules = { extendedTypes: true, emulate353Ttl: false };
  * @param path A znode of the tree.
  * @returns It and all below it, parents before their children. Ephemerals are left out.
  */
-export function* znodesOf(tree: DataTree, path: string): Generator<ZnodeContent> {
+export function* listZnodes(tree: DataTree, path: string): Generator<ZnodeContent> {
   const { store } = tree;
   const top = store.findPath(path);
   const waiting = top === noZnode ? [] : [top];
   const prefix = path === "/" ? 0 : path.length;
   for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
-    const znode = znodeOf(tree, ref, ref === top ? "" : store.pathOf(ref).slice(prefix));
+    const znode = readZnodeContent(tree, ref, ref === top ? "" : store.pathOf(ref).slice(prefix));
     let lasting = 0;
     for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
       waiting.push(child);
@@ -26,7 +26,7 @@ export function* znodesOf(tree: DataTree, path: string): Generator<ZnodeContent>
 }
 
 /** @returns Null for an ephemeral. */
-export function znodeOf(
+export function readZnodeContent(
   { store, acls }: DataTree,
   ref: ZnodeRef,
   relativePath: string,

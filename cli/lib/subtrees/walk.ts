@@ -255,7 +255,7 @@ class ReadAhead implements Disposable {
     visit.nextSibling = origin && childVisit(origin.parent, origin.place + 1);
     this.#insert(visit.nextSibling, visit);
     const next = visit.after;
-    if (this.#endsAt(visit)) {
+    if (this.#stopsDescentAt(visit)) {
       this.#onKnown(visit);
       return next;
     }
@@ -269,7 +269,7 @@ class ReadAhead implements Disposable {
    * True if there is no need to list a znode's children. The root is listed to see if it exists, and any
    * znode to set a watch.
    */
-  #endsAt({ origin, stat, depth }: Visit): boolean {
+  #stopsDescentAt({ origin, stat, depth }: Visit): boolean {
     const { watch, depth: depthMax = Infinity } = this.#options;
     if (origin === null) return false;
     return depth >= depthMax ||
@@ -280,7 +280,7 @@ class ReadAhead implements Disposable {
     try {
       const read = visit.stat === null && this.#stats !== null ? await this.#stats.read(visit.path) : null;
       if (read?.op === "getData") visit.stat = read.stat;
-      if (!this.#endsAt(visit)) await this.#list(visit);
+      if (!this.#stopsDescentAt(visit)) await this.#list(visit);
     } catch (error) {
       visit.error = error;
     }

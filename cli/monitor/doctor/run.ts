@@ -3,7 +3,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { askOrExplain } from "../../lib/kit/connect/diagnosis.ts";
 import { askWord } from "../../lib/kit/connect/four_letter_word.ts";
 import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { isScreen, type Paint, paintOf } from "../../lib/kit/text/style.ts";
+import { choosePaint, isScreen, type Paint } from "../../lib/kit/text/style.ts";
 import { checkFiles } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import { checkLog } from "../../lib/checks/log_checks.ts";
@@ -59,7 +59,9 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
     findings.push(...checkServers(evidence), ...ports.flat());
   }
   findings.sort((one, other) => severities.indexOf(one.severity) - severities.indexOf(other.severity));
-  writeOut(json === true ? `${JSON.stringify({ findings })}\n` : findingsText(findings, paintOf(isScreen())));
+  writeOut(
+    json === true ? `${JSON.stringify({ findings })}\n` : findingsText(findings, choosePaint(isScreen())),
+  );
   const worst = findings[0]?.severity ?? "note";
   return { note: 0, warning: 1, error: 2 }[worst];
 }

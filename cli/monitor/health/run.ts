@@ -4,7 +4,7 @@ import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_ad
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
-import { problemOf, sicknessAdvice, stateOf } from "../../lib/servers/server_status.ts";
+import { findServerProblem, sicknessAdvice, stateOf } from "../../lib/servers/server_status.ts";
 import { namedServers } from "../../lib/kit/connect/named_servers.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { reachInstalled, reachNamed } from "../../lib/server_files/installed_server.ts";
@@ -26,7 +26,7 @@ export async function runHealth(
       `the dataDir of ${zooCfg} has no readable myid of one of its servers: name the server with -s`,
     );
   }
-  const status = await readStatus(await addressOf(address), timeoutMs);
+  const status = await readStatus(await resolveAddress(address), timeoutMs);
   const { report, sickness } = status;
   const advice = sickness && showText(sicknessAdvice(sickness));
   if (mustServe && hasFallenBehind(sickness)) {
@@ -38,7 +38,7 @@ export async function runHealth(
     writeOut(`${report?.mode ?? "answers, serves no clients yet"}\n`);
     return ExitCode.done;
   }
-  writeErr(`zoon: ${status.server} ${problemOf(status)}\n`);
+  writeErr(`zoon: ${status.server} ${findServerProblem(status)}\n`);
   return ExitCode.failed;
 }
 
@@ -58,7 +58,7 @@ function isHealthy(state: ReturnType<typeof stateOf>, mustServe: boolean): boole
 }
 
 /** A number alone is a port of this machine, as for the script `zookeeper-ready`. */
-async function addressOf(text: string) {
+async function resolveAddress(text: string) {
   const servers = await lookUpSrv(
     readConnectionString(/^\d+$/.test(text) ? `127.0.0.1:${text}` : text).servers,
   );

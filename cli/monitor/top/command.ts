@@ -1,5 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { durationMs, milliseconds, whole } from "../../lib/kit/flags.ts";
+import { durationMs, milliseconds, wholeNumberParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -25,7 +25,7 @@ export function defineTopCommand() {
         "2s",
       ),
     )
-    .option("-n, --count <n>", "end after this many measurements", whole(1, 1_000_000_000))
+    .option("-n, --count <n>", "end after this many measurements", wholeNumberParser(1, 1_000_000_000))
     .option(
       "--timeout <time>",
       "how long each answer may take: ms, or such as 5s",

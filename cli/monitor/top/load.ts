@@ -1,6 +1,6 @@
 import type { SicknessStatus } from "../../../src/admin/status_view.ts";
-import { type ServerEvidence, waitingIn } from "../../lib/servers/server_evidence.ts";
-import { lagTxnsOf, rate, ratesBetween } from "../../lib/servers/server_rates.ts";
+import { explainWaiting, type ServerEvidence } from "../../lib/servers/server_evidence.ts";
+import { countLagTxns, rate, ratesBetween } from "../../lib/servers/server_rates.ts";
 import { waitingText } from "../../lib/servers/waiting.ts";
 
 /**
@@ -68,8 +68,8 @@ export function loadBetween(earlier: Measurement | undefined, now: Measurement):
   const clients = now.servers.flatMap((server, at) => clientLoads(earlier?.servers[at], server, seconds));
   return {
     writesPerSecond: rate(
-      countOf(newestZxid(earlier?.servers ?? [])),
-      countOf(newestZxid(now.servers)),
+      parseZxidCounter(newestZxid(earlier?.servers ?? [])),
+      parseZxidCounter(newestZxid(now.servers)),
       seconds,
     ),
     requestsPerSecond: rates.length === 0 ? undefined : rates.reduce((sum, each) => sum + each, 0),
@@ -89,11 +89,11 @@ function serverLoad(
 ): ServerLoad {
   const { server, report, problem, sickness, disk } = now;
   const { latencyMs: _, ...rates } = ratesBetween(before, now, seconds);
-  const waiting = waitingIn(now, all);
+  const waiting = explainWaiting(now, all);
   const watches = now.figures?.get("watch_count");
   return {
     server,
-    state: stateOf(now),
+    state: describeServerState(now),
     problem: problem ?? (waiting && waitingText(waiting)),
     sickness,
     ...rates,
@@ -101,12 +101,12 @@ function serverLoad(
     connections: report?.connections,
     watches: watches === undefined ? undefined : Number(watches),
     znodes: report?.znodes,
-    lagTxns: lagTxnsOf(report?.zxid, newestZxid(all)),
+    lagTxns: countLagTxns(report?.zxid, newestZxid(all)),
     diskBytes: disk === undefined ? undefined : disk.snapshots + disk.log,
   };
 }
 
-function stateOf({ report, problem, isServing, figures }: ServerEvidence): string {
+function describeServerState({ report, problem, isServing, figures }: ServerEvidence): string {
   if (problem !== undefined) return "unreachable";
   if (!isServing) return "looking";
   return report?.mode ?? figures?.get("server_state") ?? "unknown";
@@ -122,7 +122,7 @@ function newestZxid(servers: readonly ServerEvidence[]): string | undefined {
 /**
  * @returns The txns of the zxid's epoch. A new epoch begins at 0, so the rate is unknown for one interval.
  */
-function countOf(zxid: string | undefined): number | undefined {
+function parseZxidCounter(zxid: string | undefined): number | undefined {
   return zxid === undefined ? undefined : Number(BigInt(zxid) & 0xffffffffn);
 }
 

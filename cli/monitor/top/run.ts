@@ -5,7 +5,7 @@ import { hostsToAsk } from "../../lib/server_files/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { onStopAsked } from "../../lib/kit/process/stop_signals.ts";
-import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
+import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
 import { type EnsembleLoad, loadBetween, type Measurement } from "./load.ts";
 import { loadLines } from "./load_text.ts";
 
@@ -51,7 +51,7 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
       const load = loadBetween(earlier, now);
       if (isLive) draw(load);
       else if (json === true) writeOut(`${JSON.stringify({ time: new Date().toISOString(), ...load })}\n`);
-      else writeOut(loadLines(load, { width: 80, rows: 24, paint: paintOf(false) }).join("\n") + "\n");
+      else writeOut(loadLines(load, { width: 80, rows: 24, paint: choosePaint(false) }).join("\n") + "\n");
       earlier = now;
     }
     return earlier.servers.some(({ isServing }) => isServing) ? ExitCode.done : ExitCode.failed;
@@ -64,7 +64,7 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
 function draw(load: EnsembleLoad): void {
   const [columns, rows] = [process.stdout.columns || 80, process.stdout.rows || 24];
   // The last column and row stay free: some terminals scroll when they are filled.
-  const lines = loadLines(load, { width: columns - 1, rows: rows - 1, paint: paintOf(true) });
+  const lines = loadLines(load, { width: columns - 1, rows: rows - 1, paint: choosePaint(true) });
   writeOut(`\x1b[H${lines.map((line) => `${line}\x1b[K\r\n`).join("")}\x1b[J`);
 }
 

@@ -50,15 +50,15 @@ const changesFrom310 = [
 const tested = { oldest: 8, newest: 10, text: "3.8, 3.9 and 3.10" };
 
 /** @returns 9 for `3.9.7`; Infinity from 4.0 on; NaN if the text is no version. */
-function minorOf(version = ""): number {
+function parseMinorVersion(version = ""): number {
   const [major, minor] = version.split(".").map((part) => parseInt(part, 10));
   return major > 3 ? Infinity : minor;
 }
 
 /** @param versions The versions of the Apache servers that are replaced. */
 function changesFrom(versions: readonly string[]): string[] {
-  const minors = versions.map(minorOf);
-  const untested = versions.find((version) => minorOf(version) > tested.newest);
+  const minors = versions.map(parseMinorVersion);
+  const untested = versions.find((version) => parseMinorVersion(version) > tested.newest);
   return [
     ...changesFromApache,
     ...minors.some((minor) => minor < 10) ? changesUpTo39 : [],
@@ -82,7 +82,7 @@ export const observerMasterAdvice =
 export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
   const obstacles = checkHealth(servers).filter(({ severity }) => severity === "error");
   for (const { server, report } of servers) {
-    const isOld = minorOf(report?.version) < tested.oldest;
+    const isOld = parseMinorVersion(report?.version) < tested.oldest;
     if (!isOld || report?.mode === "standalone") continue;
     obstacles.push({
       severity: "error",

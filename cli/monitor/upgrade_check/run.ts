@@ -5,11 +5,11 @@ import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 import { isAboutSecurity } from "../../../src/config/keys.ts";
 import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { textOf } from "../../../src/config/shell_script.ts";
+import { resolveText } from "../../../src/config/shell_script.ts";
 import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { misplacedDataOf } from "../../lib/checks/data_checks.ts";
+import { findMisplacedData } from "../../lib/checks/data_checks.ts";
 import { checkConfig } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import { examineServer } from "../../lib/servers/server_evidence.ts";
@@ -55,7 +55,7 @@ function zooCfgIn(directory: string): string {
   const usual = join(directory, "zoo.cfg");
   try {
     const { apache } = readEnvFiles(usual, {}, configSources(usual, logging)).main;
-    const name = textOf(apache.valueOf("ZOOCFG") ?? []) || "zoo.cfg";
+    const name = resolveText(apache.valueOf("ZOOCFG") ?? []) || "zoo.cfg";
     return name.includes("/") ? name : join(directory, name);
   } catch (error) {
     // The check of the configuration reports it.
@@ -98,7 +98,7 @@ function planForFiles(path: string): UpgradePlan {
     };
   }
   const { dataDir, dataLogDir } = config.storage;
-  const misplaced = misplacedDataOf(config);
+  const misplaced = findMisplacedData(config);
   if (misplaced !== undefined) {
     const finding = {
       severity: "error",

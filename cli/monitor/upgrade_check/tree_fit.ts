@@ -4,7 +4,7 @@ import { znodeOverheadBytes } from "../../../src/tree/tree_bytes.ts";
 import { bytesText } from "../../lib/kit/text/quantities.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
-import { treeSizeOf } from "../../lib/servers/server_report.ts";
+import { parseTreeSize } from "../../lib/servers/server_report.ts";
 
 const mebibyte = 2 ** 20;
 const stepMib = 256;
@@ -34,7 +34,7 @@ export function checkTreeFit(where: string, treeBytes: number, memoryBytes: numb
 
 /** Zoon 0.3 does not report its memory, but that follows from its default: 95 % of (memory - 150 MiB). */
 export function checkRunningTreeFit({ server, report, figures }: ServerEvidence): Finding[] {
-  const size = figures && treeSizeOf(figures);
+  const size = figures && parseTreeSize(figures);
   if (size === undefined || size.bytesMax === 0 || !report?.version.includes("-zoon-0.3.")) return [];
   const memoryBytes = Math.min(size.bytesMax / 0.95 + 150 * mebibyte, 4 * size.bytesMax);
   // A configured limit is usually a round number. The default derives from memory, which is in whole KiB.

@@ -4,7 +4,7 @@ import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { selfName } from "../../lib/kit/self.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
+import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
 import { tableLines } from "../../lib/kit/text/table.ts";
 import type { Owner } from "../../lib/server_files/authority.ts";
 import {
@@ -32,7 +32,7 @@ export async function runCertificates(
   { client, days = 365, renew = false, revoke = [] }: CertificateFlags,
 ): Promise<ExitCode> {
   const owners: Owner[] = [
-    ...hosts.map(serverOf),
+    ...hosts.map(parseServerNames),
     ...(client ?? []).map((name) => ({ name: clientName(name) })),
   ];
   checkNames([...owners.map(({ name }) => name), ...revoke]);
@@ -65,7 +65,7 @@ export async function runCertificates(
 }
 
 /** @throws {CliError} If a name is no host name or address. */
-export function serverOf(text: string): Owner {
+export function parseServerNames(text: string): Owner {
   const names = text.toLowerCase().split(",").map((name) => name.trim());
   for (const name of names) {
     if (isIP(name) !== 0 || /^(?:\*\.)?(?!-)[a-z0-9_-]{1,63}(?:\.[a-z0-9_-]{1,63})*$/.test(name)) continue;
@@ -101,7 +101,7 @@ function reportText(
         ? "signing the others"
         : file.owner.hosts?.join(", ") ?? `client CN=${file.owner.name}`,
     ]),
-    { paint: paintOf(isScreen()) },
+    { paint: choosePaint(isScreen()) },
   );
   if (server !== undefined) {
     lines.push(

@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 import { openClient, type ZooKeeper } from "../../../mod.ts";
 import { parseConnectionString } from "../../../src/client/connection_string.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { clientOptions, serversOf } from "../../lib/kit/connect/client_session.ts";
+import { clientOptions, resolveServers } from "../../lib/kit/connect/client_session.ts";
 import { setTlsVariables } from "../../lib/kit/connect/tls_flags.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { within } from "../../lib/kit/within.ts";
@@ -43,7 +43,7 @@ async function connectBriefly(flags: GivenFlags): Promise<ZooKeeper | null> {
     Object.entries(flags).map(([name, values]) => [name, expand(values!.at(-1)!)]),
   );
   setTlsVariables({ ...given, tls: "tls" in given });
-  const servers = await serversOf(given);
+  const servers = await resolveServers(given);
   let untried = parseConnectionString(servers).servers.length;
   const allFailed = Promise.withResolvers<null>();
   const zk = openClient(servers, {

@@ -35,7 +35,7 @@ export function continueAs(user: SystemUser, plan: Plan, command: readonly strin
   const confDir = plan.isSupplied ? undefined : dirname(plan.zooCfg);
   for (const directory of [plan.dataDir, plan.dataLogDir, process.env.ZOO_LOG_DIR, confDir]) {
     if (directory === undefined || directory === "") continue;
-    asFarAsAllowed(() => mkdirSync(directory, { recursive: true }));
+    runIfPermitted(() => mkdirSync(directory, { recursive: true }));
     giveTo(directory, user);
   }
   try {
@@ -56,14 +56,14 @@ export function continueAs(user: SystemUser, plan: Plan, command: readonly strin
 export function giveTo(path: string, user: SystemUser): void {
   const stat = lstatSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isSymbolicLink()) return;
-  asFarAsAllowed(() => {
+  runIfPermitted(() => {
     if (stat.uid !== user.uid) chownSync(path, user.uid, user.gid);
     if (stat.isDirectory()) { for (const name of readdirSync(path)) giveTo(join(path, name), user); }
   });
 }
 
 /** Ignores a read-only file system and missing permissions: the server names the files that it cannot use. */
-function asFarAsAllowed(change: () => void): void {
+function runIfPermitted(change: () => void): void {
   try {
     change();
   } catch (error) {

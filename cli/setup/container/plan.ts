@@ -5,7 +5,7 @@ import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { systemFile } from "../../../src/io/process/system_file.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
-import { dataDirOf, envFileVariable, valuesOf } from "../../lib/server_files/installation.ts";
+import { dataDirOf, envFileVariable, readZooCfgValues } from "../../lib/server_files/installation.ts";
 import { chooseConfig, chooseData, type DataDirs, findVolume, type Mounts } from "./layout.ts";
 import { VariableError, Variables } from "./variable_reader.ts";
 import { type ContainerFiles, containerFiles } from "./variables.ts";
@@ -27,7 +27,9 @@ export interface Plan extends DataDirs {
  */
 export function makePlan(namedFile: string | undefined): Plan {
   const { config: { zooCfg, isSupplied, ignored }, file, data, volume, files } = readVariables(namedFile);
-  const { dataDir, dataLogDir } = isSupplied ? { ...valuesOf(zooCfg), dataDir: dataDirOf(zooCfg) } : data;
+  const { dataDir, dataLogDir } = isSupplied
+    ? { ...readZooCfgValues(zooCfg), dataDir: dataDirOf(zooCfg) }
+    : data;
   const warnings = isSupplied
     ? ignored.map((path) => `${path} is ignored, since ${zooCfg} exists`)
     : [...files.warnings];

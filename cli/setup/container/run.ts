@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { basename, join } from "node:path";
 import { CliError, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { configOf } from "../../lib/server_files/installation.ts";
+import { loadZooCfg } from "../../lib/server_files/installation.ts";
 import { runServer } from "../../lib/servers/run_server.ts";
 import { readContainerCommand } from "./container_command.ts";
 import { noteDrafts, removeDrafts } from "./drafts.ts";
@@ -65,7 +65,7 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
  * @throws {CliError} If they differ in an ensemble, or the configuration is invalid.
  */
 function checkId({ zooCfg, dataDir, files: { myId, idVariable } }: Plan): void {
-  const { ensemble, serverId } = configOf(zooCfg);
+  const { ensemble, serverId } = loadZooCfg(zooCfg);
   if (ensemble === undefined || idVariable === undefined || serverId === Number(myId)) return;
   throw wrongUsage(
     `${idVariable}=${myId}, but ${join(dataDir, "myid")} says ${serverId}. ` +

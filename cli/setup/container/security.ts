@@ -19,11 +19,11 @@ type Section = readonly [name: string, options: readonly (readonly [name: string
  * @param loginFile Where the JAAS file will be.
  * @throws {VariableError} If protection is wanted and a part of it is missing.
  */
-export function protectionOf(variables: Variables, loginFile: string): Protection {
+export function readProtection(variables: Variables, loginFile: string): Protection {
   const sections: Section[] = [];
   const lines: string[] = [];
   if (variables.isYes("ZOO_ENABLE_AUTH")) {
-    sections.push(["Server", usersOf(variables, "ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS")]);
+    sections.push(["Server", readUsers(variables, "ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS")]);
     lines.push("sessionRequireClientSASLAuth=true");
   }
   for (const name of ["ALLOW_ANONYMOUS_LOGIN", "ALLOW_EMPTY_PASSWORD"]) {
@@ -32,14 +32,14 @@ export function protectionOf(variables: Variables, loginFile: string): Protectio
     }
   }
   if (variables.isYes("ZOO_ENABLE_QUORUM_AUTH")) {
-    const learner = [["username", required(variables, "ZOO_QUORUM_LEARNER_USER")], [
+    const learner = [["username", requireVariable(variables, "ZOO_QUORUM_LEARNER_USER")], [
       "password",
-      required(variables, "ZOO_QUORUM_LEARNER_PASSWORD"),
+      requireVariable(variables, "ZOO_QUORUM_LEARNER_PASSWORD"),
     ]] as const;
     sections.push(["QuorumLearner", learner]);
     sections.push([
       "QuorumServer",
-      usersOf(variables, "ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS"),
+      readUsers(variables, "ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS"),
     ]);
     lines.push(
       "quorum.auth.enableSasl=true",
@@ -65,7 +65,7 @@ function tlsLines(variables: Variables): string[] {
     else lines.push("sslQuorum=true");
     add(`${prefix}clientAuth`, kind === "CLIENT" ? "ZOO_TLS_CLIENT_AUTH" : "ZOO_TLS_QUORUM_CLIENT_AUTH");
     for (const [store, key] of [["KEYSTORE", "keyStore"], ["TRUSTSTORE", "trustStore"]] as const) {
-      lines.push(`${prefix}${key}.location=${required(variables, `ZOO_TLS_${kind}_${store}_FILE`)}`);
+      lines.push(`${prefix}${key}.location=${requireVariable(variables, `ZOO_TLS_${kind}_${store}_FILE`)}`);
       add(`${prefix}${key}.password`, `ZOO_TLS_${kind}_${store}_PASSWORD`);
       add(`${prefix}${key}.type`, `ZOO_TLS_${kind}_${store}_TYPE`);
     }
@@ -73,8 +73,9 @@ function tlsLines(variables: Variables): string[] {
   return lines;
 }
 
-function usersOf(variables: Variables, users: string, passwords: string): (readonly [string, string])[] {
-  const names = listOf(required(variables, users)), secrets = listOf(required(variables, passwords));
+function readUsers(variables: Variables, users: string, passwords: string): (readonly [string, string])[] {
+  const names = splitList(requireVariable(variables, users)),
+    secrets = splitList(requireVariable(variables, passwords));
   if (names.length !== secrets.length) {
     throw new VariableError(
       users,
@@ -84,11 +85,11 @@ function usersOf(variables: Variables, users: string, passwords: string): (reado
   return names.map((name, index) => [`user_${name}`, secrets[index]]);
 }
 
-function listOf(text: string): string[] {
+function splitList(text: string): string[] {
   return text.split(/[;,\s]+/).filter((word) => word !== "");
 }
 
-function required(variables: Variables, name: string): string {
+function requireVariable(variables: Variables, name: string): string {
   const value = variables.get(name);
   if (value === undefined) {
     throw new VariableError(name, "it is needed, since other variables turn on logins or TLS");

@@ -4,10 +4,10 @@
  * `ZOO_SERVERS` has two forms, told apart by `server.N=`.
  */
 import { prometheusProvider } from "../../../src/config/key_rows/monitoring.ts";
-import { knownKeyOf } from "../../../src/config/keys.ts";
+import { findKnownKey } from "../../../src/config/keys.ts";
 import { confluentLines } from "./confluent.ts";
 import type { DataDirs } from "./layout.ts";
-import { protectionOf } from "./security.ts";
+import { readProtection } from "./security.ts";
 import { VariableError, type Variables } from "./variable_reader.ts";
 
 /** Files that a container's server starts from. */
@@ -89,7 +89,7 @@ export function containerFiles(
 ): ContainerFiles {
   const { confDir, dataDir, dataLogDir } = paths;
   const id = readId(variables);
-  const protection = protectionOf(variables, `${confDir}/zoo_jaas.conf`);
+  const protection = readProtection(variables, `${confDir}/zoo_jaas.conf`);
   const given = [...confluentLines(variables), ...settingLines(variables), ...protection.lines];
   const extra = extraLines(variables);
   const port = variables.first("ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT");
@@ -110,7 +110,7 @@ export function containerFiles(
   const hasPort = [...servers, ...extra].some((line) => /^server\.\d.*;/.test(line)) ||
     (port === undefined && variables.get("ZOOKEEPER_SECURE_CLIENT_PORT") !== undefined);
   const userKeys = new Set(
-    [...flagKeys, ...[...given, ...extra].map(keyOf)].map((key) => knownKeyOf(key) ?? key),
+    [...flagKeys, ...[...given, ...extra].map(keyOf)].map((key) => findKnownKey(key) ?? key),
   );
   const lines = [
     `dataDir=${dataDir}`,

@@ -1,7 +1,7 @@
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { isScreen, type Paint, paintOf } from "../../lib/kit/text/style.ts";
+import { choosePaint, isScreen, type Paint } from "../../lib/kit/text/style.ts";
 import { fitText, helpWidth, wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { extractText, listElements, listRows, parsePage, selectBlocks } from "./markdown.ts";
 import { guideCommand, PageRenderer } from "./page_renderer.ts";
@@ -17,7 +17,7 @@ const widthMax = 110;
 /** Prints a page of the manual, or without a name the list of pages. */
 export async function runGuide(name: string | undefined, terms: readonly string[]): Promise<void> {
   const width = Math.min(helpWidth(), widthMax);
-  const paint = paintOf(isScreen());
+  const paint = choosePaint(isScreen());
   const text = name === undefined ? renderContents(width, paint) : renderPage(name, terms, width, paint);
   const isLong = isScreen() && text.split("\n").length > process.stdout.rows;
   if (!isLong || !await showInPager(text)) writeOut(text);

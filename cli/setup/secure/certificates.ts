@@ -46,7 +46,7 @@ export async function prepareCertificates(
       ? `"zoon certificates ${directory} ${name} --renew" replaces it`
       : "get another one from your authority";
 
-  const trusted = !existsSync(ca) ? [] : certificatesIn(
+  const trusted = !existsSync(ca) ? [] : parseCertificates(
     tlsOptions({ [passwordVariable]: process.env[passwordVariable], [tlsVariables.ca]: ca })!.ca,
   );
   if (trusted.length > 0 && !trusted.some(isValid)) throw failure(`${ca} has expired: ${remedy(hosts[0])}`);
@@ -64,7 +64,7 @@ export async function prepareCertificates(
   }
 
   const tls = tlsOptions({ ...process.env, [tlsVariables.ca]: ca, [tlsVariables.cert]: client })!;
-  const authorities = certificatesIn(tls.ca);
+  const authorities = parseCertificates(tls.ca);
   const ofHosts = new Map(
     hosts.map((host) => [host, pathOf(host)] as const).filter(([, path]) => existsSync(path)),
   );
@@ -81,7 +81,7 @@ export async function prepareCertificates(
   return { ca, client, tls, ofHosts };
 }
 
-function certificatesIn(pem: TlsOptions["ca"]): X509Certificate[] {
+function parseCertificates(pem: TlsOptions["ca"]): X509Certificate[] {
   return [pem ?? []].flat().flatMap(pemBlocks).map(({ text }) => new X509Certificate(text));
 }
 
@@ -98,7 +98,7 @@ function chainProblem(
   authorities: readonly X509Certificate[],
   ca: string,
 ): string | undefined {
-  const [own, ...others] = certificatesIn(chain);
+  const [own, ...others] = parseCertificates(chain);
   if (!isValid(own)) return `it is valid from ${own.validFrom} to ${own.validTo}`;
   const isTrusted = (certificate: X509Certificate, left: readonly X509Certificate[]): boolean =>
     authorities.some((each) => each.raw.equals(certificate.raw) || certificate.verify(each.publicKey)) ||

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { whole } from "../../lib/kit/flags.ts";
+import { wholeNumberParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -31,9 +31,9 @@ export function defineSecureCommand() {
     .description("Switch a running ensemble to TLS without downtime.")
     .argument("<dir>", "directory of the certificates")
     .option("-s, --server <hosts>", "all servers: host:port,host:port…")
-    .option("--secure-port <port>", "port for clients with TLS", whole(1, 65_535), 2281)
+    .option("--secure-port <port>", "port for clients with TLS", wholeNumberParser(1, 65_535), 2281)
     .option("--path <dir>", "where the servers will have their certificates", "/etc/zookeeper")
-    .option("--step <n>", "begin with this step", whole(1, 3))
+    .option("--step <n>", "begin with this step", wholeNumberParser(1, 3))
     .addHelpText("after", more)
     .action(async (directory, flags) => {
       const { runSecure } = await import("./run.ts");

@@ -3,8 +3,8 @@ import { formatServer, type ServerAddress } from "../../../src/client/connection
 import { failure } from "../../lib/kit/errors.ts";
 import { askWord, type WordAnswer } from "../../lib/kit/connect/four_letter_word.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { distinct, type EnsemblePorts, findPorts } from "../../lib/servers/ensemble_ports.ts";
-import { findingOf } from "../../lib/servers/server_report.ts";
+import { distinctPorts, type EnsemblePorts, findPorts } from "../../lib/servers/ensemble_ports.ts";
+import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 
 /** One change of all servers. */
 export interface Step {
@@ -36,28 +36,28 @@ export class RestartedServers {
   }
 
   /** @returns The server's port for clients with TLS. */
-  secured({ host }: ServerAddress): ServerAddress {
+  toSecureAddress({ host }: ServerAddress): ServerAddress {
     return { host, port: this.#securePort };
   }
 
   /** @returns The reply to `srvr` at that port. */
   askSecurely(server: ServerAddress): Promise<WordAnswer> {
-    return askWord(this.secured(server), "srvr", answerMs, this.#tls);
+    return askWord(this.toSecureAddress(server), "srvr", answerMs, this.#tls);
   }
 
   /** Finds all ports of all members, by TLS as soon as all servers speak it. */
   async findPorts(): Promise<EnsemblePorts> {
-    const modes = await Promise.all(this.#servers.map((server) => this.#modeOf(server, true)));
+    const modes = await Promise.all(this.#servers.map((server) => this.#askMode(server, true)));
     const found = modes.includes(null)
       ? await findPorts(this.#servers, null, answerMs)
-      : await findPorts(this.#servers.map((server) => this.secured(server)), this.#tls, answerMs);
+      : await findPorts(this.#servers.map((server) => this.toSecureAddress(server)), this.#tls, answerMs);
     const named = this.#servers.map((server) => ({ ...server, kind: "client" as const }));
-    return { ...found, ports: distinct([...named, ...found.ports]) };
+    return { ...found, ports: distinctPorts([...named, ...found.ports]) };
   }
 
   /** @throws {CliError} A server does not serve: restarting another one could end the quorum. */
   async requireAll(): Promise<void> {
-    const down = await this.#down();
+    const down = await this.#listDownServers();
     if (down.length === 0) return;
     throw failure(
       `${down.join(", ")} ${
@@ -71,7 +71,7 @@ export class RestartedServers {
    * Names one server after another, the leader last, and waits until each has restarted and all serve again.
    */
   async restartEach(step: Step): Promise<void> {
-    const modes = await Promise.all(this.#servers.map((server) => this.#anyModeOf(server)));
+    const modes = await Promise.all(this.#servers.map((server) => this.#askModeOnEitherPort(server)));
     const leaderLast = this.#servers
       .map((server, at) => ({ server, mode: modes[at] }))
       .sort((one, other) => Number(one.mode === "leader") - Number(other.mode === "leader"));
@@ -91,18 +91,18 @@ export class RestartedServers {
         if (typeof lack !== "string") break;
         request = `${name} is back, but ${lack}. Correct its zoo.cfg, and restart it again …`;
       }
-      writeOut(`  ${name} is back, as ${await this.#anyModeOf(server)}\n`);
+      writeOut(`  ${name} is back, as ${await this.#askModeOnEitherPort(server)}\n`);
     }
   }
 
-  async #down(): Promise<string[]> {
-    const modes = await Promise.all(this.#servers.map((server) => this.#anyModeOf(server)));
+  async #listDownServers(): Promise<string[]> {
+    const modes = await Promise.all(this.#servers.map((server) => this.#askModeOnEitherPort(server)));
     return this.#servers.filter((_, at) => modes[at] === null).map(formatServer);
   }
 
   async #untilAllServe(): Promise<void> {
     let tellAtMs = performance.now() + slowMs;
-    for (let down; (down = await this.#down()).length > 0; await Bun.sleep(pollMs)) {
+    for (let down; (down = await this.#listDownServers()).length > 0; await Bun.sleep(pollMs)) {
       if (performance.now() < tellAtMs) continue;
       writeOut(
         `  Still waiting for ${
@@ -115,8 +115,8 @@ export class RestartedServers {
 
   /** Connects to a server. @returns `done` resolves when the server ends that connection. */
   async #watchFor(server: ServerAddress): Promise<{ readonly done: Promise<void> }> {
-    const isOpen = await this.#modeOf(server, false) !== null;
-    const address = formatServer(isOpen ? server : this.secured(server));
+    const isOpen = await this.#askMode(server, false) !== null;
+    const address = formatServer(isOpen ? server : this.toSecureAddress(server));
     const client = openClient(address, isOpen ? {} : { tls: this.#tls });
     await client.connected();
     return {
@@ -129,13 +129,13 @@ export class RestartedServers {
     };
   }
 
-  async #anyModeOf(server: ServerAddress): Promise<string | null> {
-    return await this.#modeOf(server, false) ?? await this.#modeOf(server, true);
+  async #askModeOnEitherPort(server: ServerAddress): Promise<string | null> {
+    return await this.#askMode(server, false) ?? await this.#askMode(server, true);
   }
 
   /** @returns What the server does for clients; null if it does not serve them there. */
-  async #modeOf(server: ServerAddress, securely: boolean): Promise<string | null> {
-    const finding = findingOf(
+  async #askMode(server: ServerAddress, securely: boolean): Promise<string | null> {
+    const finding = parseSrvrAnswer(
       await (securely ? this.askSecurely(server) : askWord(server, "srvr", answerMs, null)),
     );
     return finding.kind === "serving" ? finding.report.mode : null;

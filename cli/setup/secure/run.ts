@@ -9,7 +9,7 @@ import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { openPortAdvice, openPortText, portName, tryPorts } from "../../lib/servers/port_probes.ts";
 import { type Certificates, prepareCertificates } from "./certificates.ts";
 import { answerMs, RestartedServers, type Step } from "./restarted_servers.ts";
-import { stepsOf } from "./steps.ts";
+import { buildSteps } from "./steps.ts";
 
 export interface SecureFlags {
   readonly server?: string;
@@ -38,7 +38,7 @@ export async function runSecure(directory: string, flags: SecureFlags): Promise<
     );
   }
 
-  const steps = stepsOf(ensemble, flags.securePort, flags.path);
+  const steps = buildSteps(ensemble, flags.securePort, flags.path);
   const first = await firstStep(steps, servers, flags.step ?? 1);
   if (first === 1) writeOut(copiesText(certificates, names, flags.path));
   for (const [at, step] of steps.entries()) {
@@ -57,7 +57,7 @@ export async function runSecure(directory: string, flags: SecureFlags): Promise<
   writeOut(`
 All servers use TLS. ${tried} ports were tried, and none answers without a certificate. Clients connect with one:
 
-  ${selfName()} shell ${identity} -s ${formatServer(ensemble.secured(servers[0]))} ls /
+  ${selfName()} shell ${identity} -s ${formatServer(ensemble.toSecureAddress(servers[0]))} ls /
 `);
   return ExitCode.done;
 }

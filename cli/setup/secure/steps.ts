@@ -2,14 +2,14 @@ import { join } from "node:path";
 import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { openPortAdvice, openPortText, portName, tryPorts } from "../../lib/servers/port_probes.ts";
-import { findingOf, pairsOf } from "../../lib/servers/server_report.ts";
+import { parsePairs, parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 import { answerMs, type RestartedServers, type Step } from "./restarted_servers.ts";
 
 /**
  * @param path Where the servers have their certificates.
  * @returns The three steps, each with the measurement that shows it done.
  */
-export function stepsOf(ensemble: RestartedServers, securePort: number, path: string): readonly Step[] {
+export function buildSteps(ensemble: RestartedServers, securePort: number, path: string): readonly Step[] {
   const ca = join(path, "ca.pem");
   const tryPortsOf = async ({ host }: ServerAddress) => {
     const { ports } = await ensemble.findPorts();
@@ -27,7 +27,7 @@ export function stepsOf(ensemble: RestartedServers, securePort: number, path: st
         `ssl.quorum.trustStore.location=${ca}`,
       ],
       async lacks(server) {
-        const finding = findingOf(await ensemble.askSecurely(server));
+        const finding = parseSrvrAnswer(await ensemble.askSecurely(server));
         if (finding.kind === "unreachable") return `its port ${securePort}: ${finding.problem}`;
         const plain = (await tryPortsOf(server))
           .find(({ kind, speaksTls, problem }) => kind === "election" && !speaksTls && problem === undefined);
@@ -41,7 +41,7 @@ export function stepsOf(ensemble: RestartedServers, securePort: number, path: st
       advice: () => ["sslQuorum=true"],
       async lacks(server) {
         const answer = await ensemble.askSecurely(server);
-        const srvr = pairsOf(answer.kind === "text" ? answer.text : "", ": ");
+        const srvr = parsePairs(answer.kind === "text" ? answer.text : "", ": ");
         const dials = srvr.get(tlsLineNames.dialsByTls);
         if (dials === "false") return "it connects to other servers without TLS: it needs sslQuorum=true";
         if (dials === "true" || srvr.get("Mode") === "standalone") return null;

@@ -4,12 +4,12 @@ import { failure } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { refuseUsed } from "../../lib/server_files/data_user.ts";
-import { storageOf } from "../../lib/server_files/server_storage.ts";
+import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 import { lockDataDirs } from "../../../src/storage/data_lock.ts";
 import { storageFailure } from "../../lib/server_files/storage_failure.ts";
-import { configPath, dataDirOf, valuesOf } from "../../lib/server_files/installation.ts";
+import { configPath, dataDirOf, readZooCfgValues } from "../../lib/server_files/installation.ts";
 
 interface InitializeFlags {
   readonly configfile?: string;
@@ -26,12 +26,12 @@ interface InitializeFlags {
 export function initialize({ configfile: zooCfg = configPath(), myid, force }: InitializeFlags): void {
   if (!existsSync(zooCfg)) throw failure(`${zooCfg} does not exist: name the zoo.cfg with --configfile`);
   const dataDir = dataDirOf(zooCfg);
-  const directories = [...new Set([dataDir, valuesOf(zooCfg).dataLogDir ?? dataDir])];
+  const directories = [...new Set([dataDir, readZooCfgValues(zooCfg).dataLogDir ?? dataDir])];
   const used = directories.filter((each) => existsSync(join(each, "version-2")));
   if (used.length > 0 && !force) {
     throw failure(`ZooKeeper data directory already exists at ${used[0]}. With --force its data is deleted`);
   }
-  refuseUsed(used.map((each) => storageOf(each)));
+  refuseUsed(used.map((each) => findStorage(each)));
   try {
     lockDataDirs(nodeDisk, used, processIdentity).release();
   } catch (error) {

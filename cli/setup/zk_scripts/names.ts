@@ -40,7 +40,7 @@ export function sourcesEnvFiles(calledAs: string): boolean {
  * @param calledAs How the program was called, such as `/usr/bin/zkCli.sh`.
  * @returns The arguments for `zoon`: those that the script's name stands for, then the caller's.
  */
-export function wordsOfScript(calledAs: string, words: readonly string[]): string[] {
+export function translateScriptCall(calledAs: string, words: readonly string[]): string[] {
   const name = basename(calledAs);
   const ownWords = scripts[name] ?? imageScripts[name];
   if (ownWords === undefined) return [...words];

@@ -19,17 +19,17 @@ import { selfCommand } from "../../lib/kit/self.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { findingOf } from "../../lib/servers/server_report.ts";
+import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 import { runningServer } from "../../lib/server_files/data_user.ts";
 import {
   absolute,
-  configOf,
   configPath,
   dataDirOf,
   envFileVariable,
   hasOwnConf,
   installation,
-  valuesOf,
+  loadZooCfg,
+  readZooCfgValues,
 } from "../../lib/server_files/installation.ts";
 
 const usage =
@@ -63,7 +63,7 @@ export async function runZkServer(
       return await stop(zooCfg);
     case "restart":
       // A server that could not start again keeps running.
-      configOf(zooCfg);
+      loadZooCfg(zooCfg);
       await stop(zooCfg);
       return await start(zooCfg);
     case "status":
@@ -117,7 +117,7 @@ function isRunning(pid: number): boolean {
 }
 
 async function start(zooCfg: string): Promise<ExitCode> {
-  const config = configOf(zooCfg);
+  const config = loadZooCfg(zooCfg);
   const { dataDir, dataLogDir, createDirectories } = config.storage;
   // The server checks this too, but by then the pid file would have created the directory.
   const missing = [dataDir, dataLogDir].find((each) =>
@@ -208,16 +208,17 @@ async function stop(zooCfg: string): Promise<ExitCode> {
 }
 
 async function status(zooCfg: string): Promise<ExitCode> {
-  const values = valuesOf(zooCfg);
-  const { listening: address, isSecure } = installedAddresses(zooCfg, false) ?? portOf(configOf(zooCfg));
+  const values = readZooCfgValues(zooCfg);
+  const { listening: address, isSecure } = installedAddresses(zooCfg, false) ??
+    chooseClientPort(loadZooCfg(zooCfg));
   if (address === undefined) {
     writeOut("Unable to find either secure or unsecure client port in any configs. Terminating.\n");
     return ExitCode.failed;
   }
   const host = address.host === "" || address.host === "0.0.0.0" ? "localhost" : address.host;
   writeOut(`Client port found: ${address.port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
-  const identity = isSecure ? clientTls() ?? identityOf(values) : null;
-  const finding = findingOf(await askWord({ host, port: address.port }, "srvr", statusMs, identity));
+  const identity = isSecure ? clientTls() ?? loadTlsIdentity(values) : null;
+  const finding = parseSrvrAnswer(await askWord({ host, port: address.port }, "srvr", statusMs, identity));
   if (finding.kind === "serving") return say(`Mode: ${finding.report.mode}\n`);
   // Scripts search the output for "Mode", "leader" and "follower". So the server's own reason is left out.
   const pid = values.dataDir === undefined ? undefined : runningServer(values.dataDir);
@@ -231,7 +232,7 @@ async function status(zooCfg: string): Promise<ExitCode> {
 }
 
 /** Fallback for a zoo.cfg without a client port: a JVM flag may set one. */
-function portOf({ client, tls }: ServerConfig) {
+function chooseClientPort({ client, tls }: ServerConfig) {
   return { listening: client ?? tls?.port, isSecure: client === undefined };
 }
 
@@ -239,7 +240,7 @@ function portOf({ client, tls }: ServerConfig) {
  * The server's own certificate, by which this command can ask it. The server's name is not checked: nothing
  * but its role is read.
  */
-function identityOf(values: KnownValues): TlsOptions & { readonly rejectUnauthorized: boolean } {
+function loadTlsIdentity(values: KnownValues): TlsOptions & { readonly rejectUnauthorized: boolean } {
   const store = storeFile(values, "ssl.client.keyStore") ?? storeFile(values, "ssl.keyStore");
   return { ...store && clientKeyIn(store), rejectUnauthorized: false };
 }

@@ -7,7 +7,7 @@ import { statJson, statText } from "../stat_text.ts";
 import { keeperSentence } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
 import { aclOperand, describeAclFaults } from "./acl_operand.ts";
-import { grouped } from "../../lib/kit/text/quantities.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */
 export const getAclCommand = defineCommand({
@@ -84,10 +84,10 @@ export const setAclCommand = defineCommand({
         refused++;
         shell.warn(keeperSentence(error));
       }
-      progress.update(() => `${grouped(changed + refused)} of ${grouped(paths.length)} ACLs set`);
+      progress.update(() => `${groupDigits(changed + refused)} of ${groupDigits(paths.length)} ACLs set`);
     });
     if (refused > 0) {
-      throw failure(`${grouped(refused)} of ${grouped(changed + refused)} ACLs were not set`, {
+      throw failure(`${groupDigits(refused)} of ${groupDigits(changed + refused)} ACLs were not set`, {
         code: "PARTIAL",
         path,
       });

@@ -1,4 +1,4 @@
-import { impossibleId } from "../../../src/protocol/acl.ts";
+import { findIdProblem } from "../../../src/protocol/acl.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
@@ -25,7 +25,7 @@ export const aclOperand: OperandSpec = {
     );
   },
   warning({ text }) {
-    const problem = parseAcl(text).acl.map(impossibleId).find((each) => each !== undefined);
+    const problem = parseAcl(text).acl.map(findIdProblem).find((each) => each !== undefined);
     return problem && `An ACL entry lets nobody in: ${problem}`;
   },
 };

@@ -5,17 +5,17 @@ import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
 import { hasHiddenHash } from "../../lib/kit/text/acl_text.ts";
 import { stepsToJson } from "../../lib/subtrees/plan_text.ts";
-import { placeIn, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
+import { joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import {
   copySubtree,
-  lastingZnodes,
+  dropEphemerals,
   moveSubtree,
   readSubtree,
   type ZnodeCopy,
 } from "../../lib/subtrees/subtree_copy.ts";
 import { reportChanges, reportTo } from "./plan_report.ts";
 import { moveQuota } from "./quota.ts";
-import { grouped } from "../../lib/kit/text/quantities.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
 export const copyCommand = defineCommand({
@@ -38,7 +38,7 @@ export const copyCommand = defineCommand({
     const [from, to] = [call.text(0), call.text(1)];
     const { client, interruption } = shell;
     const all = await readWithProgress(client, from, shell);
-    const lasting = lastingZnodes(all);
+    const lasting = dropEphemerals(all);
     if (lasting.length === 0) {
       throw failure(`${from} is ephemeral and cannot be copied`, { path: from });
     }
@@ -97,11 +97,11 @@ export const moveCommand = defineCommand({
       (report) =>
         moveSubtree(
           client,
-          { from, to, nodes: lastingZnodes(nodes) },
+          { from, to, nodes: dropEphemerals(nodes) },
           reportTo(report, 2 * nodes.length, shell, interruption),
         ),
     );
-    for (const path of quotas) await takeQuota(placeIn(from, path), placeIn(to, path), shell);
+    for (const path of quotas) await takeQuota(joinSubtreePath(from, path), joinSubtreePath(to, path), shell);
     noteUnknownKinds(nodes, shell);
     return { text: null, json: () => ({ from, to, moved: nodes.length, ...stepsToJson(steps) }) };
   },
@@ -130,7 +130,7 @@ async function takeQuota(from: string, to: string, shell: Shell): Promise<void> 
 /** @param quotas Paths relative to `root`. */
 export function noteQuotas(root: string, quotas: readonly string[], shell: Shell): void {
   if (quotas.length === 0) return;
-  const paths = quotas.map((path) => placeIn(root, path)).join(", ");
+  const paths = quotas.map((path) => joinSubtreePath(root, path)).join(", ");
   shell.warn(`The quota of ${paths} was left out; listquota prints it, and setquota sets it`);
 }
 
@@ -140,12 +140,12 @@ export function readWithProgress(client: ZooKeeper, path: string, shell: Shell):
     client,
     path,
     shell.signal,
-    (count) => progress.update(() => `${grouped(count)} znodes read`),
+    (count) => progress.update(() => `${groupDigits(count)} znodes read`),
   );
 }
 
 export function noteEphemerals(skipped: number, shell: Shell): void {
-  if (skipped > 0) shell.warn(`${grouped(skipped)} ephemeral znodes were left out`);
+  if (skipped > 0) shell.warn(`${groupDigits(skipped)} ephemeral znodes were left out`);
 }
 
 function noteUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void {
@@ -163,7 +163,9 @@ function noteUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void {
 export function hiddenAclText(root: string, nodes: readonly ZnodeContent[]): string | null {
   const hidden = nodes.find(({ acl }) => hasHiddenHash(acl));
   if (hidden === undefined) return null;
-  return `The server hides the password hashes in the ACL of ${placeIn(root, hidden.relativePath)}; ` +
+  return `The server hides the password hashes in the ACL of ${
+    joinSubtreePath(root, hidden.relativePath)
+  }; ` +
     "they are shown only with the permission a";
 }
 

@@ -72,13 +72,13 @@ export const createCommand = defineCommand({
     if (sequential && call.flags["if-missing"]) {
       throw wrongUsage("--if-missing cannot be combined with -s, which always makes a new name");
     }
-    if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw noAcl(call);
+    if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw invalidAclError(call);
   },
   sendsAtOnce: ({ flags }, isPipeline) => isPipeline || !flags.parents,
   writes: true,
   async run(call, shell) {
     const path = call.text(0);
-    const options = optionsOf(call);
+    const options = readCreateOptions(call);
     const { parents } = call.flags;
     const creating = parents && shell.parentsAhead !== null
       ? shell.parentsAhead.create(shell.client, path, call.data, options)
@@ -88,7 +88,9 @@ export const createCommand = defineCommand({
       const created = await creating;
       return answer(call, created.path, created.stat, shell);
     } catch (error) {
-      if (error instanceof UnimplementedError && options.ttlMs !== undefined) throw ttlIsOff(error, path);
+      if (error instanceof UnimplementedError && options.ttlMs !== undefined) {
+        throw ttlDisabledError(error, path);
+      }
       if (!(error instanceof NodeExistsError || error instanceof NoAuthError)) throw error;
       const stat = await present;
       // The server checks the permission before it looks for the znode.
@@ -102,7 +104,7 @@ export const createCommand = defineCommand({
   },
   inTransaction: {
     without: ["parents", "if-missing"],
-    add: (call, multi) => multi.create(call.text(0), call.data, optionsOf(call)),
+    add: (call, multi) => multi.create(call.text(0), call.data, readCreateOptions(call)),
     answer: (call, result, shell) => answer(call, result.path, "stat" in result ? result.stat : null, shell),
   },
 });
@@ -116,7 +118,7 @@ function answer({ flags }: CreateCall, path: string, stat: Stat | null, shell: S
   };
 }
 
-function optionsOf(call: CreateCall): CreateOptions {
+function readCreateOptions(call: CreateCall): CreateOptions {
   const { sequential, ephemeral, container, ttl } = call.flags;
   const mode = ephemeral ? "ephemeral" : container ? "container" : "persistent";
   return {
@@ -128,7 +130,7 @@ function optionsOf(call: CreateCall): CreateOptions {
 }
 
 /** The ACL has no valid entry. In most cases data with blanks was typed without quotes. */
-function noAcl(call: CreateCall): CliError {
+function invalidAclError(call: CreateCall): CliError {
   const [path, acl] = [call.text(0), call.operands[2]];
   const problem = acl.text.includes(":") || call.flags.file !== undefined
     ? describeAclFaults(acl)
@@ -136,7 +138,7 @@ function noAcl(call: CreateCall): CliError {
   return failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
 }
 
-function ttlIsOff(error: UnimplementedError, path: string): CliError {
+function ttlDisabledError(error: UnimplementedError, path: string): CliError {
   return failure(
     "TTL znodes are off on this server; extendedTypesEnabled=true in its zoo.cfg turns them on",
     { code: "UNIMPLEMENTED", path, sentence: zkErrorSentence(error), cause: error },

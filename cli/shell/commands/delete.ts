@@ -23,11 +23,11 @@ export const deleteCommand = defineCommand({
     { name: "version", kind: [], optional: true, check: readVersion, warning: () => oldVersionWarning },
   ],
   examples: ["delete /a", "delete -v 3 /a", "delete --if-exists /a"],
-  sendsAtOnce: (call, isPipeline) => isPipeline || versionOf(call) === -1,
+  sendsAtOnce: (call, isPipeline) => isPipeline || readExpectedVersion(call) === -1,
   writes: true,
   async run(call, { client }) {
     const path = call.text(0);
-    const deleting = client.delete(path, versionOf(call));
+    const deleting = client.delete(path, readExpectedVersion(call));
     const found = call.flags["if-exists"] ? client.exists(path).catch(() => undefined) : undefined;
     try {
       await deleting;
@@ -42,7 +42,7 @@ export const deleteCommand = defineCommand({
   },
   inTransaction: {
     without: ["if-exists"],
-    add: (call, multi) => multi.delete(call.text(0), versionOf(call)),
+    add: (call, multi) => multi.delete(call.text(0), readExpectedVersion(call)),
     answer: (call) => answer(call, true),
   },
 });
@@ -55,6 +55,6 @@ function answer(call: DeleteCall, deleted: boolean): Answer {
 }
 
 /** ZooKeeper 3.4 has the version as last argument. */
-function versionOf({ flags, operands }: DeleteCall): number {
+function readExpectedVersion({ flags, operands }: DeleteCall): number {
   return flags.version ?? (operands.length === 1 ? -1 : readVersion(operands[1]));
 }

@@ -8,7 +8,7 @@ import { walk } from "../../lib/subtrees/walk.ts";
 import { ifExistsFlag, wholeNumber } from "../operands.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import { noteDryRun } from "./plan_report.ts";
-import { counted, grouped } from "../../lib/kit/text/quantities.ts";
+import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's DeleteAllCommand, ZKUtil.deleteRecursive */
 export const deleteAllCommand = defineCommand({
@@ -34,7 +34,7 @@ export const deleteAllCommand = defineCommand({
   async run(call, shell): Promise<Answer> {
     const paths = call.operands.map(({ text }) => text);
     const isDry = call.flags["dry-run"];
-    if (paths.includes("/") && shell.client.chroot === "") throw rootStays();
+    if (paths.includes("/") && shell.client.chroot === "") throw rootDeletionError();
     if (isDry) noteDryRun(shell);
     const done: { path: string; deleted: number }[] = [];
     const missing: string[] = [];
@@ -71,8 +71,9 @@ function remove(path: string, batch: number | undefined, shell: Shell): Promise<
   return deleteSubtree(shell.client, path, {
     batch,
     signal: shell.signal,
-    onFound: (count) => progress.update(() => `${grouped(count)} znodes found`),
-    onDeleted: (count, of) => progress.update(() => `${grouped(count)} of ${grouped(of)} znodes deleted`),
+    onFound: (count) => progress.update(() => `${groupDigits(count)} znodes found`),
+    onDeleted: (count, of) =>
+      progress.update(() => `${groupDigits(count)} of ${groupDigits(of)} znodes deleted`),
   });
 }
 
@@ -94,7 +95,7 @@ function summary(
   done: readonly { readonly path: string }[],
   shell: Shell,
 ): string {
-  const znodes = counted(count, "znode");
+  const znodes = formatCount(count, "znode");
   if (isDry) return `${znodes} would be deleted`;
   const servers = shellWord(shell.session.servers);
   return [
@@ -111,7 +112,7 @@ function outermost(paths: readonly string[]): string[] {
   return [...all].filter((path) => !isCovered(path));
 }
 
-function rootStays(): CliError {
+function rootDeletionError(): CliError {
   return failure("/ cannot be deleted, only what is below it", {
     code: "BADARGUMENTS",
     path: "/",

@@ -1,4 +1,4 @@
-import { bytesText, grouped } from "../../lib/kit/text/quantities.ts";
+import { bytesText, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { tableLines } from "../../lib/kit/text/table.ts";
 import { collectForbidden, walk } from "../../lib/subtrees/walk.ts";
@@ -45,7 +45,7 @@ export const duCommand = defineCommand({
     const batches = walk(shell.client, root, {
       signal: shell.signal,
       readsData: true,
-      onFound: (count) => progress.update(() => `${grouped(count)} znodes found`),
+      onFound: (count) => progress.update(() => `${groupDigits(count)} znodes found`),
       onError: collectForbidden(forbidden),
     });
     const [first, second] = call.flags["by-znodes"]
@@ -87,7 +87,9 @@ function table(sizes: readonly Size[], hidden: number, { paint }: Screen): strin
   const columns = [{ title: "data", right: true }, { title: "znodes", right: true }, {
     title: "path",
   }] as const;
-  const rows = sizes.map(({ bytes, znodes, path }) => [bytesText(bytes), grouped(znodes), showText(path)]);
-  const more = hidden === 0 ? [] : [paint("dim", `and ${grouped(hidden)} more; -n shows them`)];
+  const rows = sizes.map((
+    { bytes, znodes, path },
+  ) => [bytesText(bytes), groupDigits(znodes), showText(path)]);
+  const more = hidden === 0 ? [] : [paint("dim", `and ${groupDigits(hidden)} more; -n shows them`)];
   return [...tableLines(columns, rows, { paint }), ...more].join("\n");
 }

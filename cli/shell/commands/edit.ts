@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { BadVersionError } from "../../../mod.ts";
 import { nodeName } from "../../../src/protocol/path.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { failureOf } from "../../lib/kit/error_text.ts";
+import { describeFailure } from "../../lib/kit/error_text.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
@@ -38,7 +38,7 @@ export const editCommand = defineCommand({
       if (after.equals(before)) return { text: "Nothing changed", json: () => ({ path, changed: false }) };
       const written = await client.setData(path, after, stat.version).catch((error) => {
         isKept = true;
-        const { message, json } = failureOf(error);
+        const { message, json } = describeFailure(error);
         const problem = error instanceof BadVersionError
           ? `Somebody else changed ${path} meanwhile`
           : message;

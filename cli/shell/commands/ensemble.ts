@@ -10,10 +10,10 @@ import {
 } from "../../../mod.ts";
 import { zoonVersion } from "../../../src/admin/version.ts";
 import { decodeText } from "../../../src/base/text.ts";
-import { plainAmongProtected, plainPortWarning } from "../../../src/quorum/membership.ts";
+import { findPlaintextMembers, plainPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { clientTls } from "../../lib/kit/connect/client_tls.ts";
-import { clientConfigText, membersOf, reconfigProblem } from "../config_text.ts";
+import { clientConfigText, extractMemberLines, reconfigProblem } from "../config_text.ts";
 import { defineCommand } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { zkErrorSentence } from "../../lib/kit/error_text.ts";
@@ -113,7 +113,7 @@ export const reconfigCommand = defineCommand({
     const { data, stat } = await client.reconfig(request).catch((error) => explain(error, request, client));
     const config = new TextDecoder().decode(data ?? new Uint8Array());
     if (clientTls() !== undefined) {
-      for (const member of plainAmongProtected(parseMembershipText(config))) {
+      for (const member of findPlaintextMembers(parseMembershipText(config))) {
         shell.warn(plainPortWarning(member));
       }
     }
@@ -144,7 +144,7 @@ export const versionCommand = defineCommand({
 /** @throws {CliError} With the reason if it can be found out, else the server's error. */
 async function explain(error: unknown, request: ReconfigRequest, client: ZooKeeper): Promise<never> {
   if (!(error instanceof ZkError)) throw error;
-  const problem = await problemOf(error, request, client);
+  const problem = await findReconfigProblem(error, request, client);
   if (problem === undefined) throw error;
   throw failure(`${zkErrorSentence(error)}${problem}`, {
     code: errorName(error.code),
@@ -152,7 +152,7 @@ async function explain(error: unknown, request: ReconfigRequest, client: ZooKeep
   });
 }
 
-async function problemOf(
+async function findReconfigProblem(
   error: ZkError,
   request: ReconfigRequest,
   client: ZooKeeper,
@@ -209,7 +209,7 @@ async function readReconfig(
 
 async function readMembers(file: string): Promise<string> {
   try {
-    return membersOf(decodeText(await readFile(file)));
+    return extractMemberLines(decodeText(await readFile(file)));
   } catch (error) {
     throw wrongUsage(`Error processing ${file}: ${error instanceof Error ? error.message : error}`);
   }

@@ -4,12 +4,12 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { replaceFile } from "../../lib/kit/files/replace_file.ts";
 import { isOpenAcl } from "../../lib/kit/text/acl_text.ts";
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
 import { formatStep, listSome, stepsToJson, summarizeSteps } from "../../lib/subtrees/plan_text.ts";
 import { findNumberedParents } from "../../lib/subtrees/sequence_counters.ts";
-import { isHidden, placeIn, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
-import { lastingZnodes } from "../../lib/subtrees/subtree_copy.ts";
+import { isHidden, joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
+import { dropEphemerals } from "../../lib/subtrees/subtree_copy.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { hiddenAclText, noteEphemerals, noteQuotas, readWithProgress } from "./copy.ts";
 import { loadPlanId, noteDryRun, reportChanges, reviewFlags } from "./plan_report.ts";
@@ -57,7 +57,7 @@ export const exportCommand = defineCommand({
     if (call.flags["dry-run"]) noteDryRun(shell);
     const all = await readWithProgress(client, path, shell);
     // Sorted, so that two exports can be compared line by line.
-    const nodes = lastingZnodes(all).sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
+    const nodes = dropEphemerals(all).sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
     if (nodes.length === 0) throw failure(`${path} is ephemeral and cannot be exported`, { path });
     noteEphemerals(all.length - nodes.length, shell);
     noteQuotas(path, await findQuotas(client, path), shell);
@@ -101,7 +101,7 @@ async function exportDirectory(
   const progress = shell.progress();
   const makeOptions = (done: string) => ({
     signal: shell.signal,
-    onProgress: (count: number) => progress.update(() => `${counted(count, "file")} ${done}`),
+    onProgress: (count: number) => progress.update(() => `${formatCount(count, "file")} ${done}`),
   });
   const plan = await planDirectory(file, path, visible, {
     ...makeOptions("compared"),
@@ -134,7 +134,7 @@ function noteLosses(
   shell: Shell,
 ): void {
   const listPaths = (some: readonly ZnodeContent[]) =>
-    listSome(some.map(({ relativePath }) => placeIn(root, relativePath)));
+    listSome(some.map(({ relativePath }) => joinSubtreePath(root, relativePath)));
   const note = (what: string, lost: readonly ZnodeContent[]) => {
     if (lost.length > 0) {
       shell.warn(`Only JSON keeps ${what}. The directory lacks those of ${listPaths(lost)}`);

@@ -2,7 +2,7 @@ import { type Answer, defineCommand } from "../shell_command.ts";
 import { dataJson } from "../operands.ts";
 import { hexDump, showData, toBase64 } from "../../lib/kit/text/show.ts";
 import { statJson, statText } from "../stat_text.ts";
-import { oldWatchOperand, setsWatch, watchOf } from "./old_watch.ts";
+import { makeWatchListener, oldWatchOperand, setsWatch } from "./old_watch.ts";
 
 /** @see Apache's GetCommand */
 export const getCommand = defineCommand({
@@ -26,7 +26,7 @@ export const getCommand = defineCommand({
   sendsAtOnce: (call) => !setsWatch(call),
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);
-    const { data, stat } = await shell.client.getData(path, { watch: watchOf(call, shell) });
+    const { data, stat } = await shell.client.getData(path, { watch: makeWatchListener(call, shell) });
     const show = call.flags.hex ? hexDump : call.flags.base64 ? toBase64 : showData;
     // As in Apache's shell, -b and -x encode the word "null".
     const text = show(data ?? new TextEncoder().encode("null"));

@@ -3,7 +3,7 @@ import { wrongUsage } from "../../lib/kit/errors.ts";
 import { helpWidth, wrapIndented } from "../../lib/kit/text/wrap_text.ts";
 import { findCommand, unknownCommand } from "../find_command.ts";
 import { commandHelp } from "../help_text.ts";
-import { usageOf } from "../parse_call.ts";
+import { formatUsage } from "../parse_call.ts";
 
 /** Not in Apache's shell, which shows its table only after an unknown command. */
 export const helpCommand = defineCommand({
@@ -54,7 +54,7 @@ export const quitCommand = defineCommand({
 });
 
 function helpJson(command: ShellCommand) {
-  return { name: command.name, usage: usageOf(command), about: command.about };
+  return { name: command.name, usage: formatUsage(command), about: command.about };
 }
 
 function commandNamed(name: string, commands: readonly ShellCommand[]): ShellCommand {

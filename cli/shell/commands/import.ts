@@ -1,11 +1,11 @@
 import { BadArgumentsError, MultiError, NodeExistsError, ZkError } from "../../../mod.ts";
 import { decodeText } from "../../../src/base/text.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
-import { failureOf } from "../../lib/kit/error_text.ts";
+import { describeFailure } from "../../lib/kit/error_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { explainRefusal, isServersOwn } from "../../lib/kit/explain_refusal.ts";
+import { explainRefusal, isReservedPath } from "../../lib/kit/explain_refusal.ts";
 import type { Interruption } from "../../lib/kit/process/interruption.ts";
-import { counted, grouped } from "../../lib/kit/text/quantities.ts";
+import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { ApplyError, applyPlan, joinTransaction } from "../../lib/subtrees/apply_plan.ts";
 import { explainApply } from "../../lib/subtrees/explain_apply.ts";
@@ -131,7 +131,7 @@ async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
   }
   if (call.flags.acls) throw wrongUsage("--acls needs JSON, since a directory has no ACLs");
   const progress = shell.progress();
-  const onProgress = (count: number) => progress.update(() => `${counted(count, "file")} read`);
+  const onProgress = (count: number) => progress.update(() => `${formatCount(count, "file")} read`);
   const { znodes, hidden } = await (await loadDirectory()).readDirectory(file, {
     signal: shell.signal,
     onProgress,
@@ -148,7 +148,7 @@ async function makePlan(
   more: Partial<PlanOptions> = {},
 ): Promise<Plan> {
   const path = call.text(0);
-  if (call.flags.delete && isServersOwn(withChroot(shell.client.chroot, path))) {
+  if (call.flags.delete && isReservedPath(withChroot(shell.client.chroot, path))) {
     throw wrongUsage(`${path} belongs to the servers, and --delete never touches it`);
   }
   const plan = await compare(call, source, shell, more).catch((error: unknown) => {
@@ -173,7 +173,7 @@ function compare(call: ImportCall, source: Source, shell: Shell, more: Partial<P
     isDirectory: source.isDirectory,
     refusesLockout: true,
     signal: shell.signal,
-    onCompared: (count) => progress.update(() => `${counted(count, "znode")} compared`),
+    onCompared: (count) => progress.update(() => `${formatCount(count, "znode")} compared`),
     ...more,
   });
 }
@@ -236,7 +236,7 @@ async function planRest(
 function warnIfNotAtomic({ batches: { length: transactions } }: Plan, shell: Shell): void {
   if (transactions === 1) return;
   shell.warn(
-    `This import is not atomic: it exceeds 1 MB and takes ${grouped(transactions)} transactions. ` +
+    `This import is not atomic: it exceeds 1 MB and takes ${groupDigits(transactions)} transactions. ` +
       "If it stops halfway, import -f completes it",
   );
 }
@@ -339,7 +339,7 @@ async function findRefusal(plan: Plan, shell: Shell): Promise<string | undefined
 
 /** With `--exit-code`, 1 means a difference. So a failure needs another code. */
 function asUnanswered(error: unknown): unknown {
-  const { exitCode, json: { code, path, message: sentence } } = failureOf(error);
+  const { exitCode, json: { code, path, message: sentence } } = describeFailure(error);
   if (exitCode !== ExitCode.failed || !(error instanceof CliError || error instanceof ZkError)) return error;
   const message = error instanceof CliError ? error.message : sentence;
   return new CliError(ExitCode.unknown, message, { code, path: path ?? undefined, sentence });

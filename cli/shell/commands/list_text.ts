@@ -11,7 +11,7 @@ const columnNamesMax = 10_000;
 const gap = 2;
 
 /** @param show Formats an item. */
-export function* joined(
+export function* joinInChunks(
   start: string,
   items: Iterable<string>,
   separator: string,
@@ -37,7 +37,7 @@ export function shownName(name: string): string {
 
 /** Lists the names in columns, top to bottom as ls(1) does, in as few rows as fit. */
 export function inColumns(children: ChildList, width: number): Iterable<string> {
-  if (children.length > columnNamesMax) return joined("", children.names(), "\n", "\n", shownName);
+  if (children.length > columnNamesMax) return joinInChunks("", children.names(), "\n", "\n", shownName);
   const names = Array.from(children.names(), shownName);
   const widths = names.map((name) => Bun.stringWidth(name));
   for (let columns = Math.min(names.length, Math.ceil(width / (1 + gap))); columns > 0; columns--) {

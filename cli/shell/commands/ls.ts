@@ -13,10 +13,10 @@ import {
 } from "../../lib/subtrees/walk.ts";
 import { defineCommand, type Shell } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";
-import { inColumns, joined } from "./list_text.ts";
+import { inColumns, joinInChunks } from "./list_text.ts";
 import { longList } from "./ls_long.ts";
-import { oldWatchOperand, watchOf } from "./old_watch.ts";
-import { grouped } from "../../lib/kit/text/quantities.ts";
+import { makeWatchListener, oldWatchOperand } from "./old_watch.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's LsCommand */
 export const lsCommand = defineCommand({
@@ -43,22 +43,23 @@ export const lsCommand = defineCommand({
   async run(call, shell) {
     const path = call.text(0);
     const { flags, json } = call;
-    const watch = watchOf(call, shell);
+    const watch = makeWatchListener(call, shell);
     if (flags.recursive) return await listAll(path, watch, json, shell);
     const withStats = flags.long &&
       ((await shell.client.exists(path))?.numChildren ?? 0) <= childrenWithStatsMax;
     const children = await ChildList.read(shell.client, path, { watch, withStats });
     if (json) {
       const start = `{"path":${JSON.stringify(path)},"children":[`;
-      await shell.printAll(joined(start, children.names(), ",", "]", JSON.stringify));
+      await shell.printAll(joinInChunks(start, children.names(), ",", "]", JSON.stringify));
       if (flags.long) await shell.printAll(longList(path, children, true, shell));
       await shell.printAll([`,"stat":${JSON.stringify(statJson(children.stat))}}\n`]);
       return null;
     }
     if (flags.long) await shell.printAll(longList(path, children, false, shell));
-    else if (flags.lines) await shell.printAll(joined("", children.names(), "", "", (name) => `${name}\n`));
-    else if (shell.screen !== null) await shell.printAll(inColumns(children, shell.screen.columns));
-    else await shell.printAll(joined("[", children.names(), ", ", "]\n"));
+    else if (flags.lines) {
+      await shell.printAll(joinInChunks("", children.names(), "", "", (name) => `${name}\n`));
+    } else if (shell.screen !== null) await shell.printAll(inColumns(children, shell.screen.columns));
+    else await shell.printAll(joinInChunks("[", children.names(), ", ", "]\n"));
     if (flags.stat) await shell.printAll([`${statText(children.stat)}\n`]);
     return null;
   },
@@ -87,7 +88,7 @@ export async function* subtreeText(
   // Apache's shell also sets a data watch on the root.
   if (options.watch !== undefined) await client.getData(root, { watch: options.watch });
   for await (const batch of walk(client, root, options)) {
-    yield* joined("", pathsBelow(batch), "", "", show);
+    yield* joinInChunks("", pathsBelow(batch), "", "", show);
   }
 }
 
@@ -104,7 +105,7 @@ async function listAll(root: string, watch: WatchListener | undefined, isJson: b
   const options: WalkOptions = {
     signal: shell.signal,
     watch,
-    onFound: (found) => progress.update(() => `${grouped(found)} znodes found`),
+    onFound: (found) => progress.update(() => `${groupDigits(found)} znodes found`),
     onError: collectForbidden(forbidden),
   };
   if (isJson) {

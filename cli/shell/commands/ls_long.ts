@@ -34,16 +34,16 @@ export async function* longList(
   for (let from = 0; from < children.length; from += batchSize) {
     const length = Math.min(batchSize, children.length - from);
     const entries = await Promise.all(
-      Array.from({ length }, (_, at) => entryOf(client, parent, children, from + at)),
+      Array.from({ length }, (_, at) => readEntry(client, parent, children, from + at)),
     );
     yield isJson
       ? (from === 0 ? "" : ",") + entries.map(entryJson).join(",")
-      : entries.map((entry) => `${row(cellsOf(entry, screen !== null))}\n`).join("");
+      : entries.map((entry) => `${row(formatCells(entry, screen !== null))}\n`).join("");
   }
   if (isJson) yield "]";
 }
 
-async function entryOf(
+async function readEntry(
   client: ZooKeeper,
   parent: string,
   children: ChildList,
@@ -66,15 +66,15 @@ function entryJson({ stat, ...rest }: Entry): string {
   return JSON.stringify({ ...rest, stat: stat && statJson(stat) });
 }
 
-function cellsOf({ name, stat, kind }: Entry, isShown: boolean): string[] {
+function formatCells({ name, stat, kind }: Entry, isShown: boolean): string[] {
   const shown = isShown ? shownName(name) : name;
   if (stat === null) return ["?", "?", "?", "?", "?", shown];
   const numbers = [stat.dataLength, stat.version, stat.numChildren].map(String);
-  return [kind ?? "persistent", ...numbers, ageOf(stat), shown];
+  return [kind ?? "persistent", ...numbers, formatAge(stat), shown];
 }
 
 /** @returns One word, such as `5min`. The server's own znodes have no time. */
-function ageOf({ mtime }: Stat): string {
+function formatAge({ mtime }: Stat): string {
   return mtime === 0 ? "-" : durationText(Date.now() - mtime).split(" ", 2).join("");
 }
 

@@ -29,6 +29,6 @@ export function oldWatchWarning(name: keyof typeof newForms): string {
 }
 
 /** @returns The listener if the call asks for a watch, in either form. */
-export function watchOf(call: WatchingCall, shell: Shell): WatchListener | undefined {
+export function makeWatchListener(call: WatchingCall, shell: Shell): WatchListener | undefined {
   return setsWatch(call) ? shell.watcher(call.operands[0].text) : undefined;
 }

@@ -13,16 +13,16 @@ export const cdCommand = defineCommand({
   details:
     "Without a path it goes to /, and with - back to the previous znode. In a script, paths are absolute until the first cd.",
   examples: ["cd /app", "cd ..", "cd -"],
-  dryRun: (call, shell) => goTo(targetOf(call, shell), shell),
+  dryRun: (call, shell) => goTo(resolveTarget(call, shell), shell),
   async run(call, shell) {
-    const path = targetOf(call, shell);
+    const path = resolveTarget(call, shell);
     if (await shell.client.exists(path) === null) throw noNode(path);
     goTo(path, shell);
     return { text: null, json: () => ({ path }) };
   },
 });
 
-function targetOf({ operands: [word] }: Call, { place, formerPlace }: Shell): string {
+function resolveTarget({ operands: [word] }: Call, { place, formerPlace }: Shell): string {
   const path = word === undefined
     ? "/"
     : word.bare === "-" && word.text === "-"

@@ -1,6 +1,6 @@
 /** What the commands that write subtrees share: their flags for a review, and their report on stderr. */
 import type { Interruption } from "../../lib/kit/process/interruption.ts";
-import { grouped } from "../../lib/kit/text/quantities.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 import type { ApplyOptions } from "../../lib/subtrees/apply_plan.ts";
 import { isWrite } from "../../lib/subtrees/plan.ts";
 import { ApplyReport, describeDryRun } from "../../lib/subtrees/plan_text.ts";
@@ -55,7 +55,7 @@ export function reportTo(
     onAdvanced: (counter) => report.add([counter]),
     onWritten(changes) {
       report.add(changes.filter(isWrite));
-      progress.update(() => `${grouped(report.steps.length)} of ${grouped(writes)} changes written`);
+      progress.update(() => `${groupDigits(report.steps.length)} of ${groupDigits(writes)} changes written`);
     },
   };
 }

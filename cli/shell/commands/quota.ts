@@ -2,7 +2,7 @@ import { NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { type Answer, defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
-import { limitsName, limitsOf, noRootQuota, quotaRoot } from "../../lib/kit/explain_refusal.ts";
+import { limitsName, noRootQuota, quotaLimitsPath, quotaRoot } from "../../lib/kit/explain_refusal.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
 
@@ -58,7 +58,7 @@ export const setQuotaCommand = defineCommand({
     await checkBelow(client, path, shell);
     await checkAbove(client, path);
     const { limits, stats } = await writeLimit(client, path, limit);
-    const warnings = exceeded(limits, stats);
+    const warnings = listExceededLimits(limits, stats);
     return {
       text: warnings.length === 0 ? null : warnings.join("\n"),
       json: () => ({ path, limits: recordJson(limits), usage: recordJson(stats), warnings }),
@@ -76,13 +76,13 @@ export const listQuotaCommand = defineCommand({
   examples: ["listquota /a"],
   async run(call, shell) {
     const path = call.text(0);
-    const limitsPath = checkPath(limitsOf(path));
+    const limitsPath = checkPath(quotaLimitsPath(path));
     const { client } = shell;
     if (!call.json) shell.warn(`absolute path is ${limitsPath}`);
     try {
       const [limits, stats] = await Promise.all([
         readRecord(client, limitsPath),
-        readRecord(client, statsOf(path)),
+        readRecord(client, quotaStatsPath(path)),
       ]);
       return {
         text: `Output quota for ${path} ${limits}\nOutput stat for ${path} ${stats}`,
@@ -116,10 +116,10 @@ export const delQuotaCommand = defineCommand({
   },
   async run(call, shell) {
     const path = call.text(0);
-    checkPath(limitsOf(path));
+    checkPath(quotaLimitsPath(path));
     const chosen = Object.entries(keys).filter(([flag]) => call.flags[flag as keyof typeof keys]);
     const { client } = shell;
-    if (await client.exists(limitsOf(path)) === null) {
+    if (await client.exists(quotaLimitsPath(path)) === null) {
       return { text: `Quota does not exist for ${path}`, json: () => ({ path, existed: false }) };
     }
     if (chosen.length === 0) await removeAll(client, path);
@@ -162,7 +162,7 @@ async function checkBelow(client: ZooKeeper, path: string, shell: Shell): Promis
     if (error instanceof NoNodeError) return;
     throw error;
   }
-  const other = paths.find((each) => each.endsWith(`/${limitsName}`) && each !== limitsOf(path));
+  const other = paths.find((each) => each.endsWith(`/${limitsName}`) && each !== quotaLimitsPath(path));
   if (other === undefined) return;
   const child = other.slice(quotaRoot.length, -limitsName.length - 1);
   throw failure(`${path} has a child ${child} which has a quota`, { code: "QUOTAEXISTS", path });
@@ -171,7 +171,7 @@ async function checkBelow(client: ZooKeeper, path: string, shell: Shell): Promis
 /** @throws {CliError} A znode above has a quota. */
 async function checkAbove(client: ZooKeeper, path: string): Promise<void> {
   const parents = ancestorsOf(path);
-  const found = await Promise.all(parents.map((parent) => client.exists(limitsOf(parent))));
+  const found = await Promise.all(parents.map((parent) => client.exists(quotaLimitsPath(parent))));
   const at = found.findIndex((stat) => stat !== null);
   if (at >= 0) {
     throw failure(`${path} has a parent ${parents[at]} which has a quota`, {
@@ -186,15 +186,15 @@ async function writeLimit(
   path: string,
   limit: Limit,
 ): Promise<{ limits: StatsTrack; stats: StatsTrack }> {
-  const there = await client.exists(limitsOf(path)) !== null;
-  const limits = there ? await readRecord(client, limitsOf(path)) : noLimits();
+  const there = await client.exists(quotaLimitsPath(path)) !== null;
+  const limits = there ? await readRecord(client, quotaLimitsPath(path)) : noLimits();
   limits[limit.key] = limit.value;
   if (there) {
-    await client.setData(limitsOf(path), limits.toString());
-    return { limits, stats: await readRecord(client, statsOf(path)) };
+    await client.setData(quotaLimitsPath(path), limits.toString());
+    return { limits, stats: await readRecord(client, quotaStatsPath(path)) };
   }
   await createQuota(client, path, limits);
-  return { limits, stats: await readRecord(client, statsOf(path)) };
+  return { limits, stats: await readRecord(client, quotaStatsPath(path)) };
 }
 
 async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack): Promise<void> {
@@ -205,7 +205,8 @@ async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack):
   const usage = new StatsTrack("count=0,bytes=0");
   const multi = client.multi();
   for (const node of missing) multi.create(node, null);
-  await multi.create(limitsOf(path), limits.toString()).create(statsOf(path), usage.toString()).commit();
+  await multi.create(quotaLimitsPath(path), limits.toString()).create(quotaStatsPath(path), usage.toString())
+    .commit();
 }
 
 /**
@@ -216,18 +217,18 @@ async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack):
  */
 export async function moveQuota(shell: Shell, from: string, to: string): Promise<void> {
   const { client } = shell;
-  const limits = await readRecord(client, limitsOf(from));
+  const limits = await readRecord(client, quotaLimitsPath(from));
   await removeAll(client, from);
   await checkAbove(client, to);
   await checkBelow(client, to, shell);
-  if (await client.exists(limitsOf(to)) !== null) await removeAll(client, to);
+  if (await client.exists(quotaLimitsPath(to)) !== null) await removeAll(client, to);
   await createQuota(client, to, limits);
 }
 
 async function removeLimit(client: ZooKeeper, path: string, key: QuotaKey): Promise<void> {
-  const limits = await readRecord(client, limitsOf(path));
+  const limits = await readRecord(client, quotaLimitsPath(path));
   limits[key] = -1n;
-  await client.setData(limitsOf(path), limits.toString());
+  await client.setData(quotaLimitsPath(path), limits.toString());
 }
 
 /** Removes limits and stats, then the parents that have no other quota below them. */
@@ -248,7 +249,7 @@ async function removeAll(client: ZooKeeper, path: string): Promise<void> {
   }
 }
 
-function exceeded(limits: StatsTrack, stats: StatsTrack): string[] {
+function listExceededLimits(limits: StatsTrack, stats: StatsTrack): string[] {
   const below = (key: QuotaKey, used: bigint) => limits[key] > -1n && limits[key] < used;
   const warnings: string[] = [];
   const { count, bytes } = stats;
@@ -285,6 +286,6 @@ function recordJson(record: StatsTrack): Record<string, number> {
   return Object.fromEntries([...pairs].map(([, key, value]) => [key, Number(value)]));
 }
 
-function statsOf(path: string): string {
+function quotaStatsPath(path: string): string {
   return `${quotaRoot}${path}/${statsName}`;
 }

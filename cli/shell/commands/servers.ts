@@ -19,7 +19,11 @@ export const statusCommand = defineCommand({
   about: "Show which server leads, and the load of each",
   flags: {
     server: { short: "s", value: "hosts", about: "Servers to ask (default: those of this shell)" },
-    timeout: { value: "time", read: timeUpTo(600_000), about: "Time limit for each server (default: 2s)" },
+    timeout: {
+      value: "time",
+      read: durationParser(600_000),
+      about: "Time limit for each server (default: 2s)",
+    },
   },
   details: "It fails unless exactly one server leads, or all of them follow a leader that was not asked.",
   examples: ["status", "status -s zk1:2181,zk2:2181,zk3:2181"],
@@ -38,7 +42,7 @@ export const ensembleCommand = defineCommand({
   usage: `${actions.join("|")} [id…]`,
   about: "Cause or undo a fault in the local ensemble",
   flags: {
-    delay: { value: "time", read: timeUpTo(fsyncDelayMs.max), about: `For slow: ${delayHelp}` },
+    delay: { value: "time", read: durationParser(fsyncDelayMs.max), about: `For slow: ${delayHelp}` },
     "data-dir": { value: "dir", about: `The ${runningDataDirHelp}` },
   },
   operands: [
@@ -80,7 +84,7 @@ export const ensembleCommand = defineCommand({
 });
 
 /** @returns A reader of times. A number alone means milliseconds, as outside the shell. */
-function timeUpTo(maxMs: number): (word: Word) => number {
+function durationParser(maxMs: number): (word: Word) => number {
   return ({ text }) => {
     const ms = parseDuration(text, "ms");
     if (ms !== null && ms >= 1 && ms <= maxMs) return ms;

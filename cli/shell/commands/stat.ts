@@ -1,7 +1,7 @@
 import { defineCommand } from "../shell_command.ts";
 import { noNode } from "../../lib/kit/error_text.ts";
 import { statJson, statText } from "../stat_text.ts";
-import { oldWatchOperand, setsWatch, watchOf } from "./old_watch.ts";
+import { makeWatchListener, oldWatchOperand, setsWatch } from "./old_watch.ts";
 
 /** @see Apache's StatCommand */
 export const statCommand = defineCommand({
@@ -31,7 +31,7 @@ export const statCommand = defineCommand({
   sendsAtOnce: (call) => !setsWatch(call),
   async run(call, shell) {
     const path = call.text(0);
-    const stat = await shell.client.exists(path, { watch: watchOf(call, shell) });
+    const stat = await shell.client.exists(path, { watch: makeWatchListener(call, shell) });
     if (stat === null) throw noNode(path);
     return {
       text: statText(stat),

@@ -5,7 +5,7 @@ import { showText } from "../../lib/kit/text/show.ts";
 import { forbiddenText } from "./ls.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { collectForbidden } from "../../lib/subtrees/walk.ts";
-import { counted } from "../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
 export const treeCommand = defineCommand({
@@ -36,7 +36,7 @@ export const treeCommand = defineCommand({
     const below = childrenByParent(paths.slice(1));
     const lines = [showText(path)];
     draw(path, "", below, lines);
-    lines.push("", counted(paths.length, "znode"));
+    lines.push("", formatCount(paths.length, "znode"));
     return {
       text: lines.join("\n"),
       json: () => ({

@@ -133,12 +133,12 @@ class Waiting {
         await woken;
         if (this.#wasMet || this.#signal.aborted) return null;
       } catch (error) {
-        if (!this.#goesOnAfter(error)) throw error;
+        if (!this.#shouldRetryAfter(error)) throw error;
       }
     }
   }
 
-  #goesOnAfter(error: unknown): boolean {
+  #shouldRetryAfter(error: unknown): boolean {
     if (this.#isLate || this.#signal.aborted) return false;
     if (error instanceof ConnectionLossError || error instanceof SessionExpiredError) return true;
     if (!(error instanceof CliError) || error.code !== "CONNECTIONLOSS") return false;

@@ -97,8 +97,8 @@ export class ExtraKeys {
 
   #edit(text: string | undefined, key: Key): void {
     if (/^\p{Cc}/u.test(key.sequence ?? "")) setRowsAbove(this.#editor);
-    if (this.#search !== null && this.#searchTakes(this.#search, text, key)) return;
-    const isCutting = cuts(key);
+    if (this.#search !== null && this.#handleSearchKey(this.#search, text, key)) return;
+    const isCutting = isCutKey(key);
     if (isCutting) this.#onCut(text, key);
     else if (isControl(key, "y")) this.#editor.write(this.#cut);
     else if (isControl(key, "r")) {
@@ -118,7 +118,7 @@ export class ExtraKeys {
   }
 
   /** @returns False if the key ends the search. It then has its usual effect. */
-  #searchTakes(search: Search, text: string | undefined, key: Key): boolean {
+  #handleSearchKey(search: Search, text: string | undefined, key: Key): boolean {
     if (isControl(key, "r")) {
       this.#show(search, search.at + 1);
     } else if (key.name === "backspace") {
@@ -158,7 +158,7 @@ export class ExtraKeys {
   }
 }
 
-function cuts({ ctrl, meta, name = "" }: Key): boolean {
+function isCutKey({ ctrl, meta, name = "" }: Key): boolean {
   return ctrl === true ? ["w", "u", "k"].includes(name) : meta === true && ["d", "backspace"].includes(name);
 }
 

@@ -1,6 +1,6 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor } from "node:readline";
 import { isatty } from "node:tty";
-import { failureOf } from "../../lib/kit/error_text.ts";
+import { describeFailure } from "../../lib/kit/error_text.ts";
 import { namedDataDir } from "../../lib/kit/local_ensemble.ts";
 import { exitCodeAfter } from "../../lib/kit/process/interruption.ts";
 import { isInForeground } from "../../lib/kit/process/job_control.ts";
@@ -21,7 +21,7 @@ import { ZkCli } from "../zkcli/zkcli.ts";
 import { complete, type Completion } from "./completion.ts";
 import { ExtraKeys, setRowsAbove } from "./extra_keys.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "./history_file.ts";
-import { grouped } from "../../lib/kit/text/quantities.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** How long Tab waits for a reply, in ms. */
 const completionTimeoutMs = 2_000;
@@ -107,7 +107,7 @@ class Terminal implements ShellOutput {
       removeHistoryDuplicates: true,
       completer: (line: string, done: (error: Error | null, result: [string[], string]) => void) => {
         complete(line, commandTable, (path) => this.#listChildren(path), this.#shell.place).then(
-          (completion) => done(null, this.#shortened(line, completion)),
+          (completion) => done(null, this.#limitCompletions(line, completion)),
           () => done(null, [[], line]),
         );
       },
@@ -159,7 +159,7 @@ class Terminal implements ShellOutput {
     try {
       await this.#session.start(firstPromptMs);
     } catch (error) {
-      const { message, exitCode } = failureOf(error);
+      const { message, exitCode } = describeFailure(error);
       this.#readline.close();
       await new Promise((done) => process.stderr.write(`${message}\n`, done));
       return exitCode;
@@ -246,12 +246,12 @@ class Terminal implements ShellOutput {
   }
 
   /** Asks before a long list covers the screen: the next Tab on the same line prints it. */
-  #shortened(line: string, { hits, replaced }: Completion): [string[], string] {
+  #limitCompletions(line: string, { hits, replaced }: Completion): [string[], string] {
     if (hits.length <= hitsShownMax || this.#askedAbout === line) return [[...hits], replaced];
     const start = commonStart(hits);
     if (start.length > replaced.length) return [[start], replaced];
     this.#askedAbout = line;
-    this.print(`${grouped(hits.length)} names begin like this; press Tab again to list them all\n`);
+    this.print(`${groupDigits(hits.length)} names begin like this; press Tab again to list them all\n`);
     return [[], replaced];
   }
 

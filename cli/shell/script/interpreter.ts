@@ -1,5 +1,5 @@
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { failureOf } from "../../lib/kit/error_text.ts";
+import { describeFailure } from "../../lib/kit/error_text.ts";
 import { printedWarnings } from "../../lib/kit/output.ts";
 import { commandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
@@ -149,7 +149,7 @@ export class Interpreter implements LineRunner {
         throw failure(`The begin in line ${number} has no commit, so the transaction wrote nothing`);
       }
     } catch (error) {
-      this.shell.warn(failureOf(error).message);
+      this.shell.warn(describeFailure(error).message);
       return 1;
     }
     return this.#isOutputNewlyLost() ? 1 : 0;
@@ -238,7 +238,10 @@ export class Interpreter implements LineRunner {
     if (answer === null) return { exitCode: 0, line };
     const { json, value, incomplete } = answer;
     if (name !== null) {
-      this.#variables.set(name, value === undefined ? failedAt(line) : entryOf(value, statement));
+      this.#variables.set(
+        name,
+        value === undefined ? makeFailedEntry(line) : makeVariableEntry(value, statement),
+      );
     }
     if (!call.json && name === null) this.shell.printText(answer);
     else if (call.json && json !== undefined) this.shell.printLine(JSON.stringify(json()));
@@ -250,16 +253,16 @@ export class Interpreter implements LineRunner {
     const { shell } = this;
     const isStep = error instanceof StepError;
     const line = isStep ? error.line : ownLine;
-    const described = failureOf(isStep ? error.cause : error);
+    const described = describeFailure(isStep ? error.cause : error);
     const { message, exitCode, json } = described;
     shell.warn(isStep ? `${message}\n${error.message}` : message);
-    if (statement.name !== null) this.#variables.set(statement.name, failedAt(line));
+    if (statement.name !== null) this.#variables.set(statement.name, makeFailedEntry(line));
     if (statement.command !== null) shell.onFailure(statement.command, described);
     // With --keep-going, the lines after a begin with a mistake must not be written one by one.
     if (statement.command?.name === "begin" && shell.isScript) {
       this.#transaction ??= new OpenTransaction(line);
     }
-    this.#transaction?.spoil(line);
+    this.#transaction?.markFailed(line);
     if (this.isInTransaction && shell.isPrompt) {
       shell.warn("This transaction can no longer write anything; rollback ends it");
     }
@@ -282,7 +285,7 @@ export class Interpreter implements LineRunner {
 }
 
 /** The result of `echo` is made of its words, so it inherits what is unknown or suspect about them. */
-function entryOf(kept: Kept, { command, words }: Statement) {
+function makeVariableEntry(kept: Kept, { command, words }: Statement) {
   const parts = command.literal === true ? words : [];
   const isPending = kept.isPending ?? parts.some((word) => word.isPending);
   const emptyPart = parts.find((word) => word.emptyPart !== undefined)?.emptyPart;
@@ -291,6 +294,6 @@ function entryOf(kept: Kept, { command, words }: Statement) {
   };
 }
 
-function failedAt({ number }: Line): { readonly problem: string } {
+function makeFailedEntry({ number }: Line): { readonly problem: string } {
   return { problem: `line ${number}, which should have set it, failed` };
 }

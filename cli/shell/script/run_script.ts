@@ -1,4 +1,4 @@
-import { counted, grouped } from "../../lib/kit/text/quantities.ts";
+import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { cut } from "../../lib/kit/text/table.ts";
 import { withoutSecret } from "../find_command.ts";
 import type { Line, Outcome } from "../line_runner.ts";
@@ -108,13 +108,15 @@ export async function runAll(
   const failures = failed.size;
   if (firstUnsent !== undefined) {
     interpreter.hasGivenUp = true;
-    const earlier = failures > 1 ? `; ${counted(failures - 1, "earlier line")} failed` : "";
+    const earlier = failures > 1 ? `; ${formatCount(failures - 1, "earlier line")} failed` : "";
     shell.warn(
       `Stopped, since no server answers: nothing was sent from ${placeText(firstUnsent, name)} on${earlier}`,
     );
   } else if (failures > 0) {
     shell.warn(
-      `${grouped(failures)} of ${counted(number, "line")}${name === undefined ? "" : ` of ${name}`} failed`,
+      `${groupDigits(failures)} of ${formatCount(number, "line")}${
+        name === undefined ? "" : ` of ${name}`
+      } failed`,
     );
   }
   return result || leftUndone;

@@ -68,7 +68,7 @@ export function readWords(
       throw wrongUsage(`The ${openQuote} is never closed`);
     }
     const { call, help, words, warnings } = parseCall(command, rest, scope);
-    if (name !== null && (command.keeps === undefined || help)) throw nothingToKeep(command, scope);
+    if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
     const all = words.some(mayNeedWarning)
       ? [...words.flatMap((word) => wordWarnings(word, scope.names ?? [])), ...warnings]
@@ -94,7 +94,7 @@ function endsInComment(command: ShellCommand, words: readonly Word[], scope: Sco
   }
 }
 
-function nothingToKeep({ name }: ShellCommand, { commands }: Scope): CliError {
+function noResultError({ name }: ShellCommand, { commands }: Scope): CliError {
   const others = commands.filter(({ keeps }) => keeps !== undefined).map((command) => command.name);
   return wrongUsage(`${name} has no result to keep; these have one: ${others.join(", ")}`);
 }

@@ -2,7 +2,7 @@ import { BadArgumentsError, ErrorCode, errorName, MultiError, type TransactionRe
 import { zkErrorSentence } from "../../lib/kit/error_text.ts";
 import { failure, interrupted } from "../../lib/kit/errors.ts";
 import { explainRefusal } from "../../lib/kit/explain_refusal.ts";
-import { grouped } from "../../lib/kit/text/quantities.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 import { PendingWrites } from "../../lib/subtrees/pending_writes.ts";
 import { describeRace } from "../../lib/subtrees/plan_text.ts";
 import { neededBufferBytes } from "../../lib/subtrees/write_sizes.ts";
@@ -39,7 +39,7 @@ export class OpenTransaction {
   }
 
   /** Records a line that could not become a step. The other steps must not be written without it. */
-  spoil(line: Line): void {
+  markFailed(line: Line): void {
     this.#firstMistake ??= line;
   }
 
@@ -107,7 +107,7 @@ async function checkSize(multi: PendingWrites, shell: Shell): Promise<void> {
       ? " once the server has expanded its ACLs and names"
       : "";
     throw failure(
-      `The transaction has up to ${grouped(bytes)} bytes${growth}, which is above jute.maxbuffer. ` +
+      `The transaction has up to ${groupDigits(bytes)} bytes${growth}, which is above jute.maxbuffer. ` +
         "Nothing was written; split it, or raise jute.maxbuffer on all servers",
       { code: errorName(error.code), sentence: zkErrorSentence(error) },
     );

@@ -78,7 +78,7 @@ export class Variables {
     if (entry === undefined) return undefined;
     if ("problem" in entry) return { problem: `$${name} has no value: ${entry.problem}` };
     const { data, stat, isPending, emptyPart, isPath } = entry.value;
-    if (typedField === undefined) return { data: bytesOf(data), isPending, emptyPart, isPath };
+    if (typedField === undefined) return { data: toBytes(data), isPending, emptyPart, isPath };
     if (stat === undefined) {
       return { problem: `$${name} is not the result of a znode, so it has no field ${typedField}` };
     }
@@ -88,12 +88,12 @@ export class Variables {
       const advice = near === null ? `the fields are ${statFields.join(", ")}` : `did you mean ${near}?`;
       return { problem: `A Stat has no field ${JSON.stringify(typedField)}; ${advice}` };
     }
-    if (isPending === true) return { data: bytesOf(`\${${name}.${field}}`), isPending };
+    if (isPending === true) return { data: toBytes(`\${${name}.${field}}`), isPending };
     if (stat === null) return { problem: `The server sent no Stat for $${name}` };
-    return { data: bytesOf(String(statJson(stat)[field])) };
+    return { data: toBytes(String(statJson(stat)[field])) };
   };
 }
 
-function bytesOf(data: Kept["data"]): Uint8Array | null {
+function toBytes(data: Kept["data"]): Uint8Array | null {
   return typeof data === "string" ? encoder.encode(data) : data;
 }

@@ -57,10 +57,10 @@ export function wordWarnings({ source }: Word, names: Iterable<string>): string[
   const others = [
     firstWarning(isJson ? jsonRules : unquotedRules, withoutEscapes(unquoted)),
     firstWarning(quotedRules, quoted.replace(/\\[\\"]/g, "_").replace(variables, "_")),
-    unmeantEscape(quoted),
+    findUnintendedEscape(quoted),
   ];
   return [
-    ...unset.map((name) => notSet(name, quoted + unquoted, names)),
+    ...unset.map((name) => describeUnsetVariable(name, quoted + unquoted, names)),
     ...others.filter((each) => each !== undefined),
   ];
 }
@@ -81,7 +81,7 @@ function firstWarning(rules: readonly Rule[], typed: string): string | undefined
  * Escapes in double quotes are usually intended. The exceptions are a Windows path, a word with other
  * backslashes, such as a regular expression, and the inside of a JSON string.
  */
-function unmeantEscape(quoted: string): string | undefined {
+function findUnintendedEscape(quoted: string): string | undefined {
   const isJson = /^\[*\s*\{?\s*\\"/.test(quoted) && /^[[{]/.test(quoted);
   let isInString = false;
   let isSuspect = /(?<![A-Za-z])[A-Za-z]:\\(?![\\"])/.test(quoted);
@@ -98,7 +98,7 @@ function unmeantEscape(quoted: string): string | undefined {
   return `${first} in double quotes is read as one character; to keep the backslash, use single quotes`;
 }
 
-function notSet(name: string, typed: string, names: Iterable<string>): string {
+function describeUnsetVariable(name: string, typed: string, names: Iterable<string>): string {
   if (new RegExp(`(?<!\\\\)\\\\\\$\\{?${name}\\b`).test(typed)) {
     return `\\$${name} keeps its backslash, since $${name} is not set; for the text $${name}, use single quotes`;
   }

@@ -5,7 +5,7 @@ import { checkPath } from "../../lib/kit/path_check.ts";
 import { fromBase64 } from "../../lib/kit/text/show.ts";
 import { oldVersionWarning } from "../commands/delete.ts";
 import { oldWatchWarning } from "../commands/old_watch.ts";
-import { flagOf, parseCall } from "../parse_call.ts";
+import { findFlag, parseCall } from "../parse_call.ts";
 import type { Call, Shell, ShellCommand } from "../shell_command.ts";
 import { Word } from "../words.ts";
 import type { ApacheCommand } from "./apache_commands.ts";
@@ -36,7 +36,7 @@ export function apacheCall(
     call = read();
   } catch (error) {
     // A flag that only our shell has still works.
-    if (!(error instanceof UnknownFlagError) || flagOf(command, error.word.split("=")[0]) === null) {
+    if (!(error instanceof UnknownFlagError) || findFlag(command, error.word.split("=")[0]) === null) {
       throw error;
     }
     try {

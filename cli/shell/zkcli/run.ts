@@ -1,4 +1,4 @@
-import { linesOf } from "../../lib/kit/text/lines.ts";
+import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { batchHost, runBatch } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
 import type { ShellOptions } from "../shell_options.ts";
@@ -31,7 +31,7 @@ export function runZkCli(options: ShellOptions, words: readonly string[]): Promi
     if (options.waitForConnection) greet();
     if (words.length > 0) await zkCli.runWords(words);
     else {
-      for await (const text of linesOf(Bun.stdin.stream(), { isLenient: true })) {
+      for await (const text of decodeLines(Bun.stdin.stream(), { isLenient: true })) {
         if (!shell.signal.aborted) await zkCli.runLine({ number: shell.history.length, text });
         if (shell.quitting || shell.signal.aborted) break;
       }

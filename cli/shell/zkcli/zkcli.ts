@@ -6,7 +6,7 @@
  */
 import type { ClientState } from "../../../mod.ts";
 import { CliError, failure, isWrongUsage, wrongUsage } from "../../lib/kit/errors.ts";
-import { failureOf } from "../../lib/kit/error_text.ts";
+import { describeFailure } from "../../lib/kit/error_text.ts";
 import { ApplyError } from "../../lib/subtrees/apply_plan.ts";
 import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
@@ -49,7 +49,7 @@ export class ZkCli implements LineRunner {
 
   /** Waits for the first connection. Without `-waitforconnection` it is no failure if there is none. */
   async start(): Promise<void> {
-    await this.#guard(null, () => this.#connected(this.shell.session.client()));
+    await this.#guard(null, () => this.#awaitConnection(this.shell.session.client()));
   }
 
   async runLine(line: Line): Promise<Outcome> {
@@ -87,7 +87,7 @@ export class ZkCli implements LineRunner {
     if (command.name === "close") return await this.#close();
     if (command.name === "connect") {
       await this.#close();
-      return await this.#connected(shell.session.connect(words[0] ?? null));
+      return await this.#awaitConnection(shell.session.connect(words[0] ?? null));
     }
     const call = apache === undefined || command.name === "reconfig"
       ? ownCall(command, words)
@@ -96,7 +96,7 @@ export class ZkCli implements LineRunner {
     try {
       this.#print(command, call, await shell.run({ ...command, run }, call));
     } catch (error) {
-      throw inApachesWords(command.name, call, error);
+      throw toApacheError(command.name, call, error);
     }
   }
 
@@ -132,7 +132,7 @@ export class ZkCli implements LineRunner {
     this.onState("closed");
   }
 
-  async #connected(connecting: Promise<unknown>): Promise<void> {
+  async #awaitConnection(connecting: Promise<unknown>): Promise<void> {
     try {
       await connecting;
     } catch (error) {
@@ -144,7 +144,7 @@ export class ZkCli implements LineRunner {
       throw new Uncaught(
         "java.io.IOException: org.apache.zookeeper.KeeperException$ConnectionLossException: " +
           "KeeperErrorCode = ConnectionLoss",
-        failureOf(error).message,
+        describeFailure(error).message,
       );
     }
   }
@@ -156,7 +156,7 @@ export class ZkCli implements LineRunner {
       await work();
       this.exitCode = 0;
     } catch (error) {
-      const { message, json } = failureOf(error);
+      const { message, json } = describeFailure(error);
       const sentence = json.message === message && error instanceof CliError
         ? message
         : message.split("\n")[0];
@@ -175,8 +175,8 @@ function isExtension(command: ShellCommand, typed: string): boolean {
   return isOwnName && command.family !== "scripts" && !notForZkCli.includes(command.name);
 }
 
-function inApachesWords(name: string, call: Call, error: unknown): unknown {
-  const { message, json: { code, path } } = failureOf(error);
+function toApacheError(name: string, call: Call, error: unknown): unknown {
+  const { message, json: { code, path } } = describeFailure(error);
   if (code === "CONNECTIONLOSS" && path === null) {
     const where = call.text(0).startsWith("/") ? ` for ${call.text(0)}` : "";
     return failure(message, { sentence: `KeeperErrorCode = ConnectionLoss${where}` });

@@ -5,14 +5,14 @@ import { hasFallenBehind, sicknessFields, sicknessText } from "../sickness_text.
 import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
 import { prometheusText } from "./prometheus.ts";
-import { type RestoreAccess, RestoreCommand } from "./restore_command.ts";
-import { type ShedAccess, shedConnections } from "./shed_command.ts";
+import { RestoreCommand, type RestoreCommandHost } from "./restore_command.ts";
+import { type ShedCommandHost, shedConnections } from "./shed_command.ts";
 import {
   type ByteStream,
   type Caller,
   type FileOutcome,
-  type SnapshotAccess,
   SnapshotCommand,
+  type SnapshotCommandHost,
 } from "./snapshot_command.ts";
 
 export interface AdminRequest {
@@ -36,16 +36,16 @@ export interface AdminReply {
   readonly stream?: ByteStream;
 }
 
-export interface AdminServiceParts {
+export interface AdminServiceOptions {
   /**
    * Calls back with what all processes of the server know that `word` tells; without a word, with the status
    * of this one.
    */
   status(word: FourLetterWord | undefined, done: (view: StatusView) => void): void;
   readonly settings: FourLetterSettings;
-  readonly snapshots: SnapshotAccess;
-  readonly restore: RestoreAccess;
-  readonly shedding: ShedAccess;
+  readonly snapshots: SnapshotCommandHost;
+  readonly restore: RestoreCommandHost;
+  readonly shedding: ShedCommandHost;
   /** Path of the commands (`admin.commandURL`; default: `/commands`). */
   readonly commandPath: string;
 }
@@ -73,13 +73,13 @@ const notServing = "This ZooKeeper instance is not currently serving requests";
  */
 export class AdminService {
   /** A restore replaces the server's `admin`. */
-  readonly #server: { readonly admin: AdminServiceParts };
+  readonly #server: { readonly admin: AdminServiceOptions };
   readonly #snapshot = new SnapshotCommand();
   readonly #restore = new RestoreCommand();
   readonly #hasCommands: boolean;
 
   /** @param hasCommands False answers neither `/commands` nor what is below it. */
-  constructor(server: { readonly admin: AdminServiceParts }, hasCommands: boolean) {
+  constructor(server: { readonly admin: AdminServiceOptions }, hasCommands: boolean) {
     this.#server = server;
     this.#hasCommands = hasCommands;
   }
@@ -133,7 +133,7 @@ export class AdminService {
       const isStreaming = (request.parameter("streaming") ?? "true").toLowerCase() === "true";
       this.#snapshot.run(
         snapshots,
-        callerOf(request),
+        readCaller(request),
         isStreaming,
         (outcome) => done(fileReply(name, outcome)),
       );
@@ -142,14 +142,14 @@ export class AdminService {
 
   async #shed(request: AdminRequest): Promise<AdminReply> {
     if (request.method !== "POST") return notAllowed("POST");
-    const outcome = await shedConnections(this.#server.admin.shedding, callerOf(request), request.body);
+    const outcome = await shedConnections(this.#server.admin.shedding, readCaller(request), request.body);
     const { status, fields = {}, error = null } = outcome;
     return { ...commandReply(fields, "shed_connections", error), status };
   }
 
   async #restoreFrom(name: string, request: AdminRequest): Promise<AdminReply> {
     if (request.method !== "POST") return notAllowed("POST");
-    const outcome = await this.#restore.run(this.#server.admin.restore, callerOf(request), request.body);
+    const outcome = await this.#restore.run(this.#server.admin.restore, readCaller(request), request.body);
     const { status, zxid, error = null } = outcome;
     return { ...commandReply(zxid === undefined ? {} : { last_zxid: zxid }, name, error), status };
   }
@@ -164,7 +164,7 @@ function links(commandPath: string): string {
   return httpCommands.map(({ name }) => `<a href="${commandPath}/${name}">${name}</a>\n<br/>\n`).join("");
 }
 
-function callerOf({ header, certificate }: AdminRequest): Caller {
+function readCaller({ header, certificate }: AdminRequest): Caller {
   return { authorization: header("authorization"), certificate };
 }
 

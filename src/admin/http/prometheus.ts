@@ -1,5 +1,5 @@
 import type { Histogram, Summary } from "../../metrics/histogram.ts";
-import { gaugesOf, namespaceFigures } from "../gauges.ts";
+import { namespaceFigures, readGauges } from "../gauges.ts";
 import { javaDouble } from "../java_text.ts";
 import { type LimitUse, warningLevelOf } from "../limit_table.ts";
 import { sicknessCauses } from "../sickness_text.ts";
@@ -14,49 +14,49 @@ const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "obser
  */
 export function prometheusText(view: StatusView): string {
   const out = new FamilyText();
-  for (const [name, value] of gaugesOf(view)) {
+  for (const [name, value] of readGauges(view)) {
     // Not every system reports its file descriptors.
-    if (value !== -1 || !name.endsWith("file_descriptor_count")) out.single(name, "gauge", value);
+    if (value !== -1 || !name.endsWith("file_descriptor_count")) out.addValue(name, "gauge", value);
   }
   const { counters, summaries, histograms } = view.metrics;
-  for (const [name, counter] of counters) out.single(name, "counter", counter.value);
-  for (const [name, summary] of summaries) out.summary(name, summary, [0.5]);
-  for (const [name, histogram] of histograms) out.summary(name, histogram, [0.5, 0.9, 0.99]);
+  for (const [name, counter] of counters) out.addValue(name, "counter", counter.value);
+  for (const [name, summary] of summaries) out.addSummary(name, summary, [0.5]);
+  for (const [name, histogram] of histograms) out.addSummary(name, histogram, [0.5, 0.9, 0.99]);
   for (const { name, kind, values } of namespaceFigures(view)) {
-    if (values.size > 0) out.labelled(name, kind, "key", values);
+    if (values.size > 0) out.addLabelledValues(name, kind, "key", values);
   }
-  out.keyedSums("read_per_namespace", view.metrics.traffic.summaries("reads"));
-  out.keyedSums("write_per_namespace", view.metrics.traffic.summaries("writes"));
+  out.addKeyedSums("read_per_namespace", view.metrics.traffic.summaries("reads"));
+  out.addKeyedSums("write_per_namespace", view.metrics.traffic.summaries("writes"));
   // These are the standard names that every Prometheus client library uses.
-  out.single("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
-  out.single("process_resident_memory_bytes", "gauge", view.process.residentBytes());
-  out.single("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
+  out.addValue("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
+  out.addValue("process_resident_memory_bytes", "gauge", view.process.residentBytes());
+  out.addValue("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
   const causes = sicknessCauses.map((cause) => [cause, view.sickness?.cause === cause ? 1 : 0] as const);
-  out.labelled("zoon_sick", "gauge", "cause", new Map(causes));
+  out.addLabelledValues("zoon_sick", "gauge", "cause", new Map(causes));
   if (view.ensemble?.leader !== undefined) {
-    out.single("zoon_blocked_quorum_ports", "gauge", view.ensemble.blockedPorts?.size ?? 0);
+    out.addValue("zoon_blocked_quorum_ports", "gauge", view.ensemble.blockedPorts?.size ?? 0);
   }
-  out.single("zoon_tree_bytes", "gauge", view.treeSize.bytes);
-  out.single("zoon_max_tree_bytes", "gauge", view.treeSize.bytesMax);
-  out.single("zoon_tree_full_refused_writes", "counter", view.treeSize.refusedWrites);
+  out.addValue("zoon_tree_bytes", "gauge", view.treeSize.bytes);
+  out.addValue("zoon_max_tree_bytes", "gauge", view.treeSize.bytesMax);
+  out.addValue("zoon_tree_full_refused_writes", "counter", view.treeSize.refusedWrites);
   const byLimit = (read: (limit: LimitUse) => number) =>
     new Map(view.limits.map((limit) => [limit.name, read(limit)]));
-  out.labelled("zoon_limit_used", "gauge", "limit", byLimit(({ used }) => used));
-  out.labelled("zoon_limit_warning", "gauge", "limit", byLimit(warningLevelOf));
-  out.labelled("zoon_limit_max", "gauge", "limit", byLimit(({ max }) => max));
-  out.labelled("zoon_limit_refusals", "counter", "limit", byLimit(({ refusals }) => refusals));
+  out.addLabelledValues("zoon_limit_used", "gauge", "limit", byLimit(({ used }) => used));
+  out.addLabelledValues("zoon_limit_warning", "gauge", "limit", byLimit(warningLevelOf));
+  out.addLabelledValues("zoon_limit_max", "gauge", "limit", byLimit(({ max }) => max));
+  out.addLabelledValues("zoon_limit_refusals", "counter", "limit", byLimit(({ refusals }) => refusals));
   if (view.highestCounter !== undefined) {
     const { path, numbersLeft } = view.highestCounter;
-    out.labelled("zoon_sequence_numbers_left", "gauge", "path", new Map([[path, numbersLeft]]));
+    out.addLabelledValues("zoon_sequence_numbers_left", "gauge", "path", new Map([[path, numbersLeft]]));
   }
   if (view.certificateDaysLeft !== undefined) {
-    out.single("zoon_tls_certificate_days_left", "gauge", view.certificateDaysLeft);
+    out.addValue("zoon_tls_certificate_days_left", "gauge", view.certificateDaysLeft);
   }
   const refused = view.ensemble?.refusedPeers;
-  if (refused !== undefined) out.labelled("zoon_refused_peers", "counter", "cause", refused);
+  if (refused !== undefined) out.addLabelledValues("zoon_refused_peers", "counter", "cause", refused);
   const roles = modes.map((mode) => [mode, view.serving && view.mode === mode ? 1 : 0] as const);
-  out.labelled("zoon_role", "gauge", "role", new Map(roles));
-  out.labelled("zoon_build_info", "gauge", "version", new Map([[view.process.version, 1]]));
+  out.addLabelledValues("zoon_role", "gauge", "role", new Map(roles));
+  out.addLabelledValues("zoon_build_info", "gauge", "version", new Map([[view.process.version, 1]]));
   return out.text;
 }
 
@@ -64,25 +64,25 @@ export function prometheusText(view: StatusView): string {
 class FamilyText {
   text = "";
 
-  single(name: string, kind: "gauge" | "counter", value: number | string): void {
-    this.#head(name, kind);
+  addValue(name: string, kind: "gauge" | "counter", value: number | string): void {
+    this.#addHeader(name, kind);
     this.text += `${name} ${typeof value === "number" ? javaDouble(value) : value}\n`;
   }
 
-  labelled(
+  addLabelledValues(
     name: string,
     kind: "gauge" | "counter",
     label: string,
     values: ReadonlyMap<string, number>,
   ): void {
-    this.#head(name, kind);
+    this.#addHeader(name, kind);
     for (const [key, value] of values) {
-      this.text += `${name}{${label}="${escaped(key)}",} ${javaDouble(value)}\n`;
+      this.text += `${name}{${label}="${escapeLabel(key)}",} ${javaDouble(value)}\n`;
     }
   }
 
-  summary(name: string, summary: Histogram, quantiles: readonly number[]): void {
-    this.#head(name, "summary");
+  addSummary(name: string, summary: Histogram, quantiles: readonly number[]): void {
+    this.#addHeader(name, "summary");
     for (const quantile of quantiles) {
       const value = summary.recentCount === 0 ? "NaN" : javaDouble(summary.quantile(quantile));
       this.text += `${name}{quantile="${quantile}",} ${value}\n`;
@@ -91,21 +91,21 @@ class FamilyText {
   }
 
   /** Summaries without quantiles, by key. */
-  keyedSums(name: string, summaries: ReadonlyMap<string, Summary>): void {
+  addKeyedSums(name: string, summaries: ReadonlyMap<string, Summary>): void {
     if (summaries.size === 0) return;
-    this.#head(name, "summary");
+    this.#addHeader(name, "summary");
     for (const [key, { count, sum }] of summaries) {
-      const label = `{key="${escaped(key)}",}`;
+      const label = `{key="${escapeLabel(key)}",}`;
       this.text += `${name}_count${label} ${javaDouble(count)}\n${name}_sum${label} ${javaDouble(sum)}\n`;
     }
   }
 
-  #head(name: string, kind: string): void {
+  #addHeader(name: string, kind: string): void {
     this.text += `# HELP ${name} ${name}\n# TYPE ${name} ${kind}\n`;
   }
 }
 
 /** Escapes a label's value for the Prometheus text format. */
-function escaped(text: string): string {
+function escapeLabel(text: string): string {
   return text.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 }

@@ -1,8 +1,14 @@
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type Caller, type CommandAccess, type FileOutcome, refusalOf, tooSoon } from "./snapshot_command.ts";
+import {
+  type Caller,
+  type CommandHost,
+  type FileOutcome,
+  refuseIfNotAllowed,
+  refuseIfTooSoon,
+} from "./snapshot_command.ts";
 
 /** What the command `restore` needs of a server. */
-export interface RestoreAccess extends CommandAccess {
+export interface RestoreCommandHost extends CommandHost {
   /**
    * Replaces all data by those of a snapshot. Absent if this server cannot do that while it runs.
    *
@@ -33,17 +39,17 @@ export class RestoreCommand {
   #lastMs = -Infinity;
 
   async run(
-    access: RestoreAccess,
+    access: RestoreCommandHost,
     caller: Caller,
     body: AsyncIterable<Uint8Array> | null,
   ): Promise<RestoreOutcome> {
     const { restore, errors } = access;
-    const refusal = refusalOf("restore", access, caller);
+    const refusal = refuseIfNotAllowed("restore", access, caller);
     if (refusal !== undefined) return refusal;
     if (restore === undefined) return { status: 409, error: notPossible };
     if (body === null) return { status: 400, error: "send the snapshot as the request's body" };
     const before = this.#lastMs;
-    const limited = tooSoon("restore", access, before);
+    const limited = refuseIfTooSoon("restore", access, before);
     if (limited !== undefined) return limited;
     this.#lastMs = access.nowMs();
     try {

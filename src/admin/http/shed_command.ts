@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
-import { type Caller, type CommandAccess, type FileOutcome, refusalOf } from "./snapshot_command.ts";
+import { type Caller, type CommandHost, type FileOutcome, refuseIfNotAllowed } from "./snapshot_command.ts";
 
 /** What the command `shed_connections` needs of a server. */
-export interface ShedAccess extends Pick<CommandAccess, "authenticate"> {
+export interface ShedCommandHost extends Pick<CommandHost, "authenticate"> {
   /** Disconnects this percentage of the clients, in all processes of the server. `done` gets their number. */
   shed(percentage: number, done: (count: number) => void): void;
 }
@@ -19,11 +19,11 @@ const example = 'send a body such as {"percentage": 25}';
  * (ZOOKEEPER-5015). It is for the super user. Errors begin as Apache's do.
  */
 export async function shedConnections(
-  { authenticate, shed }: ShedAccess,
+  { authenticate, shed }: ShedCommandHost,
   caller: Caller,
   body: AsyncIterable<Uint8Array> | null,
 ): Promise<ShedOutcome> {
-  const refusal = refusalOf("shed_connections", { authenticate, isEnabled: true }, caller);
+  const refusal = refuseIfNotAllowed("shed_connections", { authenticate, isEnabled: true }, caller);
   if (refusal !== undefined) return refusal;
   const percentage = body === null ? `Request body is required: ${example}` : await readPercentage(body);
   if (typeof percentage === "string") return { status: 400, error: percentage };

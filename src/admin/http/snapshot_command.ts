@@ -16,7 +16,7 @@ export interface ByteStream {
 }
 
 /** What the commands `snapshot` and `restore` both need of a server. */
-export interface CommandAccess {
+export interface CommandHost {
   /** `admin.snapshot.enabled` or `admin.restore.enabled` */
   readonly isEnabled: boolean;
   /** Shortest time between two runs, in ms (`admin.rateLimiterIntervalInMS`). */
@@ -32,7 +32,7 @@ export interface CommandAccess {
   authenticate(scheme: string, credential: string, certificate?: Uint8Array): readonly AuthId[] | null;
 }
 
-export interface SnapshotAccess extends CommandAccess {
+export interface SnapshotCommandHost extends CommandHost {
   /** Begins to copy the tree. @returns Null while another copy is being sent. */
   export(): (ByteStream & { readonly zxid: Zxid }) | null;
   /**
@@ -67,13 +67,14 @@ export class SnapshotCommand {
   #lastMs = -Infinity;
 
   run(
-    access: SnapshotAccess,
+    access: SnapshotCommandHost,
     caller: Caller,
     isStreaming: boolean,
     done: (outcome: FileOutcome) => void,
   ): void {
     const { rateLimited, errors } = access;
-    const refusal = refusalOf("snapshot", access, caller) ?? tooSoon("snapshot", access, this.#lastMs);
+    const refusal = refuseIfNotAllowed("snapshot", access, caller) ??
+      refuseIfTooSoon("snapshot", access, this.#lastMs);
     if (refusal !== undefined) return done(refusal);
     this.#lastMs = access.nowMs();
     if (isStreaming) {
@@ -82,10 +83,10 @@ export class SnapshotCommand {
         rateLimited.add(1);
         return done({ status: 429, error: "another snapshot is being sent: try again when it has ended" });
       }
-      return done({ status: 200, headers: headersOf(stream), stream });
+      return done({ status: 200, headers: makeSnapshotHeaders(stream), stream });
     }
     access.write((snapshot) => {
-      if (snapshot !== null) return done({ status: 200, headers: headersOf(snapshot) });
+      if (snapshot !== null) return done({ status: 200, headers: makeSnapshotHeaders(snapshot) });
       errors.add(1);
       done({
         status: 500,
@@ -99,9 +100,9 @@ export class SnapshotCommand {
  * Checks that a request comes from the super user, and that the command is enabled.
  * @returns The reply if not.
  */
-export function refusalOf(
+export function refuseIfNotAllowed(
   command: string,
-  { authenticate, isEnabled }: Pick<CommandAccess, "authenticate" | "isEnabled">,
+  { authenticate, isEnabled }: Pick<CommandHost, "authenticate" | "isEnabled">,
   { authorization, certificate }: Caller,
 ): FileOutcome | undefined {
   if (authorization === undefined) return { status: 401, error: "Auth info is missing for the command" };
@@ -116,13 +117,17 @@ const notSuperUser =
   "Not authorized: only the super user may do this (DigestAuthenticationProvider.superDigest, X509AuthenticationProvider.superUser)";
 
 /** @param lastMs When the command last ran. @returns The reply if it may not run again yet. */
-export function tooSoon(command: string, access: CommandAccess, lastMs: number): FileOutcome | undefined {
+export function refuseIfTooSoon(
+  command: string,
+  access: CommandHost,
+  lastMs: number,
+): FileOutcome | undefined {
   if (access.nowMs() - lastMs >= access.intervalMs) return undefined;
   access.rateLimited.add(1);
   const error = `one ${command} in ${access.intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`;
   return { status: 429, error };
 }
 
-function headersOf({ zxid, byteLength }: { readonly zxid: Zxid; readonly byteLength: number }) {
+function makeSnapshotHeaders({ zxid, byteLength }: { readonly zxid: Zxid; readonly byteLength: number }) {
   return { last_zxid: `0x${zxidToHex(zxid)}`, snapshot_size: String(byteLength) };
 }

@@ -1,4 +1,4 @@
-import { membershipText, serverOf } from "../../quorum/membership.ts";
+import { findMember, membershipText } from "../../quorum/membership.ts";
 import type { CommandContext, CommandFields } from "../command.ts";
 import type { StatusView } from "../status_view.ts";
 
@@ -50,7 +50,7 @@ export function configuration({ view }: CommandContext): CommandFields {
 /** @returns The settings that both forms of `conf` add for a member of an ensemble. */
 function memberSettings({ config, ensemble }: StatusView): Record<string, number> {
   if (ensemble?.member === undefined) return {};
-  const own = serverOf(ensemble.member.membership, config.serverId!);
+  const own = findMember(ensemble.member.membership, config.serverId!);
   return {
     initLimit: config.ensemble!.initLimitTicks,
     syncLimit: config.ensemble!.syncLimitTicks,

@@ -12,12 +12,12 @@ export function* cons(view: StatusView): Iterable<string> {
 /** @param isFull False omits sessions and latencies, as in `stat`. @returns The reply to `cons` for HTTP. */
 export function connectionFields(view: StatusView, isFull: boolean): CommandFields {
   return {
-    connections: Array.from(view.connections(), (one) => fieldsOf(one, isFull)),
+    connections: Array.from(view.connections(), (one) => describeConnection(one, isFull)),
     secure_connections: [],
   };
 }
 
-function fieldsOf(connection: ConnectionStatus, isFull: boolean): CommandFields {
+function describeConnection(connection: ConnectionStatus, isFull: boolean): CommandFields {
   const brief = {
     remote_socket_address: hostAndPort(connection.remoteAddress, connection.remotePort),
     interest_ops: connection.reading ? 1 : 0,

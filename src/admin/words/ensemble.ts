@@ -1,6 +1,6 @@
 /** HTTP commands about the ensemble. No four-letter word has the same meaning. */
 import { counterOf, epochOf, zxidToHex } from "../../protocol/zxid.ts";
-import { type EnsembleAddress, type EnsembleMember, serverOf, votersOf } from "../../quorum/membership.ts";
+import { type EnsembleAddress, type EnsembleMember, findMember, votersOf } from "../../quorum/membership.ts";
 import type { CommandContext, CommandFields } from "../command.ts";
 import type { Json } from "../http/jackson.ts";
 
@@ -19,7 +19,7 @@ export function leader({ view }: CommandContext): CommandFields {
   return {
     is_leader: view.mode === "leader",
     leader_id: leaderId,
-    leader_ip: serverOf(membership, leaderId)?.addresses[0].host ?? "",
+    leader_ip: findMember(membership, leaderId)?.addresses[0].host ?? "",
   };
 }
 
@@ -43,7 +43,7 @@ export function zabState({ view }: CommandContext): CommandFields {
   const member = view.ensemble?.member;
   if (member === undefined) return { voting: false, zabstate: "" };
   const serverId = view.config.serverId!;
-  const server = serverOf(member.membership, serverId);
+  const server = findMember(member.membership, serverId);
   return {
     myid: serverId,
     is_leader: view.mode === "leader",

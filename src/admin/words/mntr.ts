@@ -4,7 +4,7 @@ import { type Json, NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { Summary } from "../../metrics/histogram.ts";
 import { votersOf } from "../../quorum/membership.ts";
-import { gaugesOf, namespaceFigures } from "../gauges.ts";
+import { namespaceFigures, readGauges } from "../gauges.ts";
 import { javaDouble } from "../java_text.ts";
 import { sicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
@@ -31,7 +31,7 @@ export function mntr(view: StatusView): string {
   show("version", view.process.version);
   show("server_state", view.mode);
   if (view.ensemble !== undefined) show("peer_state", view.ensemble.peerState);
-  for (const [name, value] of gaugesOf(view)) show(name, value);
+  for (const [name, value] of readGauges(view)) show(name, value);
   // Apache names no followers since 3.6, but ClickHouse's table system.zookeeper_info finds the leader by
   // them.
   const leader = view.ensemble?.leader;

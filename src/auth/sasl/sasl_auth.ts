@@ -52,7 +52,7 @@ export class SaslAuth extends AuthProvider {
         const step = server.step(token);
         if (step.kind !== "done") return step;
         const user = userOfPrincipal(step.principal, context.ownRealm ?? "", names);
-        return { kind: "done", token: null, ids: this.#idsOf(user) };
+        return { kind: "done", token: null, ids: this.#makeIds(user) };
       },
     };
   }
@@ -62,7 +62,9 @@ export class SaslAuth extends AuthProvider {
     return {
       step: (token) => {
         const step = server.step(token);
-        return step.kind === "done" ? { kind: "done", token: step.token, ids: this.#idsOf(step.user) } : step;
+        return step.kind === "done"
+          ? { kind: "done", token: step.token, ids: this.#makeIds(step.user) }
+          : step;
       },
     };
   }
@@ -80,7 +82,7 @@ export class SaslAuth extends AuthProvider {
     return aclId !== "";
   }
 
-  #idsOf(user: string): readonly AuthId[] {
+  #makeIds(user: string): readonly AuthId[] {
     const own = { scheme: this.scheme, id: user };
     return this.#settings.superUsers.includes(user) ? [own, { scheme: "super", id: "" }] : [own];
   }

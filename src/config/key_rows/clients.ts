@@ -1,6 +1,6 @@
 import { keeperFeatureNames } from "../../base/keeper_feature_names.ts";
 import { fileOnly, javaOnly, setting } from "../key_row.ts";
-import { bytes, decoded, flag, ms, named, port, someOf, text, whole } from "../values.ts";
+import { bytes, decimalInteger, flag, javaInteger, ms, named, port, someOf, text } from "../values.ts";
 
 /** Keys for the client port, sessions and requests. */
 export const clientKeys = {
@@ -9,56 +9,56 @@ export const clientKeys = {
     defaultText: "all addresses",
     about: "address on which `clientPort` listens",
   }),
-  tickTime: setting(fileOnly(whole({ min: 1, unit: ms })), {
+  tickTime: setting(fileOnly(decimalInteger({ min: 1, unit: ms })), {
     default: 3000,
     about: "length of a tick, the unit of session timeouts, `initLimit` and `syncLimit`",
   }),
-  minSessionTimeout: setting(fileOnly(whole({ min: -1, unit: ms })), {
+  minSessionTimeout: setting(fileOnly(decimalInteger({ min: -1, unit: ms })), {
     defaultText: "2 ticks",
     about: "shortest session timeout that a client gets; -1 is the default",
   }),
-  maxSessionTimeout: setting(fileOnly(whole({ min: -1, unit: ms })), {
+  maxSessionTimeout: setting(fileOnly(decimalInteger({ min: -1, unit: ms })), {
     defaultText: "20 ticks",
     about: "longest session timeout that a client gets; -1 is the default",
   }),
-  maxClientCnxns: setting(fileOnly(whole()), {
+  maxClientCnxns: setting(fileOnly(decimalInteger()), {
     default: 60,
     about: "maximum number of connections from one IP address; 0 is no limit",
   }),
-  maxCnxns: setting(decoded(), {
+  maxCnxns: setting(javaInteger(), {
     default: 0,
     about: "maximum number of connections in total; 0 is no limit",
   }),
-  "nio.sessionlessCnxnTimeout": setting(decoded({ min: 1, unit: ms }), {
+  "nio.sessionlessCnxnTimeout": setting(javaInteger({ min: 1, unit: ms }), {
     default: 10_000,
     about: "a connection without a session is closed after this time",
   }),
   clientTcpKeepAlive: setting(flag, { default: false, about: "use TCP keep-alive on client connections" }),
-  globalOutstandingLimit: setting(decoded({ min: 1 }), {
+  globalOutstandingLimit: setting(javaInteger({ min: 1 }), {
     default: 1000,
     about: "maximum number of pending requests of all clients; above it, the server stops reading requests",
   }),
-  "jute.maxbuffer": setting(javaOnly(decoded({ min: 1, unit: bytes })), {
+  "jute.maxbuffer": setting(javaOnly(javaInteger({ min: 1, unit: bytes })), {
     default: 1_048_575,
     about: "largest request, and so the limit for a znode's data",
   }),
-  "jute.maxbuffer.extrasize": setting(decoded({ min: 0, unit: bytes }), {
+  "jute.maxbuffer.extrasize": setting(javaInteger({ min: 0, unit: bytes }), {
     defaultText: "`jute.maxbuffer`",
     about: "a txn may be larger than a request by this much",
   }),
-  largeRequestThreshold: setting(decoded({ min: -1, unit: bytes }), {
+  largeRequestThreshold: setting(javaInteger({ min: -1, unit: bytes }), {
     default: -1,
     about: "a request above this size counts as large; -1 for none",
   }),
-  largeRequestMaxBytes: setting(decoded({ min: 0, unit: bytes }), {
+  largeRequestMaxBytes: setting(javaInteger({ min: 0, unit: bytes }), {
     default: 104_857_600,
     about: "limit for the total size of pending large requests; a client that exceeds it is disconnected",
   }),
-  "multiRead.maxOps": setting(decoded(), {
+  "multiRead.maxOps": setting(javaInteger(), {
     default: 0,
     about: "a multiRead with more reads fails; 0 is no limit. Apache's default is 1000",
   }),
-  "multiRead.maxResponseBytes": setting(decoded({ max: Infinity, unit: bytes }), {
+  "multiRead.maxResponseBytes": setting(javaInteger({ max: Infinity, unit: bytes }), {
     default: 0,
     about: "a multiRead fails if its data and names are larger; 0 leaves the [limit for all " +
       "replies](limits.md#memory)",

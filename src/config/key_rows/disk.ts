@@ -1,5 +1,5 @@
 import { fileOnly, setting } from "../key_row.ts";
-import { decoded, flag, hours, ms, oneOf, path, whole, word } from "../values.ts";
+import { decimalInteger, flag, hours, javaInteger, ms, oneOf, path, word } from "../values.ts";
 
 /** Keys for the txn log and snapshots. */
 export const diskKeys = {
@@ -19,28 +19,31 @@ export const diskKeys = {
     default: true,
     about: "with `no`, writes are acknowledged without an fsync, and a power failure loses some",
   }),
-  "fsync.warningthresholdms": setting(decoded({ min: 0, unit: ms }), {
+  "fsync.warningthresholdms": setting(javaInteger({ min: 0, unit: ms }), {
     default: 1000,
     about: "a slower fsync is logged",
   }),
-  flushDelay: setting(decoded({ min: 0, unit: ms }), {
+  flushDelay: setting(javaInteger({ min: 0, unit: ms }), {
     default: 0,
     about: "wait this long for more txns before an fsync",
   }),
-  maxBatchSize: setting(decoded({ min: 1 }), {
+  maxBatchSize: setting(javaInteger({ min: 1 }), {
     default: 1000,
     about: "start the fsync before `flushDelay` has passed if this many txns are waiting",
   }),
-  preAllocSize: setting(whole({ unit: "KB" }), {
+  preAllocSize: setting(decimalInteger({ unit: "KB" }), {
     default: 65_536,
     about: "a transaction log is preallocated in steps of this size",
   }),
-  txnLogSizeLimitInKb: setting(decoded({ min: -1, unit: "KB" }), {
+  txnLogSizeLimitInKb: setting(javaInteger({ min: -1, unit: "KB" }), {
     default: -1,
     about: "largest transaction log file; -1 is no limit",
   }),
-  snapCount: setting(decoded(), { default: 100_000, about: "maximum number of txns between two snapshots" }),
-  snapSizeLimitInKb: setting(decoded({ min: -1, unit: "KB" }), {
+  snapCount: setting(javaInteger(), {
+    default: 100_000,
+    about: "maximum number of txns between two snapshots",
+  }),
+  snapSizeLimitInKb: setting(javaInteger({ min: -1, unit: "KB" }), {
     default: 4_194_304,
     about: "maximum size of the log between two snapshots; -1 is no limit",
   }),
@@ -65,11 +68,11 @@ export const diskKeys = {
     default: 3_600_000,
     about: "time between two [purges](operations.md#disk)",
   }),
-  "autopurge.snapRetainCount": setting(fileOnly(whole()), {
+  "autopurge.snapRetainCount": setting(fileOnly(decimalInteger()), {
     default: 3,
     about: "snapshots that a purge keeps; at least 3",
   }),
-  "autopurge.snapRetainDays": setting(fileOnly(whole({ min: 0 })), {
+  "autopurge.snapRetainDays": setting(fileOnly(decimalInteger({ min: 0 })), {
     about: "also keep the files that [history and undelete](look-back.md) need for this many days. " +
       "Only Zoon has this key",
   }),

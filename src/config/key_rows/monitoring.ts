@@ -1,5 +1,5 @@
 import { type KeyRow, protects, setting } from "../key_row.ts";
-import { decoded, flag, ms, port, text, whole } from "../values.ts";
+import { decimalInteger, flag, javaInteger, ms, port, text } from "../values.ts";
 import { storeKeys } from "./tls.ts";
 
 /** Value of `metricsProvider.className` for Prometheus metrics on a port of their own. */
@@ -24,7 +24,7 @@ export const monitoringKeys = {
     defaultText: "off, unless a key below sets a port, an address or TLS",
     about: "open the [AdminServer's HTTP port](operations.md#http)",
   }),
-  "admin.serverPort": setting(decoded({ min: 0, max: 65535 }), {
+  "admin.serverPort": setting(javaInteger({ min: 0, max: 65535 }), {
     default: 8080,
     about: "port of the AdminServer",
   }),
@@ -47,7 +47,7 @@ export const monitoringKeys = {
   }),
   "admin.snapshot.enabled": setting(flag, { default: true, about: "allow the command `snapshot`" }),
   "admin.restore.enabled": setting(flag, { default: true, about: "allow the command `restore`" }),
-  "admin.rateLimiterIntervalInMS": setting(whole({ unit: ms }), {
+  "admin.rateLimiterIntervalInMS": setting(decimalInteger({ unit: ms }), {
     default: 300_000,
     about: "minimum time between two restores",
   }),

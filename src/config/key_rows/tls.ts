@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { commaList } from "../../base/text.ts";
 import { always, fileOnly, inApache, javaOnly, noEffect, protects, refused, setting } from "../key_row.ts";
-import { flag, list, named, oneOf, path, port, text, type ValueType, whole } from "../values.ts";
+import { decimalInteger, flag, list, named, oneOf, path, port, text, type ValueType } from "../values.ts";
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
@@ -10,7 +10,7 @@ const allVersions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 const obsolete = /^(?:TLSv1(?:\.[01])?|SSLv3|SSLv2Hello)$/i;
 
 /** @returns The versions that one of Java's names stands for. */
-function versionsOf(name: string): readonly TlsVersion[] {
+function expandVersionName(name: string): readonly TlsVersion[] {
   return allVersions.filter((version) => ["tls", "ssl", version.toLowerCase()].includes(name.toLowerCase()));
 }
 
@@ -18,16 +18,18 @@ const versions: ValueType<readonly TlsVersion[]> = {
   schema: () =>
     z.pipe(
       list("").schema().check(z.refine((names) =>
-        names.flatMap(versionsOf).length > 0 && names.every((name) =>
-          obsolete.test(name) || versionsOf(name).length > 0
+        names.flatMap(expandVersionName).length > 0 && names.every((name) =>
+          obsolete.test(name) || expandVersionName(name).length > 0
         )
       )),
       z.transform((names) =>
-        allVersions.filter((version) => names.flatMap(versionsOf).includes(version))
+        allVersions.filter((version) =>
+          names.flatMap(expandVersionName).includes(version)
+        )
       ),
     ),
   expected: "TLSv1.3, TLSv1.2, or both with a comma between them",
-  leftOut: (text) => commaList(text).filter((name) => obsolete.test(name)),
+  listUnusedItems: (text) => commaList(text).filter((name) => obsolete.test(name)),
 };
 
 /** Not needed: the format is recognized by the content of the store. */
@@ -40,7 +42,7 @@ const storeType = always({
 
 type Prefixed<P extends string, T> = { readonly [K in keyof T & string as `${P}${K}`]: T[K] };
 
-function under<P extends string, T extends object>(prefix: P, keys: T): Prefixed<P, T> {
+function addPrefix<P extends string, T extends object>(prefix: P, keys: T): Prefixed<P, T> {
   return Object.fromEntries(
     Object.entries(keys).map(([name, row]) => [`${prefix}${name}`, row]),
   ) as Prefixed<P, T>;
@@ -51,7 +53,7 @@ const fileOrNone = { ...path("a file"), schema: text.schema };
 
 /** The keys of one key store or trust store. @param about What the store holds. */
 function store<Name extends string>(name: Name, about: string, defaultText?: string) {
-  return under(`${name}.`, {
+  return addPrefix(`${name}.`, {
     location: setting(fileOrNone, { about, defaultText }),
     password: setting(text, { about: "password of that store" }),
     passwordPath: setting(fileOrNone, { about: "a file with that password; overrides `password`" }),
@@ -61,7 +63,7 @@ function store<Name extends string>(name: Name, about: string, defaultText?: str
 
 /** Keys for the key store, the trust store, and the versions and ciphers of TLS. */
 export function storeKeys<Prefix extends string>(prefix: Prefix) {
-  return under(prefix, {
+  return addPrefix(prefix, {
     ...store("keyStore", "this server's key and certificate"),
     ...store("trustStore", "the trusted certificate authorities"),
     enabledProtocols: setting(versions, { default: allVersions, about: "versions of TLS" }),
@@ -79,7 +81,7 @@ export function storeKeys<Prefix extends string>(prefix: Prefix) {
 function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: string) {
   return {
     ...storeKeys(prefix),
-    ...under(prefix, {
+    ...addPrefix(prefix, {
       ...store("client.keyStore", clientKeyStore, "`keyStore.location`"),
       ...store(
         "server.trustStore",
@@ -109,7 +111,7 @@ function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: strin
       }, false),
       ...inApache("a choice among Java classes or libraries", { sslProvider: noEffect(text, "JDK") }),
       ...inApache("time to tell TLS from other connections", {
-        handshakeDetectionTimeoutMillis: noEffect(whole(), 5000),
+        handshakeDetectionTimeoutMillis: noEffect(decimalInteger(), 5000),
       }),
       ...inApache("looks up the names of addresses. Zoon never does", {
         allowReverseDnsLookup: always(flag),

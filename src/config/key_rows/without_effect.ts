@@ -1,5 +1,5 @@
 import { always, fileOnly, inApache, javaOnly, type KeyRow, noEffect } from "../key_row.ts";
-import { bytes, decoded, flag, fraction, ms, oneOf, port, text, whole } from "../values.ts";
+import { bytes, decimalInteger, flag, fraction, javaInteger, ms, oneOf, port, text } from "../values.ts";
 
 const connectionFactory: KeyRow<string> = {
   ...text,
@@ -9,7 +9,7 @@ const connectionFactory: KeyRow<string> = {
 /** Keys of Apache's that Zoon accepts and does not use. Those of TLS are in `tls.ts`. */
 export const keysWithoutEffect = {
   ...inApache("limit for connections that wait to be accepted", {
-    clientPortListenBacklog: fileOnly(noEffect(whole({ min: -1 }), -1)),
+    clientPortListenBacklog: fileOnly(noEffect(decimalInteger({ min: -1 }), -1)),
   }),
   ...inApache("the algorithm of elections", {
     electionAlg: fileOnly(always(oneOf({ "3": 3 }))),
@@ -18,33 +18,33 @@ export const keysWithoutEffect = {
     "followers pass txns on to observers; see [Migrating](migrating.md#an-ensemble-without-downtime)",
     {
       observerMasterPort: fileOnly(noEffect(port, 0)),
-      "observerMaster.sizeLimit": noEffect(decoded({ unit: bytes }), 33_554_432),
+      "observerMaster.sizeLimit": noEffect(javaInteger({ unit: bytes }), 33_554_432),
     },
   ),
   ...inApache("a check of addresses by ICMP", {
     "multiAddress.reachabilityCheckEnabled": noEffect(flag, true),
-    "multiAddress.reachabilityCheckTimeoutMs": noEffect(whole({ min: 1, unit: ms }), 1000),
+    "multiAddress.reachabilityCheckTimeoutMs": noEffect(decimalInteger({ min: 1, unit: ms }), 1000),
   }),
   ...inApache("tuning of threads and their queues", {
-    "quorum.cnxn.threads.size": fileOnly(noEffect(whole(), 20)),
-    maxWriteQueuePollTime: noEffect(decoded({ min: 0, unit: ms })),
+    "quorum.cnxn.threads.size": fileOnly(noEffect(decimalInteger(), 20)),
+    maxWriteQueuePollTime: noEffect(javaInteger({ min: 0, unit: ms })),
     "follower.skipLearnerRequestToNextProcessor": noEffect(flag, false),
     forward_learner_requests_to_commit_processor_disabled: noEffect(flag, false),
-    "nio.numSelectorThreads": noEffect(decoded()),
-    "nio.numWorkerThreads": noEffect(decoded()),
-    "nio.directBufferBytes": noEffect(decoded(), 65_536),
-    "nio.shutdownTimeout": noEffect(decoded({ unit: ms }), 5000),
-    "commitProcessor.numWorkerThreads": noEffect(decoded()),
-    "commitProcessor.maxReadBatchSize": noEffect(decoded(), -1),
-    "commitProcessor.maxCommitBatchSize": noEffect(decoded(), 1),
-    "commitProcessor.shutdownTimeout": noEffect(decoded({ unit: ms }), 5000),
-    "request_throttler.shutdownTimeout": noEffect(decoded({ unit: ms }), 10_000),
+    "nio.numSelectorThreads": noEffect(javaInteger()),
+    "nio.numWorkerThreads": noEffect(javaInteger()),
+    "nio.directBufferBytes": noEffect(javaInteger(), 65_536),
+    "nio.shutdownTimeout": noEffect(javaInteger({ unit: ms }), 5000),
+    "commitProcessor.numWorkerThreads": noEffect(javaInteger()),
+    "commitProcessor.maxReadBatchSize": noEffect(javaInteger(), -1),
+    "commitProcessor.maxCommitBatchSize": noEffect(javaInteger(), 1),
+    "commitProcessor.shutdownTimeout": noEffect(javaInteger({ unit: ms }), 5000),
+    "request_throttler.shutdownTimeout": noEffect(javaInteger({ unit: ms }), 10_000),
   }),
   ...inApache("monitoring of the JVM", {
     "jvm.pause.monitor": fileOnly(noEffect(flag, false)),
-    "jvm.pause.info-threshold.ms": fileOnly(noEffect(whole({ unit: ms }), 1000)),
-    "jvm.pause.warn-threshold.ms": fileOnly(noEffect(whole({ unit: ms }), 10_000)),
-    "jvm.pause.sleep.time.ms": fileOnly(noEffect(whole({ unit: ms }), 500)),
+    "jvm.pause.info-threshold.ms": fileOnly(noEffect(decimalInteger({ unit: ms }), 1000)),
+    "jvm.pause.warn-threshold.ms": fileOnly(noEffect(decimalInteger({ unit: ms }), 10_000)),
+    "jvm.pause.sleep.time.ms": fileOnly(noEffect(decimalInteger({ unit: ms }), 500)),
     "metricsProvider.exportJvmInfo": noEffect(flag, true),
   }),
   ...inApache("a file that breaks ties in an ensemble of two", {
@@ -58,8 +58,8 @@ export const keysWithoutEffect = {
     watchManagerName: noEffect(text, "org.apache.zookeeper.server.watch.WatchManager"),
   }),
   ...inApache("size of a cache of replies", {
-    maxResponseCacheSize: noEffect(decoded(), 400),
-    maxGetChildrenResponseCacheSize: noEffect(decoded(), 400),
+    maxResponseCacheSize: noEffect(javaInteger(), 400),
+    maxGetChildrenResponseCacheSize: noEffect(javaInteger(), 400),
   }),
   ...inApache("sends or closes on another thread", {
     "learner.asyncSending": always(flag),
@@ -67,28 +67,28 @@ export const keysWithoutEffect = {
     "leader.closeSocketAsync": always(flag),
   }),
   ...inApache("logs some acknowledgements", {
-    "leader.ackLoggingFrequency": noEffect(decoded(), 1000),
+    "leader.ackLoggingFrequency": noEffect(javaInteger(), 1000),
   }),
   ...inApache("delays or drops requests under load", {
-    request_throttle_max_requests: noEffect(decoded({ min: 0 }), 0),
-    request_throttle_stall_time: noEffect(decoded({ unit: ms }), 100),
+    request_throttle_max_requests: noEffect(javaInteger({ min: 0 }), 0),
+    request_throttle_stall_time: noEffect(javaInteger({ unit: ms }), 100),
     request_throttle_drop_stale: noEffect(flag, true),
     request_stale_latency_check: noEffect(flag, false),
     request_stale_connection_check: noEffect(flag, true),
-    throttled_op_wait_time: noEffect(decoded({ min: 0, unit: ms }), 0),
+    throttled_op_wait_time: noEffect(javaInteger({ min: 0, unit: ms }), 0),
   }),
   ...inApache("limits the rate of new connections", {
-    connection_throttle_tokens: noEffect(decoded({ min: 0 }), 0),
-    connection_throttle_fill_time: noEffect(decoded({ unit: ms }), 1),
-    connection_throttle_fill_count: noEffect(decoded(), 1),
-    connection_throttle_freeze_time: noEffect(decoded({ unit: ms }), -1),
+    connection_throttle_tokens: noEffect(javaInteger({ min: 0 }), 0),
+    connection_throttle_fill_time: noEffect(javaInteger({ unit: ms }), 1),
+    connection_throttle_fill_count: noEffect(javaInteger(), 1),
+    connection_throttle_freeze_time: noEffect(javaInteger({ unit: ms }), -1),
     connection_throttle_drop_increase: noEffect(fraction(0, 1), 0.02),
     connection_throttle_drop_decrease: noEffect(fraction(0, 1), 0.002),
     connection_throttle_decrease_ratio: noEffect(fraction(0, 1), 0),
     connection_throttle_weight_enabled: noEffect(flag, false),
   }),
   ...inApache("closes idle HTTP connections", {
-    "admin.idleTimeout": noEffect(decoded({ unit: ms })),
+    "admin.idleTimeout": noEffect(javaInteger({ unit: ms })),
   }),
   ...inApache("turns off Nagle's algorithm", {
     "leader.nodelay": javaOnly(noEffect(flag, true)),

@@ -1,5 +1,5 @@
 import { javaOnly, setting } from "../key_row.ts";
-import { decoded, flag, ms, size } from "../values.ts";
+import { flag, javaInteger, ms, size } from "../values.ts";
 
 /** Keys for the tree and its limits. */
 export const znodeKeys = {
@@ -19,15 +19,15 @@ export const znodeKeys = {
     about: "the leader refuses writes that make [the tree larger](limits.md#size-of-the-tree) than " +
       "this. Only Zoon has this key",
   }),
-  "znode.container.checkIntervalMs": setting(javaOnly(decoded({ min: 1, unit: ms })), {
+  "znode.container.checkIntervalMs": setting(javaOnly(javaInteger({ min: 1, unit: ms })), {
     default: 60_000,
     about: "time between two searches for containers and TTL znodes to delete",
   }),
-  "znode.container.maxPerMinute": setting(javaOnly(decoded({ min: 1 })), {
+  "znode.container.maxPerMinute": setting(javaOnly(javaInteger({ min: 1 })), {
     default: 10_000,
     about: "maximum number of containers and TTL znodes to delete in a minute",
   }),
-  "znode.container.maxNeverUsedIntervalMs": setting(javaOnly(decoded({ min: 0, unit: ms })), {
+  "znode.container.maxNeverUsedIntervalMs": setting(javaOnly(javaInteger({ min: 0, unit: ms })), {
     default: 0,
     about: "a container that never had a child is deleted after this time; 0 is never. " +
       "Apache 3.10 has 5 minutes",

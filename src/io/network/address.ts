@@ -47,7 +47,7 @@ export function isOwnAddress(address: string): boolean {
 export function normalAddress(address: string): string {
   if (!address.includes(":")) return address;
   const [bare, scope] = address.split("%", 2);
-  const groups = ipv6Groups(bare.replace(/[^:]+$/, dotsAsGroups));
+  const groups = ipv6Groups(bare.replace(/[^:]+$/, ipv4ToGroups));
   if (groups === undefined) return address;
   if (groups[5] === 0xffff && groups.slice(0, 5).every((group) => group === 0)) {
     return `${groups[6] >> 8}.${groups[6] & 0xff}.${groups[7] >> 8}.${groups[7] & 0xff}`;
@@ -66,7 +66,7 @@ export function isIpv4(host: string): boolean {
 }
 
 /** The last two groups of an IPv6 address may be written as an IPv4 address. */
-function dotsAsGroups(text: string): string {
+function ipv4ToGroups(text: string): string {
   if (!isIpv4(text)) return text;
   const [a, b, c, d] = text.split(".").map(Number);
   return `${(a << 8 | b).toString(16)}:${(c << 8 | d).toString(16)}`;

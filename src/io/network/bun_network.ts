@@ -15,7 +15,7 @@ import { chooseListenAddress, normalAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
 import { listensOnIpv6, systemNames } from "./system_names.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
-import { certificateOf, TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
+import { readPeerCertificate, TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
 
 export interface BunNetworkOptions {
   /** Turns on TCP keepalive for accepted connections. Default: off. */
@@ -67,7 +67,7 @@ export class BunNetwork implements Network {
       accept,
     });
     const options = { keepAlive: this.#options.keepAlive === true, sharing, gate };
-    if (sharing === "first" && port !== 0) await mustBeFree(host, port);
+    if (sharing === "first" && port !== 0) await checkPortIsFree(host, port);
     if (host !== "") return listenOn(await addressToBind(host, port), port, options, accept);
     try {
       return listenOn(listensOnIpv6() ? "::" : "0.0.0.0", port, options, accept);
@@ -118,7 +118,7 @@ const busyPortPollMs = 50;
  *
  * @throws {ListenError} If another server has the port.
  */
-async function mustBeFree(host: string, port: number): Promise<void> {
+async function checkPortIsFree(host: string, port: number): Promise<void> {
   const dueMs = performance.now() + busyPortMs;
   for (;;) {
     try {
@@ -161,7 +161,7 @@ function listenOn(
       },
     });
   } catch (error) {
-    const code = codeOf(error);
+    const code = readErrorCode(error);
     const where = hostAndPort(address, port);
     throw new ListenError(code, `Cannot listen on ${where}: ${reasons.get(code) ?? code}`, {
       host: address,
@@ -187,7 +187,7 @@ export async function addressToBind(host: string, port: number): Promise<string>
   } catch {
     throw new ListenError(
       noAddress,
-      `Cannot listen on ${hostAndPort(host, port)}: the DNS lookup failed: ${systemNames.problemOf(host)}`,
+      `Cannot listen on ${hostAndPort(host, port)}: the DNS lookup failed: ${systemNames.findProblem(host)}`,
       { host, port },
     );
   }
@@ -243,7 +243,7 @@ function connectTo(
             return secure.dialSecurely(raw, { ...secure, address }, {
               done(tls) {
                 disarm();
-                const opened = BunSocket.open(tls, address, port, open, certificateOf(tls));
+                const opened = BunSocket.open(tls, address, port, open, readPeerCertificate(tls));
                 secure.identity.watch(opened);
                 resolve(opened);
               },
@@ -253,13 +253,13 @@ function connectTo(
           disarm();
           resolve(BunSocket.open(raw, address, port, open));
         },
-        connectError: (_raw, error) => fail(codeOf(error), error),
+        connectError: (_raw, error) => fail(readErrorCode(error), error),
       },
-    }).catch((error) => fail(codeOf(error), error));
+    }).catch((error) => fail(readErrorCode(error), error));
   });
 }
 
-function codeOf(error: unknown): string {
+function readErrorCode(error: unknown): string {
   const code = (error as { code?: unknown }).code;
   return typeof code === "string" ? code : "EIO";
 }

@@ -113,7 +113,7 @@ export class BunSocket implements Socket, RawEvents {
 
   writeShared(head: Uint8Array, shared: SharedBytes, tail: Uint8Array): number {
     if (this.#ending || this.#closed) return 0;
-    const whole = shared.between(head, tail);
+    const whole = shared.wrapWith(head, tail);
     if (whole === null) {
       this.write(head);
       this.writeShared(noBytes, shared, noBytes);

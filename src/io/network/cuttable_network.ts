@@ -62,7 +62,7 @@ export class CuttableNetwork implements Network {
     timeoutMs: number,
     open: (socket: Socket) => SocketEvents,
   ): Promise<Socket> {
-    const leftMs = this.#isCut ? await this.#healedWithin(timeoutMs) : timeoutMs;
+    const leftMs = this.#isCut ? await this.#waitForHeal(timeoutMs) : timeoutMs;
     if (leftMs <= 0) throw new Error(`Cannot connect to ${host}:${port}: cut off from the other servers`);
     let link: Link | undefined;
     await this.#network.dial(host, port, leftMs, (socket) => link = this.#link(socket, open));
@@ -70,7 +70,7 @@ export class CuttableNetwork implements Network {
   }
 
   /** Waits for the end of the cut. @returns The time left then, in ms; 0 if the cut lasts longer. */
-  async #healedWithin(timeoutMs: number): Promise<number> {
+  async #waitForHeal(timeoutMs: number): Promise<number> {
     const startMs = performance.now();
     await new Promise<void>((done) => {
       this.#dialling.push(done);

@@ -84,14 +84,14 @@ function answer(service: HttpService, request: Request, certificate?: Uint8Array
   }, ({ status, headers, body, stream }) => {
     const isHead = request.method === "HEAD";
     if (isHead) stream?.stop();
-    const content = isHead ? null : stream === undefined ? body : paced(stream);
+    const content = isHead ? null : stream === undefined ? body : paceStream(stream);
     resolve(new Response(content, { status, headers }));
   });
   return promise;
 }
 
 /** @returns The stream, with pauses in which clients are served. */
-function paced(stream: ByteStream): ReadableStream<Uint8Array> {
+function paceStream(stream: ByteStream): ReadableStream<Uint8Array> {
   let isFirst = true;
   return new ReadableStream({
     async pull(controller) {

@@ -1,4 +1,4 @@
-import { AdminService, type AdminServiceParts } from "../../admin/http/admin_service.ts";
+import { AdminService, type AdminServiceOptions } from "../../admin/http/admin_service.ts";
 import type { Logger } from "../../base/log.ts";
 import { ListenError } from "../../base/network.ts";
 import type { HttpConfig, HttpPort } from "../../config/server_config.ts";
@@ -43,7 +43,7 @@ export class HttpPorts {
    *
    * @returns A function that closes them.
    */
-  async open(server: { readonly admin: AdminServiceParts }): Promise<() => void> {
+  async open(server: { readonly admin: AdminServiceOptions }): Promise<() => void> {
     const listeners: HttpListener[] = [];
     for (const port of this.#ports) {
       const { key, tls, identity } = port;

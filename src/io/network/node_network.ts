@@ -97,7 +97,7 @@ export function connectSecurely(
     allowPartialTrustChain: true,
     ...(checksHere ? { rejectUnauthorized: false } : {}),
   }, () => {
-    const problem = checksHere ? problemOf(socket, anchors, serverName) : undefined;
+    const problem = checksHere ? findTrustProblem(socket, anchors, serverName) : undefined;
     if (problem === undefined) onConnected();
     else socket.destroy(problem);
   });
@@ -110,7 +110,7 @@ function tidy<Pem>(pem: Pem): Pem | string {
 }
 
 /** @returns Why a server is not trusted; undefined if it is. */
-function problemOf(socket: TLSSocket, anchors: readonly string[], host: string): Error | undefined {
+function findTrustProblem(socket: TLSSocket, anchors: readonly string[], host: string): Error | undefined {
   if (socket.authorized) return undefined;
   const certificate = socket.getPeerCertificate();
   const code = String(socket.authorizationError);

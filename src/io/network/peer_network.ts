@@ -1,7 +1,7 @@
 import type { Logger } from "../../base/log.ts";
 import type { Network } from "../../base/network.ts";
 import type { EnsembleConfig } from "../../config/server_config.ts";
-import { serverOf } from "../../quorum/membership.ts";
+import { findMember } from "../../quorum/membership.ts";
 import { BunNetwork } from "./bun_network.ts";
 import type { ExpiryWarnings } from "../tls/expiry_warnings.ts";
 import { PeerIdentities } from "../tls/peer_identities.ts";
@@ -20,7 +20,7 @@ export function securePeers(
   certificates?: ExpiryWarnings,
 ): (memberHosts: () => readonly string[]) => Network {
   const config = tls!;
-  const ownHosts = serverOf(membership, self)?.addresses.map(({ host }) => host) ?? [];
+  const ownHosts = findMember(membership, self)?.addresses.map(({ host }) => host) ?? [];
   const identities = new PeerIdentities(config, logger, certificates);
   void identities.findProblem(ownHosts, (name) => new BunNetwork().resolve(name)).then((problem) => {
     if (problem !== undefined) logger.warn("Other servers may refuse this server's certificate", problem);

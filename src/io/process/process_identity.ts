@@ -10,11 +10,11 @@ import { readProcessStat, systemFile } from "./system_file.ts";
  * process of the same id.
  */
 export const processIdentity: LockHolder = {
-  identity: identityOf(process.pid),
+  identity: readProcessIdentity(process.pid),
   isRunning(identity) {
     const pid = Number(identity.split(" ")[0]);
     if (!Number.isInteger(pid) || pid <= 0) return false;
-    return exists(pid) && identityOf(pid) === identity && !hasEnded(pid);
+    return exists(pid) && readProcessIdentity(pid) === identity && !hasEnded(pid);
   },
   placeOf(directory) {
     const { dev, ino } = statSync(directory, { bigint: true });
@@ -24,7 +24,7 @@ export const processIdentity: LockHolder = {
   takeSystemLock,
 };
 
-function identityOf(pid: number): string {
+function readProcessIdentity(pid: number): string {
   const fields = readProcessStat(pid);
   // Start time of the process, in clock ticks since the boot.
   return fields.length === 0 ? String(pid) : `${pid} ${fields[19]}`;

@@ -11,7 +11,7 @@ const lookupsMax = 8;
  * @returns True if a certificate names a host. The common name counts only if there are no other names, as in
  *   Java.
  */
-export function isFor(certificate: X509Certificate, host: string): boolean {
+export function matchesHost(certificate: X509Certificate, host: string): boolean {
   if (host === "") return false;
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   return certificate.checkHost(host, { partialWildcards: false }) !== undefined;
@@ -27,7 +27,7 @@ export function allows({ keyUsage }: X509Certificate, usage: string): boolean {
   return usages === undefined || usages.includes(usage) || usages.includes(anyUsage);
 }
 
-export function namesIn(certificate: X509Certificate): string {
+export function formatNames(certificate: X509Certificate): string {
   const { subjectAltName, subject } = certificate;
   return subjectAltName?.replaceAll(/(?:DNS|IP Address):/g, "") ?? subject.replaceAll("\n", ", ");
 }
@@ -43,13 +43,13 @@ export async function hasNameAt(
   address: string,
   resolve: Resolve,
 ): Promise<boolean> {
-  const names = dnsNamesOf(certificate).filter((name) => !name.includes("*")).slice(0, lookupsMax);
+  const names = listDnsNames(certificate).filter((name) => !name.includes("*")).slice(0, lookupsMax);
   // The first match decides: the lookup of another name may hang.
   const matches = names.map(async (name) => (await resolve(name)).includes(address) || Promise.reject());
   return await Promise.any(matches).catch(() => false);
 }
 
-export function dnsNamesOf({ subjectAltName, subject }: X509Certificate): string[] {
+export function listDnsNames({ subjectAltName, subject }: X509Certificate): string[] {
   if (subjectAltName === undefined) return [...subject.matchAll(/^CN=(.+)$/gm)].map(([, name]) => name);
   return [...subjectAltName.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => name);
 }

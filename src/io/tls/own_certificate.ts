@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { isWildcard } from "../../quorum/membership.ts";
-import { allows, isFor, namesIn, type Resolve, Usage } from "./certificate_names.ts";
+import { allows, formatNames, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
 
 /**
  * Checks this server's own certificate as other servers will check it.
@@ -22,9 +22,9 @@ export async function ownCertificateProblem(
       "authentication, and client authentication too unless ssl.quorum.client.keyStore has that";
   }
   for (const host of hosts) {
-    if (isWildcard(host) || isFor(certificate, host)) continue;
-    if ((await resolve(host)).some((address) => isFor(certificate, address))) continue;
-    return `it is for ${namesIn(certificate)}, but the server.N line has ${host}`;
+    if (isWildcard(host) || matchesHost(certificate, host)) continue;
+    if ((await resolve(host)).some((address) => matchesHost(certificate, address))) continue;
+    return `it is for ${formatNames(certificate)}, but the server.N line has ${host}`;
   }
   return undefined;
 }

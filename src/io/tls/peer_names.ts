@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { QuorumTlsConfig } from "../../config/tls_config.ts";
-import { allows, hasNameAt, isFor, namesIn, type Resolve, Usage } from "./certificate_names.ts";
-import { invalid } from "./tls_identity.ts";
+import { allows, formatNames, hasNameAt, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
+import { describeInvalidCertificate } from "./tls_identity.ts";
 
 /** Code of an error of TLS: the certificate is valid, but for another name. */
 const otherName = "ERR_TLS_CERT_ALTNAME_INVALID";
@@ -15,7 +15,7 @@ export interface Dialled {
   readonly address: string;
 }
 
-export interface PeerNamesParts {
+export interface PeerNamesOptions {
   readonly config: Pick<QuorumTlsConfig, "checksNames" | "checksCallers" | "dialStores">;
   /** @returns The hosts of all `server.N` lines that are in force or proposed. */
   memberHosts(): readonly string[];
@@ -34,9 +34,9 @@ export interface PeerNamesParts {
  *   is configured for certificates with a single usage.
  */
 export class PeerNames {
-  readonly #parts: PeerNamesParts;
+  readonly #parts: PeerNamesOptions;
 
-  constructor(parts: PeerNamesParts) {
+  constructor(parts: PeerNamesOptions) {
     this.#parts = parts;
   }
 
@@ -46,19 +46,19 @@ export class PeerNames {
    * @param error What TLS found wrong.
    * @returns Why it is refused; undefined if it is accepted.
    */
-  problemOfDialled(
+  findDialledProblem(
     certificate: Uint8Array | undefined,
     error: (Error & { readonly code?: string }) | null | undefined,
     { host, address }: Dialled,
   ): string | undefined {
     if (certificate === undefined) return noHandshake;
-    if (error && error.code !== otherName) return invalid(certificate, error);
+    if (error && error.code !== otherName) return describeInvalidCertificate(certificate, error);
     if (!this.#parts.config.checksNames) return undefined;
     const shown = new X509Certificate(certificate);
-    if (isFor(shown, address) || isFor(shown, host)) return undefined;
+    if (matchesHost(shown, address) || matchesHost(shown, host)) return undefined;
     const expected = host === address ? host : `${host} or ${address}`;
     return `it presents a certificate for ${
-      namesIn(shown)
+      formatNames(shown)
     }, expected ${expected} (ssl.quorum.hostnameVerification)`;
   }
 
@@ -66,7 +66,7 @@ export class PeerNames {
    * Checks a server that has connected to this one.
    * @returns Why it is refused; undefined if it is accepted.
    */
-  problemOfCaller(
+  findCallerProblem(
     certificate: Uint8Array,
     address: string,
   ): string | undefined | Promise<string | undefined> {
@@ -74,18 +74,22 @@ export class PeerNames {
     const shown = new X509Certificate(certificate);
     // If each server has one certificate for both sides, the holder of this one is an ordinary client.
     if (config.dialStores === undefined && !allows(shown, Usage.serverAuth)) {
-      return `its certificate, for ${namesIn(shown)}, is for clients only. If servers connect with such ` +
+      return `its certificate, for ${
+        formatNames(shown)
+      }, is for clients only. If servers connect with such ` +
         "certificates, name their authority in ssl.quorum.server.trustStore.location";
     }
     if (!config.checksCallers) return undefined;
-    if (isFor(shown, address) || memberHosts().some((host) => isFor(shown, host))) return undefined;
-    return this.#problemOfNonMember(shown, address);
+    if (matchesHost(shown, address) || memberHosts().some((host) => matchesHost(shown, host))) {
+      return undefined;
+    }
+    return this.#findNonMemberProblem(shown, address);
   }
 
-  async #problemOfNonMember(shown: X509Certificate, address: string): Promise<string | undefined> {
+  async #findNonMemberProblem(shown: X509Certificate, address: string): Promise<string | undefined> {
     const { memberHosts, resolve } = this.#parts;
     if (await hasNameAt(shown, address, resolve)) return undefined;
-    return `its certificate is for ${namesIn(shown)}, expected a server of this ensemble (${
+    return `its certificate is for ${formatNames(shown)}, expected a server of this ensemble (${
       memberHosts().join(", ")
     }) or ${address} (ssl.quorum.clientHostnameVerification)`;
   }

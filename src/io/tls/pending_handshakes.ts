@@ -56,7 +56,7 @@ export class PendingHandshakes {
       reason: `more than ${this.#max} handshakes are pending`,
       replaceable: this.#replacesOldest
         ? oldest
-        : this.#oldestOfMost((this.#byAddress.get(address) ?? 0) + 1),
+        : this.#findOldestOfBusiestAddress((this.#byAddress.get(address) ?? 0) + 1),
     };
   }
 
@@ -64,7 +64,7 @@ export class PendingHandshakes {
    * @returns The oldest handshake of the address that has the most handshakes; undefined if no address has
    * more than `least`.
    */
-  #oldestOfMost(least: number): PendingHandshake | undefined {
+  #findOldestOfBusiestAddress(least: number): PendingHandshake | undefined {
     let most = least;
     let found: string | undefined;
     for (const [address, count] of this.#byAddress) {

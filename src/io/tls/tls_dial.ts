@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { type RawSocket, socketHandlers } from "../network/bun_socket.ts";
 import type { Dialled, PeerNames } from "./peer_names.ts";
-import { certificateOf, upgradeToTls, waiting } from "./tls_gate.ts";
+import { makePendingEvents, readPeerCertificate, upgradeToTls } from "./tls_gate.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
 
 /**
@@ -38,11 +38,14 @@ export function dialSecurely(
       ...(isIP(host) === 0 ? { serverName: host } : {}),
       rejectUnauthorized: false,
     },
-    data: waiting(() => {}, () => fail(peers.problemOfDialled(undefined, null, { host, address })!)),
+    data: makePendingEvents(
+      () => {},
+      () => fail(peers.findDialledProblem(undefined, null, { host, address })!),
+    ),
     socket: {
       ...socketHandlers,
       handshake(socket: RawSocket, _success: boolean, error: Error | null) {
-        const problem = peers.problemOfDialled(certificateOf(socket), error, { host, address });
+        const problem = peers.findDialledProblem(readPeerCertificate(socket), error, { host, address });
         if (problem !== undefined) return fail(problem);
         isOver = true;
         end.done(socket);

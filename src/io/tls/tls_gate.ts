@@ -62,7 +62,7 @@ export interface TlsPorts {
   readonly checksClientHosts?: boolean;
 }
 
-export interface TlsGateParts extends TlsPorts {
+export interface TlsGateOptions extends TlsPorts {
   readonly use: TlsUse;
   readonly counts: HandshakeCounts;
   readonly accept: (socket: Socket) => SocketEvents;
@@ -77,13 +77,13 @@ export interface TlsGateParts extends TlsPorts {
  * 3. Only then the server gets the connection (`accept`).
  */
 export class TlsGate {
-  readonly #parts: TlsGateParts;
+  readonly #parts: TlsGateOptions;
   readonly #other: string;
   readonly #pending: PendingHandshakes;
   #loggedMs = -Infinity;
   #unlogged = 0;
 
-  constructor(parts: TlsGateParts) {
+  constructor(parts: TlsGateOptions) {
     this.#parts = parts;
     this.#other = parts.peers === undefined ? "the client" : "the other server";
     this.#pending = parts.peers === undefined
@@ -115,7 +115,7 @@ export class TlsGate {
     const handshake = { address, refuse };
     this.#pending.add(handshake);
     const timer = setTimeout(() => refuse(`no handshake within ${handshakeMs} ms`), handshakeMs);
-    raw.data = waiting((bytes) => {
+    raw.data = makePendingEvents((bytes) => {
       isQuiet = isProbe(bytes);
       if (bytes[0] !== handshakeRecord) {
         if (use === "required") return refuse(`${this.#other} does not speak TLS, and this port does`);
@@ -128,7 +128,7 @@ export class TlsGate {
         tls: identity.options,
         isServer: true,
         initialData: bytes,
-        data: waiting((text) => {
+        data: makePendingEvents((text) => {
           early.push(text);
           earlyBytes += text.length;
           if (earlyBytes > earlyBytesMax) refuse("it sent too much before its certificate was checked");
@@ -141,7 +141,7 @@ export class TlsGate {
         socket: {
           ...socketHandlers,
           handshake: (socket: RawSocket, _success: boolean, error: Error | null) => {
-            const certificate = certificateOf(socket);
+            const certificate = readPeerCertificate(socket);
             isQuiet &&= certificate === undefined;
             const judge = (problem: string | undefined) => {
               if (!this.#pending.has(handshake)) return;
@@ -152,8 +152,8 @@ export class TlsGate {
               for (const text of early) opened.onRawData(text);
             };
             // Without `clientAuth=need` a caller may have no certificate.
-            const problem = identity.problemOf(this.#other, certificate, error) ??
-              (certificate && this.#problemOfCaller(certificate, address));
+            const problem = identity.findPeerProblem(this.#other, certificate, error) ??
+              (certificate && this.#findCallerProblem(certificate, address));
             if (problem instanceof Promise) void problem.then(judge);
             else judge(problem);
           },
@@ -170,10 +170,10 @@ export class TlsGate {
    * Checks a certificate beyond what TLS does.
    * @returns Why the caller is refused; undefined if it is accepted.
    */
-  #problemOfCaller(certificate: Uint8Array, address: string) {
+  #findCallerProblem(certificate: Uint8Array, address: string) {
     const { peers, checksClientHosts, identity, resolve } = this.#parts;
-    if (peers !== undefined) return peers.problemOfCaller(certificate, address);
-    return checksClientHosts ? identity.problemOfClientHost(certificate, address, resolve) : undefined;
+    if (peers !== undefined) return peers.findCallerProblem(certificate, address);
+    return checksClientHosts ? identity.findClientHostProblem(certificate, address, resolve) : undefined;
   }
 
   #hasRoom(address: string): boolean {
@@ -203,7 +203,7 @@ export class TlsGate {
 }
 
 /** @returns The certificate of the other side, in DER. */
-export function certificateOf(socket: RawSocket): Uint8Array | undefined {
+export function readPeerCertificate(socket: RawSocket): Uint8Array | undefined {
   const certificate = (socket as unknown as { getPeerX509Certificate(): { raw: Uint8Array } | undefined })
     .getPeerX509Certificate();
   return certificate === undefined ? undefined : new Uint8Array(certificate.raw);
@@ -212,6 +212,6 @@ export function certificateOf(socket: RawSocket): Uint8Array | undefined {
 const ignored: RawEvents = { onRawData() {}, onRawDrain() {}, onRawEnd() {}, onRawClose() {} };
 
 /** Receives the events of a connection that the server has not accepted yet. */
-export function waiting(onRawData: (bytes: Uint8Array) => void, onEnd: () => void): RawEvents {
+export function makePendingEvents(onRawData: (bytes: Uint8Array) => void, onEnd: () => void): RawEvents {
   return { onRawData, onRawDrain() {}, onRawEnd: onEnd, onRawClose: onEnd };
 }

@@ -9,11 +9,11 @@ import type { StoreFile, TlsSettings } from "../../config/tls_config.ts";
 import { openSslCipher } from "../../tls/cipher_suites.ts";
 import { tlsErrorText } from "../../tls/library_error.ts";
 import { readStore } from "../../tls/read_store.ts";
-import { subjectOf } from "../../tls/certificate.ts";
+import { readSubject } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
 import { type Store, StoreError } from "../../tls/store.ts";
 import type { BunSocket } from "../network/bun_socket.ts";
-import { hasNameAt, isFor, namesIn, type Resolve, Usage } from "./certificate_names.ts";
+import { formatNames, hasNameAt, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
 import { chooseKey } from "./choose_key.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
 import { userName } from "../process_info.ts";
@@ -91,7 +91,7 @@ export class TlsIdentity {
       const certificate = connection.certificate!;
       if (!isRevoked(certificate, this.#revoked)) continue;
       connections++;
-      names.add(subjectOf(certificate));
+      names.add(readSubject(certificate));
       connection.destroy();
     }
     if (connections === 0) return;
@@ -129,10 +129,14 @@ export class TlsIdentity {
    * @param error The error of TLS about its certificate.
    * @returns Why the peer is refused; undefined if it is accepted.
    */
-  problemOf(other: string, certificate: Uint8Array | undefined, error: Error | null): string | undefined {
+  findPeerProblem(
+    other: string,
+    certificate: Uint8Array | undefined,
+    error: Error | null,
+  ): string | undefined {
     const { clientAuth } = this.#config;
     if (error === null || clientAuth === "none") return undefined;
-    if (certificate !== undefined) return invalid(certificate, error);
+    if (certificate !== undefined) return describeInvalidCertificate(certificate, error);
     if (clientAuth === "want" && error.message.includes("issuer")) return undefined;
     return clientAuth === "need"
       ? `${other} has no certificate, or none that this server accepts`
@@ -146,10 +150,10 @@ export class TlsIdentity {
    * @returns Why the client is refused; undefined if it is accepted. A promise only if names must be looked
    *   up.
    */
-  problemOfClientHost(certificate: Uint8Array, address: string, resolve: Resolve) {
+  findClientHostProblem(certificate: Uint8Array, address: string, resolve: Resolve) {
     const shown = new X509Certificate(certificate);
-    if (isFor(shown, address)) return undefined;
-    const problem = `its certificate is for ${namesIn(shown)}, expected ${address}`;
+    if (matchesHost(shown, address)) return undefined;
+    const problem = `its certificate is for ${formatNames(shown)}, expected ${address}`;
     return hasNameAt(shown, address, resolve)
       .then((isNamed) => isNamed ? undefined : `${problem} (ssl.clientHostnameVerification)`);
   }
@@ -157,21 +161,26 @@ export class TlsIdentity {
   #load(): TlsOptions {
     const { prefix, keyStore, trustStore, revokedPath, clientAuth, versions, cipherSuites } = this.#config;
     const keyStoreKey = `${keyStore.key}.location`;
-    const ciphers = ciphersOf(cipherSuites ?? [], prefix);
+    const ciphers = formatCipherList(cipherSuites ?? [], prefix);
     const { keys } = open(keyStore);
-    if (keys.length === 0) throw problem(keyStore.path, keyStoreKey, "has no private key");
+    if (keys.length === 0) throw makeFileError(keyStore.path, keyStoreKey, "has no private key");
     const trusted = trustStore === undefined ? [] : open(trustStore).trusted;
     if (trustStore !== undefined && trusted.length === 0) {
-      throw problem(trustStore.path, `${trustStore.key}.location`, "has no certificate of an authority");
+      throw makeFileError(
+        trustStore.path,
+        `${trustStore.key}.location`,
+        "has no certificate of an authority",
+      );
     }
     const trustedEndMs = trustStore === undefined
       ? undefined
-      : usable(trustStore.path, `${trustStore.key}.location`, () => Math.max(...trusted.map(endOf)));
+      : useFileOrThrow(trustStore.path, `${trustStore.key}.location`, () =>
+        Math.max(...trusted.map(readExpiryMs)));
     const revoked = revokedPath === undefined
       ? []
       : parse(revokedPath, `${prefix}crl.location`, "used", readRevocationLists);
     if (revoked.length > 0) this.#warnOfMissingIssuers(trusted);
-    return usable(keyStore.path, keyStoreKey, () => {
+    return useFileOrThrow(keyStore.path, keyStoreKey, () => {
       const { own, privateKey, others, untilMs } = chooseKey(keys, Date.now(), this.#usage);
       this.certificate = own;
       this.#keyUntilMs = untilMs;
@@ -188,7 +197,7 @@ export class TlsIdentity {
       });
       this.#revoked = revoked;
       this.#expiry.replace(this, [
-        { what: "This server's certificate", path: keyStore.path, endsMs: endOf(own) },
+        { what: "This server's certificate", path: keyStore.path, endsMs: readExpiryMs(own) },
         // Peers can log in until the last authority has expired, so only that one is worth a warning.
         ...(trustedEndMs === undefined
           ? []
@@ -238,7 +247,7 @@ export class TlsIdentity {
  * @returns OpenSSL's names of the cipher suites, joined by colons.
  * @throws {ConfigError} If a suite is unknown.
  */
-function ciphersOf(suites: readonly string[], prefix: string): string {
+function formatCipherList(suites: readonly string[], prefix: string): string {
   const names = suites.map((suite) => {
     const name = openSslCipher(suite);
     if (name !== undefined) return name;
@@ -261,21 +270,21 @@ function parse<T>(path: string, key: string, verb: string, parser: (bytes: Uint8
     return parser(read(path, key));
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    throw problem(path, key, `cannot be ${verb}: ${error.message}`);
+    throw makeFileError(path, key, `cannot be ${verb}: ${error.message}`);
   }
 }
 
 /** @returns The result of `use`. @throws {ConfigError} Names the file if something in it cannot be used. */
-function usable<T>(path: string, key: string, use: () => T): T {
+function useFileOrThrow<T>(path: string, key: string, use: () => T): T {
   try {
     return use();
   } catch (error) {
-    throw problem(path, key, `cannot be used: ${tlsErrorText(error)}`);
+    throw makeFileError(path, key, `cannot be used: ${tlsErrorText(error)}`);
   }
 }
 
 /** @returns When a certificate expires, in ms since 1970. */
-function endOf(pem: string): number {
+function readExpiryMs(pem: string): number {
   return Date.parse(new X509Certificate(pem).validTo);
 }
 
@@ -287,16 +296,16 @@ function read(path: string, key: string): Uint8Array {
     const reason = code === "EACCES"
       ? `the user who runs this server, ${userName()}, has no permission`
       : new DiskError(code, path, "read").reason;
-    throw problem(path, key, `cannot be read: ${reason}`);
+    throw makeFileError(path, key, `cannot be read: ${reason}`);
   }
 }
 
-function problem(path: string, key: string, rule: string): ConfigError {
+function makeFileError(path: string, key: string, rule: string): ConfigError {
   return new ConfigError([{ where: path, rule: `the file of ${key} ${rule}` }]);
 }
 
 /** @returns The message for a certificate that TLS found invalid. */
-export function invalid(certificate: Uint8Array, error: Error): string {
+export function describeInvalidCertificate(certificate: Uint8Array, error: Error): string {
   const { subject, issuer } = new X509Certificate(certificate);
   return `the certificate of ${oneLine(subject)}, signed by ${oneLine(issuer)}, is not valid here: ${
     tlsErrorText(error)

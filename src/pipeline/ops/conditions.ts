@@ -53,15 +53,15 @@ const hasStat: Condition = {
 };
 
 /** checkNotExists: NODEEXISTS if the znode exists and has the version, which may be -1 for any. */
-export const checkNotExists: ReadOp = alone(notExists);
-export const checkNotExistsInMulti: WriteOp = inMulti(notExists);
+export const checkNotExists: ReadOp = makeStandaloneOp(notExists);
+export const checkNotExistsInMulti: WriteOp = makeMultiPartOp(notExists);
 /**
  * checkStat: BADVERSION if the version or a field of the Stat differs. Those given as -1 are not compared.
  */
-export const checkStat: ReadOp = alone(hasStat);
-export const checkStatInMulti: WriteOp = inMulti(hasStat);
+export const checkStat: ReadOp = makeStandaloneOp(hasStat);
+export const checkStatInMulti: WriteOp = makeMultiPartOp(hasStat);
 
-function alone({ code, judge }: Condition): ReadOp {
+function makeStandaloneOp({ code, judge }: Condition): ReadOp {
   return {
     kind: "read",
     code,
@@ -85,7 +85,7 @@ function alone({ code, judge }: Condition): ReadOp {
   };
 }
 
-function inMulti({ code, bytes, judge }: Condition): WriteOp {
+function makeMultiPartOp({ code, bytes, judge }: Condition): WriteOp {
   return {
     kind: "write",
     code,

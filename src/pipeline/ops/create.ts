@@ -15,7 +15,7 @@ import { containerOwner } from "../../protocol/session_id.ts";
 import { skipAcl, skipBuffer, skipOpenAcl } from "../../protocol/txn_fields.ts";
 import { createdVersion } from "../../protocol/txn_types.ts";
 import { sequenceEnd, sequenceNumbersLeft } from "../../protocol/sequence_counter.ts";
-import { isReserved, missing } from "../keeper_znodes.ts";
+import { isReserved, missingZnodeError } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import type { Preparation } from "../preparation.ts";
 
@@ -97,11 +97,11 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   if (code === OpCode.createTTL && !isTtl && !preparation.inMulti) return ErrorCode.badArguments;
   if (!isNamed) return ErrorCode.marshallingError;
   if (path.parentLength < 0 || path.has(0)) return ErrorCode.badArguments;
-  const stored = preparation.access.storable(acl, preparation.authIds);
+  const stored = preparation.access.resolveAcl(acl, preparation.authIds);
   if (typeof stored === "number") return stored;
 
   const parent = pending.findParent(path);
-  if (parent === null) return missing(path);
+  if (parent === null) return missingZnodeError(path);
   if (!preparation.access.allows(parent.acl, Perms.create, preparation.authIds)) return ErrorCode.noAuth;
   const hasNumbers = sequenceNumbersLeft(parent.cversion) > 0;
   if (isSequentialFlag(flags)) {
@@ -123,8 +123,8 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   path.write(txn);
   txn.int(dataLength);
   txn.rawRun(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
-  const owner = ownerOf(type, flags, ttlMs, preparation);
-  const bytes = preparation.treeBytesOf(path.length, dataLength, owner) + preparation.writeAcl(stored);
+  const owner = chooseOwner(type, flags, ttlMs, preparation);
+  const bytes = preparation.countTreeBytes(path.length, dataLength, owner) + preparation.writeAcl(stored);
   if (type === OpCode.create || type === OpCode.create2) txn.bool(isEphemeralFlag(flags));
   txn.int(cversion);
   if (type === OpCode.createTTL) txn.longNumber(ttlMs);
@@ -144,7 +144,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   return ErrorCode.ok;
 }
 
-function ownerOf(type: CreateCode, flags: number, ttlMs: number, preparation: Preparation): bigint {
+function chooseOwner(type: CreateCode, flags: number, ttlMs: number, preparation: Preparation): bigint {
   if (type === OpCode.createContainer) return containerOwner;
   if (type === OpCode.createTTL) return ttlOwner(ttlMs);
   return isEphemeralFlag(flags) ? preparation.sessionId : 0n;

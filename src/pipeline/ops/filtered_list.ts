@@ -46,9 +46,9 @@ function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFiel
     store.writeStat(ref, reply);
     if (hasFields) writeFields(context, [], fields, reply);
   } else {
-    const children = childrenOf(context, ref, fields);
+    const children = filterChildren(context, ref, fields);
     if (children === null) return ErrorCode.noAuth;
-    reply.reserve(bytesOf(context, children, fields));
+    reply.reserve(measureReply(context, children, fields));
     const before = reply.length;
     reply.vector(children, (writer, child) => store.writeName(child, writer));
     store.writeStat(ref, reply);
@@ -59,7 +59,7 @@ function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFiel
 }
 
 /** @returns The children of one kind; null if the client may not read all children, of whatever kind. */
-function childrenOf(context: ReadContext, parent: ZnodeRef, { kind }: ChildFields): ZnodeRef[] | null {
+function filterChildren(context: ReadContext, parent: ZnodeRef, { kind }: ChildFields): ZnodeRef[] | null {
   const { tree } = context;
   const { store } = tree;
   context.addWork(store.numChildrenOf(parent) * visitWork);
@@ -77,7 +77,7 @@ function childrenOf(context: ReadContext, parent: ZnodeRef, { kind }: ChildField
  * @returns Size of the reply, without the names. Reserving it first refuses an oversized reply before it is
  *   built.
  */
-function bytesOf(
+function measureReply(
   { tree: { store } }: ReadContext,
   children: readonly ZnodeRef[],
   fields: ChildFields,

@@ -38,7 +38,7 @@ export const removeRecursive: WriteOp = {
     if (parent === null || top === null) {
       return isReserved(path) ? ErrorCode.badArguments : preparation.writeNoChange();
     }
-    const znodes = subtreeOf(preparation, top, countMax);
+    const znodes = collectSubtree(preparation, top, countMax);
     if (typeof znodes === "number") return znodes;
     const error = preparation.writeParts(OpCode.delete, () => {
       for (let index = znodes.length - 1; index >= 0; index--) {
@@ -62,7 +62,7 @@ export const removeRecursive: WriteOp = {
  * @returns The znode and all below it, parents before their children; or an error. A znode that no pending
  *   txn changes is given by its number in the tree.
  */
-function subtreeOf(
+function collectSubtree(
   preparation: Preparation,
   top: PendingZnode,
   countMax: number,
@@ -84,13 +84,13 @@ function subtreeOf(
   const ref = store.find(path.bytes, path.start, path.length);
   if (ref !== noZnode) {
     forEachDescendant(store, ref, (below) => {
-      const change = pending.changeOf(below);
+      const change = pending.findChange(below);
       return change === "deleted" || add(change === "same" ? below : change);
     });
   }
   if (error !== ErrorCode.ok) return error;
   // Pending txns may create more descendants. A parent's path is shorter than its children's.
-  const changed = [...pending.changed()].filter((znode) => znode.isBelow(top));
+  const changed = [...pending.changedZnodes()].filter((znode) => znode.isBelow(top));
   if (changed.length === 0) return znodes;
   const known = new Set(znodes);
   changed.sort((one, other) => one.pathLength - other.pathLength).every((znode) =>

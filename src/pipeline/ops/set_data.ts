@@ -2,7 +2,7 @@ import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { skipBuffer } from "../../protocol/txn_fields.ts";
-import { missing } from "../keeper_znodes.ts";
+import { missingZnodeError } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import { skimPath } from "./_skim.ts";
 
@@ -24,7 +24,7 @@ export const setData: WriteOp = {
     if (!isNamed || path.length === 0) return ErrorCode.badArguments;
     const znode = pending.find(path);
     // Only a missing znode can have an invalid path.
-    if (znode === null) return path.isValid ? missing(path) : ErrorCode.badArguments;
+    if (znode === null) return path.isValid ? missingZnodeError(path) : ErrorCode.badArguments;
     if (!preparation.access.allows(znode.acl, Perms.write, preparation.authIds)) return ErrorCode.noAuth;
     if (preparation.isInvalidQuota(body.bytes, dataStart, dataLength)) return ErrorCode.badArguments;
     const growth = Math.max(dataLength, 0) - Math.max(znode.dataLength, 0);

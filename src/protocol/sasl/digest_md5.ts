@@ -101,7 +101,7 @@ export class DigestServer {
     };
     // Java's clients hash names and passwords as Latin-1 where possible. Other clients always hash UTF-8.
     for (const encode of [latin1OrUtf8, (text: string) => utf8.encode(text)]) {
-      const { response: right, proof } = answerTo(this.#hasher, login, encode);
+      const { response: right, proof } = computeDigests(this.#hasher, login, encode);
       if (isSame(fields.get("response") ?? "", right)) {
         return { kind: "done", user, token: utf8.encode(`rspauth=${proof}`) };
       }
@@ -156,7 +156,7 @@ export class DigestClient implements LoginExchange {
     const realm = fields.get("realm") ?? this.#realm.name;
     const uri = `${this.#realm.service}/${this.#realm.name}`;
     const login = { user: this.#user, realm, password: this.#password, nonce, cnonce: this.#cnonce, uri };
-    const { response, proof } = answerTo(this.#hasher, login, latin1OrUtf8);
+    const { response, proof } = computeDigests(this.#hasher, login, latin1OrUtf8);
     this.#proof = proof;
     return utf8.encode(
       `charset=utf-8,username="${quoted(this.#user)}",realm="${quoted(realm)}",nonce="${
@@ -192,7 +192,7 @@ interface Login {
  * @returns The client's response, and the server's proof that it knows the password (RFC 2831, 2.1.2.1 and
  *   2.1.3).
  */
-function answerTo(
+function computeDigests(
   hasher: Hasher,
   { user, realm, password, nonce, cnonce, uri, authorizationId }: Login,
   encode: (text: string) => Uint8Array,

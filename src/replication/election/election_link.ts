@@ -4,7 +4,7 @@ import { type FrameHandler, FrameSplitter } from "../../jute/frame.ts";
 import { decodeHandshake, type Handshake, handshakeBytesMax } from "../../protocol/notification.ts";
 import { Opening } from "../opening.ts";
 
-export interface ElectionLinkOwner {
+export interface ElectionLinkHost {
   onMessage(bytes: Uint8Array): void;
   onBadLength(length: number): void;
   onClose(): void;
@@ -13,7 +13,7 @@ export interface ElectionLinkOwner {
 /** A connection that carries notifications. */
 export class ElectionLink implements SocketEvents, FrameHandler {
   readonly #socket: Socket;
-  readonly #owner: ElectionLinkOwner;
+  readonly #owner: ElectionLinkHost;
   readonly #splitter: FrameSplitter;
   #isClosed = false;
   /** True while the network has not taken all of the last message. */
@@ -22,7 +22,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
   #next: Uint8Array | null = null;
 
   /** @param bytesMax Maximum size of an incoming message. */
-  constructor(socket: Socket, bytesMax: number, owner: ElectionLinkOwner) {
+  constructor(socket: Socket, bytesMax: number, owner: ElectionLinkHost) {
     this.#socket = socket;
     this.#splitter = new FrameSplitter(bytesMax);
     this.#owner = owner;
@@ -71,7 +71,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
 }
 
 /** Events of an {@link IncomingElectionLink}. */
-export interface IncomingOwner {
+export interface IncomingElectionLinkHost {
   /** Called when the handshake has arrived, or never will. */
   done(): void;
   /** @returns The owner of the connection from now on. */
@@ -81,15 +81,15 @@ export interface IncomingOwner {
 
 /** An accepted connection, until its handshake has arrived. */
 export class IncomingElectionLink extends Opening {
-  readonly #port: IncomingOwner;
+  readonly #port: IncomingElectionLinkHost;
 
-  constructor(socket: Socket, port: IncomingOwner) {
+  constructor(socket: Socket, port: IncomingElectionLinkHost) {
     super(socket);
     this.#port = port;
   }
 
   giveUpAfter(clock: Clock, delayMs: number): void {
-    this.after(clock, delayMs, () => this.#refuse(`no handshake within ${delayMs} ms`));
+    this.setDeadline(clock, delayMs, () => this.#refuse(`no handshake within ${delayMs} ms`));
   }
 
   drop(): void {

@@ -12,7 +12,7 @@ import type { ElectionAddress } from "../../protocol/notification.ts";
 
 const retryMs = 1000;
 
-export interface ElectionListenersParts {
+export interface ElectionListenersOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
@@ -27,14 +27,14 @@ export interface ElectionListenersParts {
  * address yet, as in a container that was just started: then it tries again every second.
  */
 export class ElectionListeners {
-  readonly #parts: ElectionListenersParts;
+  readonly #parts: ElectionListenersOptions;
   /** The listeners, by the host and port that were requested. */
   readonly #listeners = new Map<string, Listener>();
   /** Number of {@link listen} calls: a later one ends the attempts of an earlier one. */
   #calls = 0;
   #isClosed = false;
 
-  constructor(parts: ElectionListenersParts) {
+  constructor(parts: ElectionListenersOptions) {
     this.#parts = parts;
   }
 
@@ -59,7 +59,7 @@ export class ElectionListeners {
     const call = ++this.#calls;
     for (let attempt = 1;; attempt++) {
       const failure = await this.#openAll(wanted, call, attempt);
-      if (failure === null || this.#isOver(call)) return;
+      if (failure === null || this.#isObsolete(call)) return;
       if (bindAttempts > 0 && attempt >= bindAttempts) {
         if (this.#listeners.size > 0) return;
         if (failure.code !== noAddress) {
@@ -90,10 +90,10 @@ export class ElectionListeners {
     const { network, log, accept } = this.#parts;
     let failure: ListenError | null = null;
     for (const [key, { host, port }] of wanted) {
-      if (this.#isOver(call) || this.#listeners.has(key)) continue;
+      if (this.#isObsolete(call) || this.#listeners.has(key)) continue;
       try {
         const listener = await network.listen(host, port, accept);
-        if (this.#isOver(call)) listener.close();
+        if (this.#isObsolete(call)) listener.close();
         else this.#listeners.set(key, listener);
       } catch (error) {
         if (!(error instanceof ListenError)) throw error;
@@ -107,7 +107,7 @@ export class ElectionListeners {
     return failure;
   }
 
-  #isOver(call: number): boolean {
+  #isObsolete(call: number): boolean {
     return this.#isClosed || call !== this.#calls;
   }
 }

@@ -25,7 +25,7 @@ import { ElectionLink, IncomingElectionLink } from "./election_link.ts";
 import { ElectionPeer } from "./election_peer.ts";
 import type { PeerLogins } from "../peer_logins.ts";
 
-export interface ElectionPortWorld {
+export interface ElectionPortHost {
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
@@ -59,7 +59,7 @@ const earlyClosesMax = 3;
 
 /** Keeps one connection to each server, and carries notifications. */
 export class ElectionPort {
-  readonly #world: ElectionPortWorld;
+  readonly #world: ElectionPortHost;
   readonly #options: ElectionPortOptions;
   /** A rate-limited log for problems that anybody who can reach the port can cause. */
   readonly #log: LimitedLog;
@@ -73,7 +73,7 @@ export class ElectionPort {
   #nextAnonymous: ServerId = -1;
   #closed = false;
 
-  constructor(world: ElectionPortWorld, options: ElectionPortOptions, events: ElectionPortEvents) {
+  constructor(world: ElectionPortHost, options: ElectionPortOptions, events: ElectionPortEvents) {
     this.#world = world;
     this.#options = options;
     this.#log = new LimitedLog(world.log, world.clock);

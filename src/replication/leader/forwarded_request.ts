@@ -1,8 +1,8 @@
-import { int64Of } from "../../jute/int_at.ts";
+import { int64FromHalves } from "../../jute/int_at.ts";
 import type { JuteReader } from "../../jute/reader.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
-import { opOf } from "../../pipeline/op_table.ts";
+import { findOp } from "../../pipeline/op_table.ts";
 import type { AuthId } from "../../protocol/acl.ts";
 import { looksLikeTtl } from "../../protocol/create_mode.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
@@ -49,10 +49,10 @@ export function forwardedRequest(
   const code = body.int();
   // Look up by halves, or a bigint would be allocated for each request.
   const session = sessions.find(idHigh, idLow) ?? null;
-  const op = code === closeSession.code ? closeSession : opOf(code);
+  const op = code === closeSession.code ? closeSession : findOp(code);
   return {
     from,
-    sessionId: session === null ? int64Of(idHigh, idLow) : session.id,
+    sessionId: session === null ? int64FromHalves(idHigh, idLow) : session.id,
     session,
     mayBeLocal: packet.zxid !== ofGlobalSession,
     cxid,

@@ -6,7 +6,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { LearnerLink } from "./learner_link.ts";
-import type { LeaderPeerParts } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
 
 /** A voter that is up to date. */
 export interface Follower {
@@ -23,7 +23,7 @@ export interface Follower {
   readonly heardMs: number;
 }
 
-export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "host" | "mayLead"> {
+export interface LeaderFollowersOptions extends Pick<LeaderPeerOptions, "self" | "host" | "mayLead"> {
   readonly role: LeaderRole;
   learners(): Iterable<LearnerLink>;
   quorums(): readonly Quorum[];
@@ -31,10 +31,10 @@ export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "ho
 
 /** Zoon's protocol extensions on an established leader: heartbeats and hand-overs. */
 export class LeaderFollowers {
-  readonly #parts: LeaderFollowersParts;
+  readonly #parts: LeaderFollowersOptions;
   #resume: (() => void) | null = null;
 
-  constructor(parts: LeaderFollowersParts) {
+  constructor(parts: LeaderFollowersOptions) {
     this.#parts = parts;
   }
 

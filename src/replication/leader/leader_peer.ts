@@ -16,7 +16,7 @@ import type { HoldOrReason } from "../../serving/held_connections.ts";
 import type { Database } from "../../storage/database.ts";
 import type { EpochName } from "../../storage/recovery/epoch_files.ts";
 import { LeaderFollowers } from "./leader_followers.ts";
-import type { LeaderPeerParts } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
 import { LeaderRole } from "./leader_role.ts";
 import type { Learners } from "./leader_role_parts.ts";
 import { LearnerBroadcast } from "./learner_broadcast.ts";
@@ -42,7 +42,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   role: LeaderRole | null = null;
   followers: LeaderFollowers | null = null;
   hasEnded = false;
-  readonly #parts: LeaderPeerParts;
+  readonly #parts: LeaderPeerOptions;
   readonly #protocol: LeaderProtocol;
   readonly #learners = new Map<LinkId, LearnerLink>();
   /**
@@ -63,7 +63,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   #nextLink = 1;
   #quorums: readonly Quorum[];
 
-  constructor(parts: LeaderPeerParts) {
+  constructor(parts: LeaderPeerOptions) {
     this.#parts = parts;
     this.#quorums = parts.quorums;
     const { database, host } = parts;
@@ -309,7 +309,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     const info = encodeLeaderInfo({
       fieldBytesMax: link.fieldBytesMax,
       features: LeaderFeature.keeperWrites | LeaderFeature.handOver | LeaderFeature.leases,
-      data: this.#parts.database.summaryIn(epoch),
+      data: this.#parts.database.summarizeAsLeader(epoch),
     });
     link.send(PacketType.leaderInfo, makeZxid(epoch, 0), info);
   }

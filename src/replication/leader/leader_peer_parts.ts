@@ -1,9 +1,9 @@
 import type { LeaderProtocolOptions } from "../../consensus/leader_protocol_host.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { PeerParts } from "../peer_parts.ts";
+import type { PeerOptions } from "../peer_parts.ts";
 import type { Proposal } from "../proposal.ts";
 import type { LeaderRole } from "./leader_role.ts";
-import type { LeaderRoleParts } from "./leader_role_parts.ts";
+import type { LeaderRoleOptions } from "./leader_role_parts.ts";
 
 /** What a `LeaderPeer` asks of the server around it. */
 export interface LeaderPeerHost {
@@ -33,10 +33,10 @@ export interface LeaderMembership {
 /** The options of a leader's protocol and role that the server decides. The others follow from its data. */
 type Settings =
   & Omit<LeaderProtocolOptions, "acceptedEpoch" | "currentEpoch" | "lastZxid" | "isUnapplied" | "nowMs">
-  & Pick<LeaderRoleParts, "zxidCounterMax" | "localSessions">;
+  & Pick<LeaderRoleOptions, "zxidCounterMax" | "localSessions">;
 
 /** The dependencies of a `LeaderPeer` and its helpers. */
-export interface LeaderPeerParts extends PeerParts, Settings {
+export interface LeaderPeerOptions extends PeerOptions, Settings {
   /** After this time without followers the leader steps down if a voter looks for a leader, ms. */
   readonly epochWaitMs: number;
   readonly peer: LeaderPeerHost;

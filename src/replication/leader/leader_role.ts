@@ -12,18 +12,18 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { noSession, type SessionId } from "../../protocol/session_id.ts";
 import { moveMarkCxid } from "../../protocol/session_move.ts";
 import { counterOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import { quorumOf } from "../../quorum/membership.ts";
+import { makeQuorum } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { ClientRequest } from "../../serving/client_request.ts";
 import type { Connection } from "../../serving/connection.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
 import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
-import { endingAmong, type Session } from "../../session/session_tracker.ts";
+import { listClosingIds, type Session } from "../../session/session_tracker.ts";
 import type { Database } from "../../storage/database.ts";
 import { ApplySlices } from "../apply_slices.ts";
 import { checkSession, type ForwardedRequest, isSessionId } from "./forwarded_request.ts";
-import type { LeaderRoleParts } from "./leader_role_parts.ts";
+import type { LeaderRoleOptions } from "./leader_role_parts.ts";
 import { Proposal } from "../proposal.ts";
 import { type Move, PendingMoves } from "./pending_moves.ts";
 import { ProposalBatching } from "./proposal_batching.ts";
@@ -49,7 +49,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly mode: ServerMode;
   readonly asksForSync: boolean;
   readonly takesKeeperWrites = true;
-  readonly #parts: LeaderRoleParts;
+  readonly #parts: LeaderRoleOptions;
   readonly #reply: WriteReplyBuilder;
   /** Txns proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
   readonly #proposals = new Deque<Proposal>(1024);
@@ -85,7 +85,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    */
   #isSteppingDown = false;
 
-  constructor(parts: LeaderRoleParts) {
+  constructor(parts: LeaderRoleOptions) {
     this.#parts = parts;
     this.mode = parts.learners === null ? "standalone" : "leader";
     this.asksForSync = parts.learners !== null;
@@ -321,7 +321,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
     const { learners } = this.#parts;
-    const ending = endingAmong(sessions);
+    const ending = listClosingIds(sessions);
     if (learners === null) done(ending);
     else learners.whenConfirmed(() => done(ending));
   }
@@ -343,7 +343,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#batchCount === 0) return;
     learners?.confirmAfterPause();
     if (this.#pauses > 0) return;
-    if (this.#batching.waits(host.turn.nowMs)) host.turn.soon.set();
+    if (this.#batching.shouldWait(host.turn.nowMs)) host.turn.soon.set();
     else this.#sendBatch();
   }
 
@@ -483,7 +483,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#batchCount++;
     this.#batching.add(session, end - start, proposal.proposedMs);
     commits.propose(zxid);
-    if (membership !== null) commits.onReconfigProposed(zxid, quorumOf(membership));
+    if (membership !== null) commits.onReconfigProposed(zxid, makeQuorum(membership));
     trace?.({ kind: "propose", zxid, entry: bytes.subarray(start, end) });
     // A new membership counts from its proposal on.
     if (membership !== null) this.#sendBatch();

@@ -6,7 +6,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { Proposal } from "../proposal.ts";
-import type { RoleParts } from "../peer_parts.ts";
+import type { RoleOptions } from "../peer_parts.ts";
 
 /** The leader's own log. Answers each txn by `onDurable` or `onRefused`. */
 export interface ProposalLog {
@@ -50,7 +50,7 @@ export interface Learners {
   stepDown(reason: string): void;
 }
 
-export interface LeaderRoleParts extends RoleParts {
+export interface LeaderRoleOptions extends RoleOptions {
   readonly serverId: ServerId;
   readonly tree: DataTree;
   readonly preparation: Preparation;

@@ -9,7 +9,7 @@ import type { Broadcast } from "./leader_role_parts.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import type { LearnerRequests } from "./learner_requests.ts";
 import type { Proposal } from "../proposal.ts";
-import type { LeaderPeerParts } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
 
 /** A full backlog is checked again after this time, ms. */
 const recheckMs = 20;
@@ -22,7 +22,7 @@ const recheckMs = 20;
  * (`BulkWrites`).
  */
 export class LearnerBroadcast implements Broadcast {
-  readonly #parts: LeaderPeerParts;
+  readonly #parts: LeaderPeerOptions;
   readonly #requests: LearnerRequests;
   /** Learners that are synchronized, or are being synchronized. */
   #receivers: LearnerLink[] = [];
@@ -35,7 +35,7 @@ export class LearnerBroadcast implements Broadcast {
   #durableZxid = -1;
   #diskActiveMs = 0;
 
-  constructor(parts: LeaderPeerParts, requests: LearnerRequests) {
+  constructor(parts: LeaderPeerOptions, requests: LearnerRequests) {
     this.#parts = parts;
     this.#requests = requests;
   }

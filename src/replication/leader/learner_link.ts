@@ -12,14 +12,14 @@ import {
 import type { SessionId } from "../../protocol/session_id.ts";
 import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { onActiveSessions } from "../learner/learner_sessions.ts";
-import type { QuorumLink, QuorumLinkOwner } from "../quorum_link.ts";
+import type { QuorumLink, QuorumLinkEffects } from "../quorum_link.ts";
 import type { LeaderPeer } from "./leader_peer.ts";
-import type { LeaderPeerParts } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
 
 /**
  * The leader's end of a learner's connection: decodes its packets, and closes it at one that is out of place.
  */
-export class LearnerLink implements QuorumLinkOwner {
+export class LearnerLink implements QuorumLinkEffects {
   readonly link: QuorumLink;
   readonly progress: LearnerProgress;
   /** The learner's unanswered REVALIDATE packets, oldest first. Used only for Apache's learners. */
@@ -35,12 +35,12 @@ export class LearnerLink implements QuorumLinkOwner {
    * counts.
    */
   #ackedUpTo: Zxid = -1;
-  readonly #parts: LeaderPeerParts;
+  readonly #parts: LeaderPeerOptions;
   readonly #leader: LeaderPeer;
   readonly #protocol: LeaderProtocol;
 
   constructor(
-    parts: LeaderPeerParts,
+    parts: LeaderPeerOptions,
     leader: LeaderPeer,
     protocol: LeaderProtocol,
     link: QuorumLink,

@@ -6,7 +6,7 @@ import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdToHex } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
-import { endingAmong } from "../../session/session_tracker.ts";
+import { listClosingIds } from "../../session/session_tracker.ts";
 import { onActiveSessions, sendRenewed } from "../learner/learner_sessions.ts";
 import { forwardedRequest } from "./forwarded_request.ts";
 import type { LeaderRole } from "./leader_role.ts";
@@ -14,7 +14,7 @@ import type { Learners } from "./leader_role_parts.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import { NonMemberLimits } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
-import type { RoleParts } from "../peer_parts.ts";
+import type { RoleOptions } from "../peer_parts.ts";
 import { PendingMoves } from "./pending_moves.ts";
 
 /** Answers a REVALIDATE. */
@@ -24,7 +24,7 @@ type Answer = (isValid: boolean, moveZxid?: Zxid) => void;
  * Answers what learners ask the leader on behalf of their clients: writes, syncs and the state of sessions.
  */
 export class LearnerRequests {
-  readonly #parts: RoleParts;
+  readonly #parts: RoleOptions;
   readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
   /** Each answer is sent at the commit of its move mark at the latest, so no later mark comes in between. */
@@ -36,7 +36,7 @@ export class LearnerRequests {
     },
   );
 
-  constructor(parts: RoleParts, learners: Learners) {
+  constructor(parts: RoleOptions, learners: Learners) {
     this.#parts = parts;
     this.#learners = learners;
   }
@@ -95,7 +95,7 @@ export class LearnerRequests {
 
   /** RENEW: the learner needs leases for these sessions. See `SessionLeases`. @throws {JuteError} */
   onRenew(learner: LearnerLink, packet: QuorumPacket): void {
-    const ending = endingAmong(onActiveSessions(packet, this.#parts.host));
+    const ending = listClosingIds(onActiveSessions(packet, this.#parts.host));
     this.#whenConfirmed(learner, () => sendRenewed(learner.link, ending), learner.progress);
   }
 

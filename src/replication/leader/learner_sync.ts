@@ -6,7 +6,7 @@ import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { LearnerLink } from "./learner_link.ts";
-import type { LeaderPeerParts } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
 
 /** Minimum speed at which Apache's learners write a received snapshot to disk, before they answer. */
 const writtenBytesPerMs = 50_000;
@@ -22,7 +22,7 @@ const znodeBytes = 76;
  * @param onProgress Another piece of a snapshot, or of many txns, was sent.
  */
 export function sendMissingHistory(
-  { database, host, logger, trace, metrics, peer, membership }: LeaderPeerParts,
+  { database, host, logger, trace, metrics, peer, membership }: LeaderPeerOptions,
   { link, progress, features }: LearnerLink,
   role: LeaderRole | null,
   newLeaderZxid: Zxid,

@@ -83,7 +83,7 @@ export class ProposalBatching {
   }
 
   /** @returns True if the open batch should wait for more writes. */
-  waits(nowMs: number): boolean {
+  shouldWait(nowMs: number): boolean {
     const { writes, bytes } = this.#open;
     const { awaited, deadlineMs } = this.#previous;
     if (writes >= writesMax || bytes >= bytesMax) return false;

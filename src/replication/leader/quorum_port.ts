@@ -8,7 +8,7 @@ import { QuorumLink, type QuorumLinkHost } from "../quorum_link.ts";
 
 const notLeading = "this server does not lead";
 
-export interface QuorumPortParts {
+export interface QuorumPortOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly links: QuorumLinkHost;
@@ -31,12 +31,12 @@ export interface QuorumPortParts {
  * else the oldest non-member.
  */
 export class QuorumPort {
-  readonly #parts: QuorumPortParts;
+  readonly #parts: QuorumPortOptions;
   readonly #early = new Set<QuorumLink>();
   #listeners: Listener[] = [];
   #addresses = "";
 
-  constructor(parts: QuorumPortParts) {
+  constructor(parts: QuorumPortOptions) {
     this.#parts = parts;
   }
 
@@ -71,21 +71,21 @@ export class QuorumPort {
   }
 
   /** @returns The learners that waited for this server to lead. */
-  takeEarly(): QuorumLink[] {
+  takeEarlyLearners(): QuorumLink[] {
     const links = [...this.#early].filter((link) => !link.isClosed);
     this.#early.clear();
     return links;
   }
 
   /** This server does not lead: closes the connections of learners that waited. */
-  refuseEarly(): void {
+  refuseEarlyLearners(): void {
     for (const link of this.#early) link.close(notLeading);
     this.#early.clear();
   }
 
   close(): void {
     for (const listener of this.#listeners.splice(0)) listener.close();
-    this.refuseEarly();
+    this.refuseEarlyLearners();
   }
 
   #onLearner(link: QuorumLink): void {

@@ -21,10 +21,10 @@ import {
   type LearnerProtocolEffects,
   type LeaveCause,
 } from "../../consensus/learner_protocol.ts";
-import { QuorumLink, type QuorumLinkOwner } from "../quorum_link.ts";
+import { QuorumLink, type QuorumLinkEffects } from "../quorum_link.ts";
 import type { RequestNumbers } from "../request_numbers.ts";
-import { FollowerSync, type FollowerSyncParts } from "./follower_sync.ts";
-import { LeaderConnector, type LeaderConnectorParts } from "./leader_connector.ts";
+import { FollowerSync, type FollowerSyncOptions } from "./follower_sync.ts";
+import { LeaderConnector, type LeaderConnectorOptions } from "./leader_connector.ts";
 import { LearnerRole } from "./learner_role.ts";
 
 /** What a {@link FollowerPeer} asks of the server around it. */
@@ -60,7 +60,7 @@ export interface FollowerMembership {
   onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void;
 }
 
-export interface FollowerPeerParts extends LeaderConnectorParts, FollowerSyncParts {
+export interface FollowerPeerOptions extends LeaderConnectorOptions, FollowerSyncOptions {
   /**
    * Asks for a snapshot instead of the txns that are missing here, because the data of this server cannot be
    * used.
@@ -81,8 +81,8 @@ export interface FollowerPeerParts extends LeaderConnectorParts, FollowerSyncPar
  * and then passes packets to its {@link LearnerRole}. The rules of the quorum protocol are in
  * {@link LearnerProtocol}.
  */
-export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
-  readonly #parts: FollowerPeerParts;
+export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
+  readonly #parts: FollowerPeerOptions;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
   readonly #sync: FollowerSync;
@@ -100,7 +100,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   /** When the leader was last heard, monotonic ms. */
   #heardMs: number;
 
-  constructor(parts: FollowerPeerParts) {
+  constructor(parts: FollowerPeerOptions) {
     this.#parts = parts;
     const { database, host } = parts;
     this.#heardMs = host.turn.nowMs;
@@ -213,7 +213,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   /** Tells the leader when this server's sickness changes, if the leader understands SICK. */
-  tellSickness(isSick: boolean): void {
+  reportSickness(isSick: boolean): void {
     if (isSick === this.#isToldSick || !this.isUpToDate || !leaderHas(this.#link!.leaderInfo, "leases")) {
       return;
     }

@@ -26,7 +26,7 @@ import type { StorageError, WorkDone } from "../../storage/disk_work.ts";
 import type { EpochName } from "../../storage/recovery/epoch_files.ts";
 import type { ReceivedSnapshot } from "../../storage/snapshots/received_snapshot.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
-import type { PeerParts } from "../peer_parts.ts";
+import type { PeerOptions } from "../peer_parts.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 import { SnapshotReceiver } from "./snapshot_receiver.ts";
 import { TxnDelivery } from "./txn_delivery.ts";
@@ -52,7 +52,7 @@ const nextStates: Readonly<Record<SyncStateName, readonly SyncStateName[]>> = {
   serving: [],
 };
 
-export interface FollowerSyncParts extends PeerParts {
+export interface FollowerSyncOptions extends PeerOptions {
   readonly leader: ServerId;
   readonly isObserver: boolean;
   /** False for an observer that keeps no log (`syncEnabled=false`). */
@@ -64,7 +64,7 @@ export interface FollowerSyncParts extends PeerParts {
 }
 
 /** What a {@link FollowerSync} asks of its `FollowerPeer`. */
-export interface FollowerSyncOwner {
+export interface FollowerSyncHost {
   /** Called only after the leader has sent a packet. */
   getLink(): QuorumLink;
   hasEnded(): boolean;
@@ -82,8 +82,8 @@ interface WaitingStep {
 }
 
 export class FollowerSync implements LearnerSyncEffects {
-  readonly #parts: FollowerSyncParts;
-  readonly #owner: FollowerSyncOwner;
+  readonly #parts: FollowerSyncOptions;
+  readonly #owner: FollowerSyncHost;
   /** Held clients may wait for the txns of the synchronization. */
   readonly #delivery: TxnDelivery;
   #state: State = { name: "equal" };
@@ -92,7 +92,7 @@ export class FollowerSync implements LearnerSyncEffects {
   /** When this server acked the leader's epoch, monotonic ms. */
   #beganMs = 0;
 
-  constructor(parts: FollowerSyncParts, owner: FollowerSyncOwner) {
+  constructor(parts: FollowerSyncOptions, owner: FollowerSyncHost) {
     this.#parts = parts;
     this.#owner = owner;
     this.#delivery = new TxnDelivery(parts.host, null);

@@ -3,9 +3,9 @@ import { ignoringEvents, type Network, type Socket, type SocketEvents } from "..
 import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleAddress } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { PeerParts } from "../peer_parts.ts";
+import type { PeerOptions } from "../peer_parts.ts";
 
-export interface LeaderConnectorParts extends PeerParts {
+export interface LeaderConnectorOptions extends PeerOptions {
   readonly leader: ServerId;
   readonly addresses: readonly EnsembleAddress[];
   readonly network: Network;
@@ -19,7 +19,7 @@ export interface LeaderConnectorParts extends PeerParts {
   readonly redialMs: number;
 }
 
-export interface LeaderConnectorOwner {
+export interface LeaderConnectorHost {
   /** @returns True if the leader is connected on the election port, which shows that it is running. */
   isLeaderRunning(): boolean;
   /** Called when there is a connection. @returns The handler of its events. */
@@ -40,8 +40,8 @@ const attemptsMax = quickAttempts + 5;
  * data before it opens the quorum port. So a refused connection is tried again, soon at first.
  */
 export class LeaderConnector {
-  readonly #parts: LeaderConnectorParts;
-  readonly #owner: LeaderConnectorOwner;
+  readonly #parts: LeaderConnectorOptions;
+  readonly #owner: LeaderConnectorHost;
   /** When the election ended, monotonic ms. */
   readonly #beganMs: number;
   #attempts = 0;
@@ -49,7 +49,7 @@ export class LeaderConnector {
   /** True once there is a connection, or no connection is wanted any more. */
   #isDone = false;
 
-  constructor(parts: LeaderConnectorParts, owner: LeaderConnectorOwner) {
+  constructor(parts: LeaderConnectorOptions, owner: LeaderConnectorHost) {
     this.#parts = parts;
     this.#owner = owner;
     this.#beganMs = parts.host.turn.nowMs;

@@ -28,9 +28,9 @@ import { TranslatedWrites } from "./translated_writes.ts";
 import { TxnDelivery } from "./txn_delivery.ts";
 import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
-import type { PeerParts, RoleParts } from "../peer_parts.ts";
+import type { PeerOptions, RoleOptions } from "../peer_parts.ts";
 
-export interface LearnerRoleParts extends RoleParts, Pick<PeerParts, "makePreparation"> {
+export interface LearnerRoleOptions extends RoleOptions, Pick<PeerOptions, "makePreparation"> {
   readonly mode: "follower" | "observer";
   readonly tree: DataTree;
   readonly link: QuorumLink;
@@ -68,7 +68,7 @@ export class LearnerRole implements Role {
   readonly mode: "follower" | "observer";
   readonly asksForSync = true;
   readonly sessions: LearnerSessions;
-  readonly #parts: LearnerRoleParts;
+  readonly #parts: LearnerRoleOptions;
   readonly #delivery: TxnDelivery;
   readonly #copies = new TxnCopies();
   readonly #received = new LastView();
@@ -90,7 +90,7 @@ export class LearnerRole implements Role {
   #refusedFrom: Zxid = Infinity;
   #hasEnded = false;
 
-  constructor(parts: LearnerRoleParts) {
+  constructor(parts: LearnerRoleOptions) {
     this.#parts = parts;
     this.mode = parts.mode;
     this.sessions = new LearnerSessions(parts.host, parts.link);

@@ -2,7 +2,7 @@ import { JuteError, JuteReader } from "../../jute/reader.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
 import { multi } from "../../pipeline/ops/multi.ts";
-import { type Failure, keeperWritesIn, PlainMulti } from "../../pipeline/plain_multi.ts";
+import { type Failure, findKeeperWrites, PlainMulti } from "../../pipeline/plain_multi.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
@@ -69,7 +69,7 @@ export class TranslatedWrites {
    */
   take(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number | null {
     const line = this.#isUsed ? this.#lines.get(connection) : undefined;
-    const types = keeperWritesIn(op, body);
+    const types = findKeeperWrites(op, body);
     // No request of ZooKeeper tells a znode from another one that was created in its place. The error ends
     // the connection, so that the client finds out again what it may send.
     if (types.includes(OpCode.checkStat)) return ErrorCode.unimplemented;
@@ -102,9 +102,9 @@ export class TranslatedWrites {
     const waiting = this.#lines.get(connection)![0];
     const plain = waiting.plain!;
     if (error !== ErrorCode.ok) return this.#answer(connection, zxid, error);
-    const failure = plain.failureIn(results);
+    const failure = plain.findFailure(results);
     if (failure !== null && waiting.rounds < roundsMax) return this.#sync(connection, waiting);
-    this.#answerBy(connection, plain, zxid, results, failure);
+    this.#answerFromMulti(connection, plain, zxid, results, failure);
   }
 
   #sync(connection: Connection, waiting: Waiting): void {
@@ -131,7 +131,7 @@ export class TranslatedWrites {
         turn.wallMs,
       );
       if (plain.failure !== null || plain.isEmpty) {
-        return this.#answerBy(connection, plain, tree.lastProcessedZxid, null, plain.failure);
+        return this.#answerFromMulti(connection, plain, tree.lastProcessedZxid, null, plain.failure);
       }
       error = this.#host.forward(
         connection,
@@ -146,7 +146,7 @@ export class TranslatedWrites {
     if (error !== ErrorCode.ok) this.#answer(connection, tree.lastProcessedZxid, error);
   }
 
-  #answerBy(
+  #answerFromMulti(
     connection: Connection,
     plain: PlainMulti,
     zxid: Zxid,

@@ -13,9 +13,9 @@ import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { Follower } from "../../replication/leader/leader_followers.ts";
-import { firstOpen, quorumAddresses, quorumAddressText } from "./port_probes.ts";
+import { findOpenAddress, quorumAddresses, quorumAddressText } from "./port_probes.ts";
 
-export interface FollowerPortsParts {
+export interface FollowerPortsOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** `network` dials without TLS and logins; `peerNetwork` dials with them. */
   readonly network: Pick<Network, "dial">;
@@ -38,11 +38,11 @@ interface Port {
 }
 
 export class FollowerPorts {
-  readonly #parts: FollowerPortsParts;
+  readonly #parts: FollowerPortsOptions;
   /** Has at most one entry for each server that has been a voter. */
   readonly #ports = new Map<ServerId, Port>();
 
-  constructor(parts: FollowerPortsParts) {
+  constructor(parts: FollowerPortsOptions) {
     this.#parts = parts;
   }
 
@@ -70,12 +70,12 @@ export class FollowerPorts {
     port.dueMs = Infinity;
     const member = find(server);
     // Try twice, so that one lost packet or a pause of this process is not mistaken for a firewall.
-    const attempt = () => firstOpen(network, quorumAddresses(member), timeouts.report.followerDialMs);
+    const attempt = () => findOpenAddress(network, quorumAddresses(member), timeouts.report.followerDialMs);
     const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);
     // The follower notices only a connection that has passed TLS and the login.
     if (isOpen && !port.isOpen && peerNetwork !== network) {
-      void firstOpen(peerNetwork, quorumAddresses(member), timeouts.handOver.probeMs);
+      void findOpenAddress(peerNetwork, quorumAddresses(member), timeouts.handOver.probeMs);
     }
     port.isOpen = isOpen;
     // A follower that was silent during the last attempt may be cut off altogether.

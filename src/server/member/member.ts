@@ -23,15 +23,15 @@ import type { QuorumLink } from "../../replication/quorum_link.ts";
 import { QuorumPort } from "../../replication/leader/quorum_port.ts";
 import { Availability } from "../../serving/availability.ts";
 import type { Recovered } from "../../storage/database.ts";
-import { orphansOf } from "../../storage/recovery/recovery.ts";
+import { findOrphanedSessions } from "../../storage/recovery/recovery.ts";
 import { FollowerPorts } from "./follower_ports.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import type { DesignatedLeader, Effect, Event } from "./lifecycle_events.ts";
 import { MemberElection, type MemberElectionHost } from "./member_election.ts";
-import { factsOf } from "./member_facts.ts";
+import { collectFacts } from "./member_facts.ts";
 import { MemberPorts } from "./member_ports.ts";
-import { firstOpen, quorumAddresses, quorumAddressText } from "./port_probes.ts";
-import { Replica, type ReplicaParts, type ScheduledEnd } from "./replica.ts";
+import { findOpenAddress, quorumAddresses, quorumAddressText } from "./port_probes.ts";
+import { Replica, type ReplicaOptions, type ScheduledEnd } from "./replica.ts";
 import { Waiting } from "./waiting.ts";
 
 /**
@@ -64,7 +64,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   /** See {@link finishWrites}. */
   #onStopped = () => {};
 
-  constructor(parts: ReplicaParts) {
+  constructor(parts: ReplicaOptions) {
     const { self, core, ensemble } = parts;
     const { configFile, tickMs } = core.config;
     super(parts, configFile && core.world.absolutePath(configFile));
@@ -176,7 +176,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   #handle(event: Event): Effect[] {
-    const effects = this.#lifecycle.handle(event, factsOf(this, this.#election));
+    const effects = this.#lifecycle.handle(event, collectFacts(this, this.#election));
     for (const effect of effects) this.#run(effect);
     this.#setTimer();
     return effects;
@@ -196,7 +196,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       case "join without disk":
         return learner!.joinWithoutDisk();
       case "tell health":
-        return learner!.tellSickness(effect.isSick);
+        return learner!.reportSickness(effect.isSick);
       case "report port":
         return effect.isReachable
           ? sickness.onReached()
@@ -313,8 +313,9 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.reconfiguration.onElected();
     this.#waiting.onElected(vote.leader);
     this.peer = peer;
-    if (peer instanceof LeaderPeer) { for (const link of this.#quorumPort.takeEarly()) peer.accept(link); }
-    else this.#quorumPort.refuseEarly();
+    if (peer instanceof LeaderPeer) {
+      for (const link of this.#quorumPort.takeEarlyLearners()) peer.accept(link);
+    } else this.#quorumPort.refuseEarlyLearners();
     peer.start();
   }
 
@@ -410,7 +411,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const { victory } = this.#election;
     if (victory !== undefined) world.logger.info(electionText(victory));
     world.logger.info("Now leading", { epoch, zxid: `0x${zxidToHex(tree.lastProcessedZxid)}` });
-    hub.clients.closeOrphans(orphansOf(tree));
+    hub.clients.closeOrphans(findOrphanedSessions(tree));
     this.reconfiguration.handOverWithoutVote();
   }
 
@@ -480,7 +481,11 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   async #probePort(server: ServerId): Promise<void> {
     const member = this.members.find(server);
-    const open = await firstOpen(this.network.withLogins, quorumAddresses(member), timeouts.handOver.probeMs);
+    const open = await findOpenAddress(
+      this.network.withLogins,
+      quorumAddresses(member),
+      timeouts.handOver.probeMs,
+    );
     const problem = open === null ? `its quorum port ${quorumAddressText(member)} cannot be reached` : null;
     this.#handle({ kind: "port probed", server, problem });
   }

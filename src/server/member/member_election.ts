@@ -3,7 +3,7 @@ import type { Logger } from "../../base/log.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleConfig } from "../../config/server_config.ts";
 import type { Advice } from "../../consensus/advice.ts";
-import { demandOf, withholdsData } from "../../consensus/eligibility.ts";
+import { requiredHistory, withholdsData } from "../../consensus/eligibility.ts";
 import type { IneligibleReason, Self } from "../../consensus/election_input.ts";
 import type { Vote } from "../../consensus/vote.ts";
 import { Voter, type VoterHost } from "../../consensus/voter.ts";
@@ -16,7 +16,7 @@ import {
 } from "../../protocol/notification.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import { ElectionPort, type ElectionPortWorld } from "../../replication/election/election_port.ts";
+import { ElectionPort, type ElectionPortHost } from "../../replication/election/election_port.ts";
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Database } from "../../storage/database.ts";
 
@@ -68,7 +68,7 @@ export class MemberElection {
     self: ServerId,
     ensemble: EnsembleConfig & { readonly tickMs: number },
     members: MembershipKeeper,
-    world: ElectionPortWorld,
+    world: ElectionPortHost,
     database: Data,
     host: MemberElectionHost,
   ) {
@@ -78,7 +78,7 @@ export class MemberElection {
     this.#members = members;
     this.#host = host;
     const startWaitMs = Math.min(timeouts.election.startWaitMs, 2 * ensemble.tickMs);
-    this.#voter = new Voter(members.forElection(), { ...ensemble, startWaitMs }, this.#voterHost());
+    this.#voter = new Voter(members.toElectionMembership(), { ...ensemble, startWaitMs }, this.#voterHost());
     this.port = new ElectionPort(world, {
       self,
       connectMs: ensemble.electionConnectMs,
@@ -130,9 +130,9 @@ export class MemberElection {
     return withholdsData(this.#voter.candidacy);
   }
 
-  /** See {@link demandOf}. */
+  /** See {@link requiredHistory}. */
   get demand(): DataSummary {
-    return demandOf(this.#database.summary, this.#voter.candidacy);
+    return requiredHistory(this.#database.summary, this.#voter.candidacy);
   }
 
   /**
@@ -200,7 +200,7 @@ export class MemberElection {
   }
 
   onMembershipChanged(): void {
-    this.#voter.setMembership(this.#members.forElection(), this.#clock.monotonicMs());
+    this.#voter.setMembership(this.#members.toElectionMembership(), this.#clock.monotonicMs());
   }
 
   onTimer(): void {
@@ -217,7 +217,7 @@ export class MemberElection {
 
   #announce(nowMs: number): void {
     this.#announceAtMs = nowMs + timeouts.election.announceMs;
-    const { self, quorums } = this.#members.forElection();
+    const { self, quorums } = this.#members.toElectionMembership();
     for (const voter of quorums[0].voters) {
       if (voter !== self && !this.#host.isFollowing(voter)) this.#voter.election.announce(voter);
     }

@@ -3,7 +3,7 @@ import type { MemberElection } from "./member_election.ts";
 import type { Replica } from "./replica.ts";
 
 /** @returns What a member's state machine needs to know of its server now. */
-export function factsOf(member: Replica, election: MemberElection): Facts {
+export function collectFacts(member: Replica, election: MemberElection): Facts {
   const { leader, learner, core: { database, sickness, world } } = member;
   return {
     nowMs: world.clock.monotonicMs(),

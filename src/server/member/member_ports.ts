@@ -1,11 +1,11 @@
 import type { EnsembleConfig } from "../../config/server_config.ts";
-import { type ClientAddress, plainAmongProtected, plainPortWarning } from "../../quorum/membership.ts";
+import { type ClientAddress, findPlaintextMembers, plainPortWarning } from "../../quorum/membership.ts";
 import type { ElectionPort } from "../../replication/election/election_port.ts";
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { QuorumPort } from "../../replication/leader/quorum_port.ts";
 import type { ServerCore } from "../server_core.ts";
 
-export interface MemberPortsParts {
+export interface MemberPortsOptions {
   readonly core: ServerCore;
   readonly ensemble: EnsembleConfig;
   readonly members: MembershipKeeper;
@@ -15,12 +15,12 @@ export interface MemberPortsParts {
 
 /** The three ports of a member. A reconfiguration can move them while the server runs. */
 export class MemberPorts {
-  readonly #parts: MemberPortsParts;
+  readonly #parts: MemberPortsOptions;
   /** The client address in the last membership that had one. */
   #client: ClientAddress | undefined;
   #isClosed = false;
 
-  constructor(parts: MemberPortsParts) {
+  constructor(parts: MemberPortsOptions) {
     this.#parts = parts;
     this.#client = parts.members.ownLast?.client;
   }
@@ -60,7 +60,7 @@ export class MemberPorts {
     const { logger } = core.world;
     const secure = core.config.tls?.port;
     const { client, secureClient } = members.own ?? {};
-    for (const member of secure === undefined ? [] : plainAmongProtected(members.committed)) {
+    for (const member of secure === undefined ? [] : findPlaintextMembers(members.committed)) {
       logger.warn("A port is open to everybody", { reason: plainPortWarning(member) });
     }
     if (secureClient !== undefined && secureClient.port !== secure?.port) {

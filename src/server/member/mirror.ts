@@ -82,7 +82,7 @@ export class Mirror extends Replica<FollowerPeer> {
     const { tree, world: { clock } } = this.core;
     const behindMs = this.#followedMs === undefined ? undefined : clock.monotonicMs() - this.#followedMs;
     if (peer === null) return { phase: "looking", behindMs, problem: this.#problem };
-    const leader = nameOf(this.#voter!);
+    const leader = formatMember(this.#voter!);
     if (!this.isServing) return { phase: "copying", leader, behindMs };
     const behindTxns = Math.max(0, peer.leaderZxid - tree.lastProcessedZxid);
     return { phase: "following", leader, behindTxns, behindMs: 0 };
@@ -142,7 +142,7 @@ export class Mirror extends Replica<FollowerPeer> {
     this.#isLed = true;
     this.#refusals = 0;
     trace?.({ kind: "state", state: "OBSERVING", leader: this.leaderId });
-    logger.info("Found the leader", { leader: nameOf(this.#voter!) });
+    logger.info("Found the leader", { leader: formatMember(this.#voter!) });
   }
 
   // Phase: following.
@@ -158,7 +158,7 @@ export class Mirror extends Replica<FollowerPeer> {
     core.hub.becomeServing(new MirrorRole(core.hub, role));
     onServing("read-only");
     this.#watch(this.peer!);
-    core.world.logger.info("Now following", { leader: nameOf(this.#voter!), epoch });
+    core.world.logger.info("Now following", { leader: formatMember(this.#voter!), epoch });
   }
 
   // Leaving a leader, and waiting for the next attempt.
@@ -191,7 +191,7 @@ export class Mirror extends Replica<FollowerPeer> {
     this.#state = "leaving";
     this.#nextLeader = next?.leader;
     const { hub, database, world: { logger, clock } } = this.core;
-    const voter = nameOf(this.#voter!);
+    const voter = formatMember(this.#voter!);
     peer.close(reason);
     if (this.#isLed) {
       logger.warn("No longer connected to the leader", { leader: voter, reason });
@@ -252,6 +252,6 @@ export class Mirror extends Replica<FollowerPeer> {
 }
 
 /** @returns Such as `server 2 (zk2:2888)`. */
-function nameOf({ id, addresses: [{ host, quorumPort }] }: EnsembleMember): string {
+function formatMember({ id, addresses: [{ host, quorumPort }] }: EnsembleMember): string {
   return `server ${id} (${hostAndPort(host, quorumPort)})`;
 }

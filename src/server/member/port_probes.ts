@@ -9,7 +9,7 @@ import { timeouts } from "../../base/timeouts.ts";
 import { type EnsembleMember, isWildcard } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 
-export interface PortProbesParts {
+export interface PortProbesOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** Dials without TLS and logins, because a wrong certificate or password may itself be the fault. */
   readonly network: Pick<Network, "dial">;
@@ -28,16 +28,16 @@ interface Probe {
 }
 
 export class PortProbes {
-  readonly #parts: PortProbesParts;
+  readonly #parts: PortProbesOptions;
   /** Has at most one entry for each member. */
   readonly #probes = new Map<ServerId, Probe>();
 
-  constructor(parts: PortProbesParts) {
+  constructor(parts: PortProbesOptions) {
     this.#parts = parts;
   }
 
   /** Begins a probe if one is due. @returns What the last one found: see {@link Probe.address}. */
-  of(server: ServerId): string | null | undefined {
+  pollAddress(server: ServerId): string | null | undefined {
     const nowMs = this.#parts.clock.monotonicMs();
     const probe = this.#probes.get(server) ?? { beganMs: -Infinity };
     this.#probes.set(server, probe);
@@ -69,7 +69,7 @@ export class PortProbes {
       const port = (client ?? secureClient)?.port ?? (isHere ? undefined : clientPort);
       return [{ host, port: quorumPort }, ...port ? [{ host, port }] : []];
     });
-    return firstOpen(network, ports, timeouts.report.voterDialMs);
+    return findOpenAddress(network, ports, timeouts.report.voterDialMs);
   }
 }
 
@@ -87,7 +87,7 @@ export function quorumAddressText(member: EnsembleMember | undefined): string {
  *
  * @returns The first address that takes the connection; null for none.
  */
-export function firstOpen(
+export function findOpenAddress(
   network: Pick<Network, "dial">,
   addresses: readonly { readonly host: string; readonly port: number }[],
   timeoutMs: number,

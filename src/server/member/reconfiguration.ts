@@ -22,7 +22,7 @@ import type { ServerCore } from "../server_core.ts";
 import type { Replica } from "./replica.ts";
 import { bestSuccessor } from "./successors.ts";
 
-export interface ReconfigurationParts {
+export interface ReconfigurationOptions {
   readonly self: ServerId;
   readonly core: ServerCore;
   readonly ensemble: EnsembleConfig;
@@ -39,13 +39,13 @@ export interface ReconfigurationParts {
  * - A follower or observer gets another leader, or gets or loses its vote.
  */
 export class Reconfiguration implements LeaderMembership, FollowerMembership {
-  readonly #parts: ReconfigurationParts;
+  readonly #parts: ReconfigurationOptions;
   readonly #members: MembershipKeeper;
   readonly #host: Replica;
   /** The configuration that came with NEWLEADER. UPTODATE commits it. */
   #leaderConfig: string | null = null;
 
-  constructor(parts: ReconfigurationParts, host: Replica) {
+  constructor(parts: ReconfigurationOptions, host: Replica) {
     this.#parts = parts;
     this.#members = parts.members;
     this.#host = host;
@@ -64,7 +64,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   /** Writes the membership to `/zookeeper/config`, without a txn. Needed after the tree was loaded. */
   showInTree(): void {
     const { tree, hub, world } = this.#parts.core;
-    const shown = this.#members.shown(hub.role !== null && !hub.isReadOnly);
+    const shown = this.#members.visibleMembership(hub.role !== null && !hub.isReadOnly);
     const { version } = shown;
     const text = membershipText(shown);
     const timeMs = world.clock.wallMs();
@@ -214,7 +214,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   /** Commits need the quorum of a proposed membership, too. */
   onProposal(entry: LoggedEntry): void {
-    const membership = this.#members.proposedBy(entry, this.#host.leaderId);
+    const membership = this.#members.readProposedMembership(entry, this.#host.leaderId);
     if (membership === null) return;
     this.#members.propose(membership);
     this.#host.onMembershipChanged();

@@ -21,7 +21,7 @@ import { ReadOnlyFallback } from "./read_only_fallback.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import type { ServerCore } from "../server_core.ts";
 
-export interface ReplicaParts {
+export interface ReplicaOptions {
   readonly self: ServerId;
   readonly core: ServerCore;
   readonly ensemble: EnsembleConfig;
@@ -52,7 +52,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   /** The ports for other servers. A mirror has none. */
   abstract readonly ports: MemberPorts | null;
   abstract readonly periodicTasks: readonly PeriodicTask[];
-  protected readonly parts: ReplicaParts;
+  protected readonly parts: ReplicaOptions;
   readonly core: ServerCore;
   readonly members: MembershipKeeper;
   protected readonly network: MemberNetwork;
@@ -70,7 +70,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   protected scheduledEnd: ScheduledEnd | null = null;
 
   /** @param zooCfg Its absolute path, if changes of the membership are stored beside it. */
-  constructor(parts: ReplicaParts, zooCfg?: string) {
+  constructor(parts: ReplicaOptions, zooCfg?: string) {
     const { self, core, ensemble } = this.parts = parts;
     this.core = core;
     const members = this.members = new MembershipKeeper({

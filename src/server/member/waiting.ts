@@ -10,7 +10,7 @@ import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { parentOf, quoted } from "../../storage/file_names.ts";
 import { movedName } from "../../storage/recovery/moved_files.ts";
-import { PortProbes, type PortProbesParts, quorumAddressText } from "./port_probes.ts";
+import { PortProbes, type PortProbesOptions, quorumAddressText } from "./port_probes.ts";
 import type { ServerCore } from "../server_core.ts";
 
 /** Maximum number of log lines about one wait. */
@@ -48,7 +48,7 @@ export class Waiting {
 
   constructor(
     core: ServerCore,
-    members: Pick<PortProbesParts, "self" | "find">,
+    members: Pick<PortProbesOptions, "self" | "find">,
     advise: () => Advice,
     unreached: () => EnsembleMember | undefined,
   ) {
@@ -113,7 +113,7 @@ export class Waiting {
 
   /** Advice that gives up data is given only once none of the missing servers has taken a connection. */
   #missingText(missing: readonly ServerId[], ifLost: Step | undefined): string {
-    const probes = missing.map((id) => ({ id, address: this.#probes.of(id) }));
+    const probes = missing.map((id) => ({ id, address: this.#probes.pollAddress(id) }));
     const running = probes.filter(({ address }) => address);
     const silent = probes.filter(({ address }) => !address).map(({ id }) => id);
     const start = silent.length === 0 ? [] : [this.#stepText({ action: "start", servers: silent })];

@@ -19,7 +19,7 @@ const checkMs = 100;
  */
 const repairMs = 3_600_000;
 
-interface ServerParts {
+interface ServerTasksOptions {
   readonly config: ServerConfig;
   readonly clock: Clock;
   readonly hub: ClientHub;
@@ -30,7 +30,7 @@ interface ServerParts {
 /**
  * @returns The tasks of a server with a disk: it expires sessions, deletes containers and purges old files.
  */
-export function serverTasks({ config, clock, hub, tree, database }: ServerParts): PeriodicTask[] {
+export function serverTasks({ config, clock, hub, tree, database }: ServerTasksOptions): PeriodicTask[] {
   const { purge } = config.storage;
   const reaper = new Reaper(tree, config.tree.containers, hub, clock.monotonicMs());
   const tasks: PeriodicTask[] = [

@@ -14,7 +14,7 @@ import type { PeriodicTask } from "./periodic_tasks.ts";
 
 type Cause = SicknessStatus["cause"];
 
-export interface SicknessParts {
+export interface SicknessOptions {
   readonly world: Pick<ServerEnvironment, "clock" | "logger" | "absolutePath">;
   readonly fsyncs: FsyncTimer;
   readonly database: Pick<Database, "isTreeAhead" | "log" | "tree">;
@@ -22,13 +22,13 @@ export interface SicknessParts {
 }
 
 export class Sickness {
-  readonly #parts: SicknessParts;
+  readonly #parts: SicknessOptions;
   readonly #past = new Map<Cause, { readonly reason: string; readonly atMs: number }>();
   readonly #commits = new CommitTimer();
   #logged: Cause | undefined;
   #wasSlow = false;
 
-  constructor(parts: SicknessParts) {
+  constructor(parts: SicknessOptions) {
     this.#parts = parts;
   }
 
@@ -39,7 +39,7 @@ export class Sickness {
     const slow = database.log.hasSteps ? fsyncs.slow : fsyncs.slowLog;
     // If all disks are slow, one of them is still the last to have each txn.
     const isBehind = database.isTreeAhead && !this.#commits.isSlow;
-    if (slow !== undefined) return { cause: "disk", reason: this.#textOf(slow), isBehind };
+    if (slow !== undefined) return { cause: "disk", reason: this.#describeSlowCall(slow), isBehind };
     const cause = (["port", "standstill"] as const).find((each) => this.#past.has(each));
     return cause && { cause, reason: this.#past.get(cause)!.reason, isBehind: false };
   }
@@ -85,7 +85,7 @@ export class Sickness {
     this.#warnOfOtherFiles();
   }
 
-  #textOf({ directory, ms, hasEnded }: SlowCall): string {
+  #describeSlowCall({ directory, ms, hasEnded }: SlowCall): string {
     const time = hasEnded ? `took ${seconds(ms)}` : `has taken ${seconds(ms)} so far`;
     return `a write or an fsync in ${this.#parts.world.absolutePath(directory)} ${time}`;
   }
@@ -96,7 +96,7 @@ export class Sickness {
       logger.warn(
         "A snapshot or another file is slow. Clients do not wait for it, but a change of leader may",
         {
-          reason: this.#textOf(slow),
+          reason: this.#describeSlowCall(slow),
           remedy: "look for a failing or overloaded device (dmesg, iostat -x 1)",
         },
       );

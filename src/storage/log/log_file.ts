@@ -2,7 +2,7 @@ import type { FileCall, FileHandle } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
 import { logHeader, logHeaderBytes, paddedLogBytes, zxidBeforeOffset } from "./txn_log_format.ts";
-import { calling, type DiskWork, trying } from "../disk_work.ts";
+import { attempt, type DiskWork, fileCall } from "../disk_work.ts";
 import type { LogBatch } from "./log_entry_buffer.ts";
 
 const oneZero = new Uint8Array(1);
@@ -28,7 +28,7 @@ export class LogFile {
   /** The file has disk blocks up to this offset. A hole may follow. */
   #blocksEnd = logHeaderBytes;
 
-  /** @param file Made by {@link creatingLog}. */
+  /** @param file Made by {@link createLog}. */
   constructor(file: FileHandle, preallocBytes: number) {
     this.#file = file;
     this.#fileBytes = firstLength(preallocBytes);
@@ -52,9 +52,9 @@ export class LogFile {
    * Writes whole entries to the end, and fsyncs them if `forceSync` is true.
    *
    * @param zxidBefore The txn before them. A log that begins an epoch names it: see txn_log_format.ts.
-   * @throws {DiskError} Some of them may have been written: see {@link truncating}.
+   * @throws {DiskError} Some of them may have been written: see {@link truncate}.
    */
-  *appending({ chunks, bytes, firstZxid }: LogBatch, zxidBefore: Zxid, forceSync: boolean): DiskWork {
+  *append({ chunks, bytes, firstZxid }: LogBatch, zxidBefore: Zxid, forceSync: boolean): DiskWork {
     const file = this.#file;
     // Counter 0 marks the beginning of an epoch, and is not a txn.
     if (this.isEmpty && counterOf(firstZxid) === 1 && zxidBefore > 0 && counterOf(zxidBefore) > 0) {
@@ -66,14 +66,14 @@ export class LogFile {
     const end = position + bytes;
     const padded = paddedLogBytes(end, this.#fileBytes, this.#preallocBytes);
     if (padded > this.#fileBytes) {
-      yield extension(file, padded);
+      yield extendFile(file, padded);
       this.#fileBytes = padded;
     }
     if (end > this.#blocksEnd && end < padded && bytes <= smallWriteMax) {
       const ahead = zeros.subarray(0, padded - position);
       this.#blocksEnd = position + ahead.length;
       // The disk may be nearly full. The entries do not need the zeros.
-      yield* trying({ op: "write", file, chunks: [ahead], position });
+      yield* attempt({ op: "write", file, chunks: [ahead], position });
     }
     yield { op: forceSync ? "writeAndFsync" : "write", file, chunks, position };
     this.#endBytes = end;
@@ -84,7 +84,7 @@ export class LogFile {
    * Removes what a failed write left, and the padding.
    * @throws {DiskError} The content is unknown then.
    */
-  *truncating(forceSync: boolean): DiskWork {
+  *truncate(forceSync: boolean): DiskWork {
     yield { op: "truncate", file: this.#file, bytes: this.#endBytes };
     this.#fileBytes = this.#blocksEnd = this.#endBytes;
     // Without an fsync, a crash could bring back the refused txns.
@@ -103,10 +103,10 @@ export class LogFile {
  *   leave.
  * @throws {DiskError}
  */
-export function* creatingLog(path: string, preallocBytes: number, forceSync: boolean): DiskWork {
-  using file = yield* calling({ op: "open", path, mode: "create" });
+export function* createLog(path: string, preallocBytes: number, forceSync: boolean): DiskWork {
+  using file = yield* fileCall({ op: "open", path, mode: "create" });
   yield { op: "write", file, chunks: [logHeader as Uint8Array], position: 0 };
-  if (preallocBytes > 0) yield extension(file, firstLength(preallocBytes));
+  if (preallocBytes > 0) yield extendFile(file, firstLength(preallocBytes));
   if (forceSync) yield { op: "fsync", file };
   // Windows renames no open file.
   yield { op: "close", file };
@@ -116,6 +116,6 @@ function firstLength(preallocBytes: number): number {
   return paddedLogBytes(logHeaderBytes, logHeaderBytes, preallocBytes);
 }
 
-function extension(file: FileHandle, bytes: number): FileCall {
+function extendFile(file: FileHandle, bytes: number): FileCall {
   return { op: "write", file, chunks: [oneZero], position: bytes - 1 };
 }

@@ -7,7 +7,7 @@ import { adler32 } from "../adler32.ts";
 import { CorruptLogError } from "../errors.ts";
 import { FileWindow } from "../file_window.ts";
 import { type EntriesBehind, searchEntries } from "./log_search.ts";
-import { otherFormat } from "../snapshots/snapshot_format.ts";
+import { detectOtherFormat } from "../snapshots/snapshot_format.ts";
 import {
   isTagged,
   logEntryContentOffset,
@@ -117,7 +117,7 @@ export class LogFileReader {
     const hasHeader = window.has(logHeaderBytes);
     if (!hasHeader && window.available === 0 && isLast) return this.close();
     this.zxidBefore = hasHeader ? Number(window.view.getBigInt64(zxidBeforeOffset)) : 0;
-    const damage = hasHeader ? this.#wrongMagic() : this.#cutHeader(isLast);
+    const damage = hasHeader ? this.#findMagicError() : this.#shortHeaderError(isLast);
     if (damage !== null) {
       if (!hasHeader) this.close();
       this.report(damage);
@@ -125,7 +125,7 @@ export class LogFileReader {
     window.at = logHeaderBytes;
   }
 
-  #cutHeader(isLast: boolean): CorruptLogError {
+  #shortHeaderError(isLast: boolean): CorruptLogError {
     const bytes = this.#window.available;
     return new CorruptLogError(
       `The header is cut short after ${bytes} bytes`,
@@ -136,13 +136,13 @@ export class LogFileReader {
     );
   }
 
-  #wrongMagic(): CorruptLogError | null {
+  #findMagicError(): CorruptLogError | null {
     const magic = this.#window.view.getInt32(0);
     if (magic === logMagic) return null;
     // An archive identifies its format within the first 512 bytes.
     this.#window.has(512);
     const { bytes, at, available } = this.#window;
-    const other = otherFormat(bytes, at, at + available);
+    const other = detectOtherFormat(bytes, at, at + available);
     return new CorruptLogError(
       `The first four bytes are 0x${(magic >>> 0).toString(16).padStart(8, "0")} and not those of a txn log`,
       { file: this.path, offset: 0 },
@@ -250,12 +250,12 @@ export class LogFileReader {
         return !lacksSector(bytes, at, at + logEntryContentOffset + view.getInt32(at + 8), offset - at);
       }
       default:
-        return this.#isWholeOtherwise();
+        return this.#isOnlyFramingDamaged();
     }
   }
 
   /** True if the last entry of the file is whole except for its length or its end byte. */
-  #isWholeOtherwise(): boolean {
+  #isOnlyFramingDamaged(): boolean {
     const window = this.#window;
     // Ask for no more than the file has, or the window would grow for nothing.
     window.has(Math.min(this.#entryBytesMax + logEntryOverhead, this.#file!.size() - window.offset));
@@ -271,10 +271,14 @@ export class LogFileReader {
     const txns = count === 1 ? "is 1 whole txn" : `are ${count} whole txns`;
     const behind = count === 0 ? "" : `Behind it ${txns}, up to 0x${zxidToHex(lastZxid)}`;
     const { offset } = this.#window;
-    return new CorruptLogError(this.#textOf(problem), { file: this.path, offset, behind }, logRemedy);
+    return new CorruptLogError(
+      this.#describeProblem(problem),
+      { file: this.path, offset, behind },
+      logRemedy,
+    );
   }
 
-  #textOf(problem: Problem): string {
+  #describeProblem(problem: Problem): string {
     const { bytes, view, at } = this.#window;
     if (problem === "end") return "An entry is missing";
     const length = view.getInt32(at + 8);

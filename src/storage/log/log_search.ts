@@ -4,7 +4,7 @@ import { txnHeaderBytes, txnZxidOf } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { adler32 } from "../adler32.ts";
 import { FileWindow } from "../file_window.ts";
-import { logEntryContentOffset, logEntryEnd, logEntryOverhead, writeStartOf } from "./txn_log_format.ts";
+import { findWriteStart, logEntryContentOffset, logEntryEnd, logEntryOverhead } from "./txn_log_format.ts";
 
 /** The search ends after this number of zeros in a row: a log is up to 64 MiB longer than its txns. */
 const zerosMax = 512 * 1024;
@@ -44,7 +44,7 @@ export function searchEntries(
     const end = start + int32At(bytes, at + 8);
     if (count++ === 0) offset = window.offset;
     lastZxid = txnZxidOf(bytes, start);
-    isLaterWrite ||= writeStartOf(bytes, end, window.offset) > bad;
+    isLaterWrite ||= findWriteStart(bytes, end, window.offset) > bad;
     window.at = end + 1;
   }
   return { count, offset: offset < 0 ? window.offset : offset, lastZxid, isLaterWrite };

@@ -4,7 +4,7 @@ import type { DatedFile } from "../file_names.ts";
 import { int32At } from "../../jute/int_at.ts";
 import { adler32 } from "../adler32.ts";
 import { readNow, type ReadWork } from "../disk_work.ts";
-import { readingBytes } from "../small_files.ts";
+import { readBytes } from "../small_files.ts";
 import { logEntryContentOffset, logHeaderBytes } from "./txn_log_format.ts";
 
 /** A first txn that is longer than this counts as damage. */
@@ -20,26 +20,26 @@ const firstTxnBytesMax = 64 * 1024 * 1024;
  * @throws {DiskError}
  */
 export function logAt(disk: DiskReader, logs: readonly DatedFile[], timeMs: number): number {
-  return readNow(disk, findingLogAt(logs, timeMs));
+  return readNow(disk, findLogAtInSteps(logs, timeMs));
 }
 
 /** {@link logAt} as work. */
-export function* findingLogAt(logs: readonly DatedFile[], timeMs: number): ReadWork<number> {
+export function* findLogAtInSteps(logs: readonly DatedFile[], timeMs: number): ReadWork<number> {
   let low = -1;
   let high = logs.length;
   while (high - low > 1) {
     const middle = (low + high) >> 1;
-    if ((yield* readingFirstTime(logs[middle].path)) <= timeMs) low = middle;
+    if ((yield* readFirstTime(logs[middle].path)) <= timeMs) low = middle;
     else high = middle;
   }
   return low;
 }
 
 /** @returns The time of a log's first txn; Infinity for an empty or damaged log. */
-function* readingFirstTime(path: string): ReadWork<number> {
-  const header = yield* readingBytes(path, logEntryContentOffset, logHeaderBytes);
+function* readFirstTime(path: string): ReadWork<number> {
+  const header = yield* readBytes(path, logEntryContentOffset, logHeaderBytes);
   const length = int32At(header, 8);
   if (length < txnHeaderBytes || length > firstTxnBytesMax) return Infinity;
-  const txn = yield* readingBytes(path, length, logHeaderBytes + logEntryContentOffset);
+  const txn = yield* readBytes(path, length, logHeaderBytes + logEntryContentOffset);
   return adler32(txn, 0, txn.length) === int32At(header, 4) >>> 0 ? txnTimeOf(txn, 0) : Infinity;
 }

@@ -4,20 +4,20 @@ import type { AsyncDisk, DiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { type LogBatch, LogEntryBuffer } from "./log_entry_buffer.ts";
-import { creatingLog, LogFile } from "./log_file.ts";
+import { createLog, LogFile } from "./log_file.ts";
 import type { RecentFsyncs } from "./recent_fsyncs.ts";
 import type { RollPolicy } from "./roll_policy.ts";
 import {
-  calling,
+  attempt,
   type DiskWork,
+  fileCall,
+  fsyncNames,
   inParallel,
-  namesIn,
   runLater,
-  trying,
   type WorkDone,
 } from "../disk_work.ts";
 import { joinPath, logName, nextLogName } from "../file_names.ts";
-import { discarding } from "../small_files.ts";
+import { discardFile } from "../small_files.ts";
 import { StagedFile } from "../staged_file.ts";
 
 /** How a log reports to its owner when a batch has ended. */
@@ -97,7 +97,7 @@ export class LogWriter {
   #inFlight: LogBatch | null = null;
   #startMs = 0;
   #isFlushAsked = false;
-  /** Set while {@link closing} waits for a batch. */
+  /** Set while {@link closeInSteps} waits for a batch. */
   #onBatchEnded: WorkDone | null = null;
   #lastAppended: Zxid = -1;
 
@@ -108,7 +108,7 @@ export class LogWriter {
   constructor(options: LogWriterOptions) {
     const { disk, directory, preallocBytes, forceSync } = this.#options = options;
     this.#buffer = new LogEntryBuffer(forceSync ? "behind the first" : "all");
-    const creating = (path: string) => creatingLog(path, preallocBytes, forceSync);
+    const creating = (path: string) => createLog(path, preallocBytes, forceSync);
     this.#next = new StagedFile(disk, joinPath(directory, nextLogName), creating);
   }
 
@@ -148,7 +148,7 @@ export class LogWriter {
     this.#isFlushAsked = this.isFsyncInFlight;
     if (this.#isFlushAsked || this.#buffer.txns === 0) return;
     this.#inFlight = this.#buffer.take();
-    runLater(this.#options.disk, this.#writing(this.#inFlight), this.#onBatchEnd);
+    runLater(this.#options.disk, this.#writeBatch(this.#inFlight), this.#onBatchEnd);
   }
 
   /** Closes the present file, so that other code may change the logs. The next txn begins a new one. */
@@ -159,43 +159,43 @@ export class LogWriter {
   }
 
   /** Writes and fsyncs the appended txns, and closes the files. Later txns are ignored. */
-  *closing(): DiskWork {
+  *closeInSteps(): DiskWork {
     if (this.#state === "open") this.#state = "closed";
     this.flush();
     while (this.isFsyncInFlight) yield (done) => this.#onBatchEnded = done;
     this.#leaveFile();
-    yield* this.#next.closing();
+    yield* this.#next.closeInSteps();
   }
 
   /** @returns Why the batch is refused; null if it is durable. @throws {DiskError} If that is unknown. */
-  *#writing(batch: LogBatch): DiskWork<DiskError | null> {
+  *#writeBatch(batch: LogBatch): DiskWork<DiskError | null> {
     const { disk, directory, clock, forceSync, durableZxid } = this.#options;
     const isNewFile = this.#file === null;
-    const fileError = isNewFile ? yield* trying(this.#beginningFile(batch.firstZxid)) : null;
+    const fileError = isNewFile ? yield* attempt(this.#beginFile(batch.firstZxid)) : null;
     if (fileError !== null) return fileError;
     const file = this.#file!;
     this.#startMs = clock.monotonicMs();
-    const nameFsync = isNewFile && forceSync ? inParallel(disk, namesIn(directory)) : null;
-    const error = yield* trying(file.appending(batch, durableZxid?.() ?? -1, forceSync));
+    const nameFsync = isNewFile && forceSync ? inParallel(disk, fsyncNames(directory)) : null;
+    const error = yield* attempt(file.append(batch, durableZxid?.() ?? -1, forceSync));
     if (nameFsync !== null) yield nameFsync;
     if (error === null) return null;
     if (error.isFromFsync) throw error;
-    yield* file.truncating(forceSync);
+    yield* file.truncate(forceSync);
     if (file.isEmpty) {
       // A file has the zxid of its first txn in its name, and the next txn may have another. If the file
       // cannot be removed, it does no harm.
       this.#leaveFile();
-      yield* discarding(file.path);
+      yield* discardFile(file.path);
     }
     return error;
   }
 
   /** @throws {DiskError} The failure leaves at most a log without txns. */
-  *#beginningFile(firstZxid: Zxid): DiskWork {
+  *#beginFile(firstZxid: Zxid): DiskWork {
     const { directory, preallocBytes, logger } = this.#options;
     const path = joinPath(directory, logName(firstZxid));
-    yield* this.#next.renaming(path, "header");
-    this.#file = new LogFile(yield* calling({ op: "open", path, mode: "write" }), preallocBytes);
+    yield* this.#next.renameTo(path, "header");
+    this.#file = new LogFile(yield* fileCall({ op: "open", path, mode: "write" }), preallocBytes);
     logger.debug("A new txn log begins", { path });
   }
 

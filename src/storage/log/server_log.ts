@@ -8,7 +8,7 @@ import type { Trace } from "../../base/trace.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
-import { type TruncateOptions, truncatingLogs } from "./truncation.ts";
+import { truncateLogs, type TruncateOptions } from "./truncation.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { DiskQueue, type DiskWork } from "../disk_work.ts";
 import { FsyncPacer } from "./fsync_pacer.ts";
@@ -17,7 +17,7 @@ import { RecentFsyncs } from "./recent_fsyncs.ts";
 import { RollPolicy } from "./roll_policy.ts";
 
 /** The listener that is told what happens to the txns in a {@link ServerLog}. */
-export interface ServerLogUser extends Pick<LogEffects, "onDurable" | "onRefused" | "onFatal"> {
+export interface ServerLogEffects extends Pick<LogEffects, "onDurable" | "onRefused" | "onFatal"> {
   /**
    * The first txn of an epoch is appended, after {@link ServerLog.lastZxid}. Its entry begins at
    * `bytes[start]`.
@@ -44,7 +44,7 @@ export interface LogStep {
 }
 
 /** What a {@link ServerLog} needs. */
-export interface ServerLogParts extends DataFiles {
+export interface ServerLogOptions extends DataFiles {
   readonly config: ServerConfig;
   readonly clock: Clock;
   readonly random: Random;
@@ -59,8 +59,8 @@ export class ServerLog implements LogEffects {
   /** The newest txn that was appended. `durableZxid <= lastZxid` */
   lastZxid: Zxid = -1;
   readonly recentFsyncs = new RecentFsyncs();
-  readonly #parts: ServerLogParts;
-  readonly #user: ServerLogUser;
+  readonly #parts: ServerLogOptions;
+  readonly #user: ServerLogEffects;
   readonly #writer: LogWriter;
   readonly #pacer: FsyncPacer;
   /** A step that has not ended, and everything queued after it. */
@@ -73,7 +73,7 @@ export class ServerLog implements LogEffects {
   /** Why the log refused the latest txns; null if it took them. */
   #refusedBy: DiskError | null = null;
 
-  constructor(parts: ServerLogParts, user: ServerLogUser) {
+  constructor(parts: ServerLogOptions, user: ServerLogEffects) {
     this.#parts = parts;
     this.#user = user;
     this.#cleanUp = new DiskQueue(parts.disk);
@@ -201,10 +201,10 @@ export class ServerLog implements LogEffects {
     this.#writer.flush();
   }
 
-  /** See {@link truncatingLogs}. @throws {CorruptLogError | DiskError} */
-  truncating(afterZxid: Zxid, options: TruncateOptions = {}): DiskWork {
+  /** See {@link truncateLogs}. @throws {CorruptLogError | DiskError} */
+  truncate(afterZxid: Zxid, options: TruncateOptions = {}): DiskWork {
     const entryBytesMax = this.#parts.config.limits.fieldBytesMax;
-    return truncatingLogs(this.#parts, afterZxid, { entryBytesMax, ...options });
+    return truncateLogs(this.#parts, afterZxid, { entryBytesMax, ...options });
   }
 
   /** The data was loaded or replaced, and ends with this txn. */
@@ -214,12 +214,12 @@ export class ServerLog implements LogEffects {
   }
 
   /** Fsyncs what was appended, and closes the files. What waits for a step is dropped. */
-  *closing(): DiskWork {
+  *closeInSteps(): DiskWork {
     this.#queue = new Deque();
     this.#queuedBytes = 0;
     this.#isStepRunning = false;
-    yield* this.#writer.closing();
-    yield* this.#cleanUp.draining();
+    yield* this.#writer.closeInSteps();
+    yield* this.#cleanUp.drainInSteps();
   }
 
   /** Closes the files, so that other code may change them. The next txn begins a new one. */
@@ -253,7 +253,7 @@ export class ServerLog implements LogEffects {
    */
   onFatal(failure: DiskError): void {
     this.#failure = failure;
-    this.#cleanUp.add(this.truncating(this.durableZxid), (error) => {
+    this.#cleanUp.add(this.truncate(this.durableZxid), (error) => {
       if (error !== null) {
         this.#parts.logger.error("Txns that the failed disk may have lost could not be cut off the txn log", {
           error: error.message,

@@ -1,8 +1,8 @@
 import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
-import { calling, type DiskWork, namesIn } from "../disk_work.ts";
-import { listingDated, logName } from "../file_names.ts";
+import { type DiskWork, fileCall, fsyncNames } from "../disk_work.ts";
+import { listDatedInSteps, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
 import { logEntryContentOffset, logEntryOverhead, logHeader } from "./txn_log_format.ts";
@@ -27,23 +27,23 @@ export interface TruncateOptions {
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function* truncatingData(
+export function* truncateData(
   files: DataFiles,
   afterZxid: Zxid,
   options: TruncateOptions = {},
 ): DiskWork<boolean> {
   const { dirs, logger } = files;
   const { moved } = options;
-  const snapshots = yield* listingDated(dirs.snapshots, "snapshot");
+  const snapshots = yield* listDatedInSteps(dirs.snapshots, "snapshot");
   if (!snapshots.some((snapshot) => snapshot.zxid <= afterZxid)) return false;
   const place = findTruncationPoint(files, afterZxid, options);
   if (place?.isAfterTxn !== true && !snapshots.some((snapshot) => snapshot.zxid === afterZxid)) return false;
 
   for (const snapshot of snapshots) {
-    if (snapshot.zxid > afterZxid) yield* movingOrRemoving(snapshot.path, moved);
+    if (snapshot.zxid > afterZxid) yield* moveOrRemove(snapshot.path, moved);
   }
-  yield namesIn(dirs.snapshots);
-  yield* truncatingAt(files, afterZxid, place, moved);
+  yield fsyncNames(dirs.snapshots);
+  yield* truncateAt(files, afterZxid, place, moved);
   logger.info("Txn log truncated, as the leader ordered", { lastZxid: `0x${zxidToHex(afterZxid)}` });
   return true;
 }
@@ -54,8 +54,8 @@ export function* truncatingData(
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function* truncatingLogs(files: DataFiles, afterZxid: Zxid, options: TruncateOptions): DiskWork {
-  yield* truncatingAt(files, afterZxid, findTruncationPoint(files, afterZxid, options), options.moved);
+export function* truncateLogs(files: DataFiles, afterZxid: Zxid, options: TruncateOptions): DiskWork {
+  yield* truncateAt(files, afterZxid, findTruncationPoint(files, afterZxid, options), options.moved);
 }
 
 /** Where a file is to be cut. */
@@ -85,7 +85,7 @@ function findTruncationPoint(
   return null;
 }
 
-function* truncatingAt(
+function* truncateAt(
   { disk, dirs }: DataFiles,
   afterZxid: Zxid,
   place: TruncationPoint | null,
@@ -93,17 +93,17 @@ function* truncatingAt(
 ): DiskWork {
   let cut = place;
   // The newest first, and each removal is made durable before the next. So a crash leaves no gap.
-  for (const log of (yield* listingDated(dirs.logs, "log")).toReversed()) {
+  for (const log of (yield* listDatedInSteps(dirs.logs, "log")).toReversed()) {
     if (log.zxid <= afterZxid) break;
     if (log.path === cut?.path) cut = null;
-    yield* movingOrRemoving(log.path, moved);
-    yield namesIn(dirs.logs);
+    yield* moveOrRemove(log.path, moved);
+    yield fsyncNames(dirs.logs);
   }
   if (cut === null) return;
-  using file = yield* calling({ op: "open", path: cut.path, mode: "write" });
+  using file = yield* fileCall({ op: "open", path: cut.path, mode: "write" });
   const end = endOfTxns(disk, cut);
   if (end > cut.bytes && moved !== undefined) {
-    yield* moved.copyingPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
+    yield* moved.copyPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
   }
   yield { op: "truncate", file, bytes: cut.bytes };
   yield { op: "fsync", file };
@@ -122,7 +122,7 @@ function endOfTxns(disk: DiskReader, { path, bytes: from }: TruncationPoint): nu
   return Math.min(at, size);
 }
 
-function* movingOrRemoving(path: string, moved: MovedFiles | undefined): DiskWork {
+function* moveOrRemove(path: string, moved: MovedFiles | undefined): DiskWork {
   if (moved === undefined) yield { op: "remove", path };
-  else yield* moved.moving(path);
+  else yield* moved.move(path);
 }

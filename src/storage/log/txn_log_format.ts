@@ -72,7 +72,7 @@ export function isTagged(bytes: Uint8Array, end: number): boolean {
  * @param offset Where the entry begins.
  * @param end Of its content in `bytes`.
  */
-export function writeStartOf(bytes: Uint8Array, end: number, offset: number): number {
+export function findWriteStart(bytes: Uint8Array, end: number, offset: number): number {
   if (!isTagged(bytes, end)) return offset;
   const distance = int32At(bytes, end - tagBytes);
   return distance < 0 ? 0 : offset - distance;

@@ -13,7 +13,7 @@ import type { DiskReader } from "../../base/disk.ts";
 import { epochMax, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { adler32 } from "../adler32.ts";
 import { joinPath } from "../file_names.ts";
-import { readingText, writingWhole } from "../small_files.ts";
+import { readTextInSteps, writeAtomically } from "../small_files.ts";
 import { type DiskWork, readNow, type ReadWork } from "../disk_work.ts";
 import { isDamage } from "../errors.ts";
 
@@ -49,23 +49,23 @@ const damaged: EpochFile = { epoch: null, loggedZxid: 0, isDamaged: true };
 
 /** @throws {DiskError} Unless the error indicates a damaged file. */
 export function readEpoch(disk: DiskReader, directory: string, name: EpochName): EpochFile {
-  return readNow(disk, readingEpoch(directory, name));
+  return readNow(disk, readEpochInSteps(directory, name));
 }
 
 /** {@link readEpoch} as work. */
-export function* readingEpoch(directory: string, name: EpochName): ReadWork<EpochFile> {
+export function* readEpochInSteps(directory: string, name: EpochName): ReadWork<EpochFile> {
   try {
-    return epochFileOf(name, yield* readingText(joinPath(directory, name)));
+    return parseEpochFile(name, yield* readTextInSteps(joinPath(directory, name)));
   } catch (error) {
     if (isDamage(error)) return damaged;
     throw error;
   }
 }
 
-function epochFileOf(name: EpochName, text: string | null): EpochFile {
+function parseEpochFile(name: EpochName, text: string | null): EpochFile {
   if (text === null) return { ...damaged, isDamaged: false };
   const [, lines, epoch, zxid, sum] = shape.exec(text.replaceAll("\r", "").trim()) ?? [];
-  if (lines === undefined || (sum !== undefined && sum !== sumOf(lines))) return damaged;
+  if (lines === undefined || (sum !== undefined && sum !== computeChecksum(lines))) return damaged;
   // No leader could choose a higher epoch than this one.
   if (name === "acceptedEpoch" && Number(epoch) > epochMax) return damaged;
   const loggedZxid = zxid !== undefined && sum !== undefined ? Number.parseInt(zxid, 16) : 0;
@@ -77,19 +77,19 @@ function epochFileOf(name: EpochName, text: string | null): EpochFile {
  *
  * @throws {DiskError}
  */
-export function writingEpoch(
+export function writeEpoch(
   directory: string,
   name: EpochName,
   epoch: number,
   loggedZxid: Zxid = 0,
 ): DiskWork {
-  return writingWhole(joinPath(directory, name), epochText(epoch, loggedZxid));
+  return writeAtomically(joinPath(directory, name), epochText(epoch, loggedZxid));
 }
 
 /** @returns The content of an epoch file. */
 export function epochText(epoch: number, loggedZxid: Zxid): string {
   const text = loggedZxid > 0 ? `${epoch}\n${zxidToHex(loggedZxid)}` : String(epoch);
-  return `${text}\nsum=${sumOf(text)}`;
+  return `${text}\nsum=${computeChecksum(text)}`;
 }
 
 /**
@@ -97,14 +97,14 @@ export function epochText(epoch: number, loggedZxid: Zxid): string {
  *
  * @throws {DiskError}
  */
-export function* raisingEpochs(directory: string, epochs: Epochs): DiskWork {
+export function* raiseEpochs(directory: string, epochs: Epochs): DiskWork {
   for (const name of epochNames) {
-    const { epoch, loggedZxid } = yield* readingEpoch(directory, name);
-    if ((epoch ?? -1) < epochs[name]) yield* writingEpoch(directory, name, epochs[name], loggedZxid);
+    const { epoch, loggedZxid } = yield* readEpochInSteps(directory, name);
+    if ((epoch ?? -1) < epochs[name]) yield* writeEpoch(directory, name, epochs[name], loggedZxid);
   }
 }
 
-function sumOf(text: string): string {
+function computeChecksum(text: string): string {
   const bytes = new TextEncoder().encode(text);
   return adler32(bytes, 0, bytes.length).toString(16);
 }

@@ -12,18 +12,18 @@
 import { assert } from "../../base/assert.ts";
 import type { DiskError } from "../../base/disk.ts";
 import { epochOf, type Zxid } from "../../protocol/zxid.ts";
-import { type DiskWork, namesIn, runLater, trying } from "../disk_work.ts";
+import { attempt, type DiskWork, fsyncNames, runLater } from "../disk_work.ts";
 import { joinPath, partialName } from "../file_names.ts";
-import type { LogStep, ServerLogParts } from "../log/server_log.ts";
-import { creating } from "../small_files.ts";
+import type { LogStep, ServerLogOptions } from "../log/server_log.ts";
+import { createFile } from "../small_files.ts";
 import { StagedFile } from "../staged_file.ts";
 import {
   type EpochName,
   type Epochs,
   epochText,
-  raisingEpochs,
-  readingEpoch,
-  writingEpoch,
+  raiseEpochs,
+  readEpochInSteps,
+  writeEpoch,
 } from "./epoch_files.ts";
 import type { DataVerdict } from "./verdict.ts";
 
@@ -42,10 +42,10 @@ type LogEnd =
   /** From a TRUNC or SNAP until the next write of `currentEpoch`: the files may lack txns of the tree. */
   | "moving";
 
-export type EpochRecordParts = Pick<ServerLogParts, "disk" | "dirs" | "logger" | "trace">;
+export type EpochRecordOptions = Pick<ServerLogOptions, "disk" | "dirs" | "logger" | "trace">;
 
 export class EpochRecord {
-  readonly #parts: EpochRecordParts;
+  readonly #parts: EpochRecordOptions;
   readonly #files: Record<EpochName, StagedFile<string>>;
   /** The epochs from the files, or else from the verdict. `currentEpoch <= acceptedEpoch` */
   #epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
@@ -55,10 +55,10 @@ export class EpochRecord {
   #logEnd: LogEnd = "known";
   #loggedZxid: Zxid = 0;
 
-  constructor(parts: EpochRecordParts) {
+  constructor(parts: EpochRecordOptions) {
     this.#parts = parts;
     const stage = (name: EpochName) =>
-      new StagedFile<string>(parts.disk, joinPath(parts.dirs.snapshots, partialName(name)), creating);
+      new StagedFile<string>(parts.disk, joinPath(parts.dirs.snapshots, partialName(name)), createFile);
     this.#files = { acceptedEpoch: stage("acceptedEpoch"), currentEpoch: stage("currentEpoch") };
   }
 
@@ -117,12 +117,12 @@ export class EpochRecord {
 
   /** Waits until the disk has taken or refused the files of {@link stage}. */
   *awaitStaged(): DiskWork {
-    for (const file of Object.values(this.#files)) yield* file.draining();
+    for (const file of Object.values(this.#files)) yield* file.drainInSteps();
   }
 
   /** Prepares the file for this accepted epoch, unless that is done. @throws {DiskError} */
   *stageAccepted(epoch: number): DiskWork {
-    yield* this.#files.acceptedEpoch.staging(epochText(epoch, 0));
+    yield* this.#files.acceptedEpoch.stageAndWait(epochText(epoch, 0));
   }
 
   /** Removes the files of {@link stage}, unless a planned write needs them. */
@@ -157,8 +157,8 @@ export class EpochRecord {
 
   *#replaceFile(name: EpochName, text: string): DiskWork {
     const directory = this.#parts.dirs.snapshots;
-    yield* this.#files[name].renaming(joinPath(directory, name), text);
-    yield namesIn(directory);
+    yield* this.#files[name].renameTo(joinPath(directory, name), text);
+    yield fsyncNames(directory);
   }
 
   #onSaved(name: EpochName, epoch: number, loggedZxid: Zxid): void {
@@ -189,7 +189,7 @@ export class EpochRecord {
     assert(this.#logEnd === "moving", "a stop does not note the end of a log that is being cut");
     const currentEpoch = Math.min(this.#epochs.currentEpoch, isOtherHistory ? epochOf(zxid) : Infinity);
     if (this.#loggedZxid <= zxid && currentEpoch === this.#epochs.currentEpoch) return;
-    yield* writingEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);
+    yield* writeEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);
     this.#loggedZxid = 0;
     this.#setEpochs({ ...this.#epochs, currentEpoch });
   }
@@ -201,7 +201,7 @@ export class EpochRecord {
    */
   *noteLogEnd(lastZxid: Zxid): DiskWork {
     if (lastZxid <= this.#loggedZxid || this.#logEnd === "moving" || this.acceptedState === "lost") return;
-    const error = yield* trying(this.#writeLogEnd(lastZxid));
+    const error = yield* attempt(this.#writeLogEnd(lastZxid));
     if (error === null) return;
     this.#parts.logger.warn("The end of the txn log could not be recorded", { error: error.message });
   }
@@ -210,15 +210,15 @@ export class EpochRecord {
     const directory = this.#parts.dirs.snapshots;
     const currentEpoch = Math.max(this.#epochs.currentEpoch, epochOf(lastZxid));
     const acceptedEpoch = Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch, currentEpoch);
-    yield* raisingEpochs(directory, { currentEpoch, acceptedEpoch });
-    const { epoch } = yield* readingEpoch(directory, "currentEpoch");
-    yield* writingEpoch(directory, "currentEpoch", epoch ?? currentEpoch, lastZxid);
+    yield* raiseEpochs(directory, { currentEpoch, acceptedEpoch });
+    const { epoch } = yield* readEpochInSteps(directory, "currentEpoch");
+    yield* writeEpoch(directory, "currentEpoch", epoch ?? currentEpoch, lastZxid);
     this.#loggedZxid = lastZxid;
   }
 
   /** Removes the staged files, and waits for the calls in flight. */
   *close(): DiskWork {
-    for (const file of Object.values(this.#files)) yield* file.closing();
+    for (const file of Object.values(this.#files)) yield* file.closeInSteps();
   }
 }
 

@@ -39,7 +39,7 @@ import { decisionKinds, type History, type HistoryEntry } from "../../protocol/d
 import { makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DiskWork } from "../disk_work.ts";
 import { historyCopyName, historyName, joinPath } from "../file_names.ts";
-import { overwriting, readText, writingWhole } from "../small_files.ts";
+import { overwriteFile, readText, writeAtomically } from "../small_files.ts";
 
 export interface StoredHistory {
   readonly history: History;
@@ -61,27 +61,29 @@ export function readHistoryFiles(disk: DiskReader, directory: string): [HistoryF
   const read = (name: string): HistoryFile => {
     const path = joinPath(directory, name);
     const text = unlessDiskError(() => readText(disk, path));
-    return { path, content: text === null ? "missing" : contentOf(text ?? "") };
+    return { path, content: text === null ? "missing" : parseHistoryFile(text ?? "") };
   };
   return [read(historyName), read(historyCopyName)];
 }
 
-function contentOf(text: string): StoredHistory | "damaged" {
+function parseHistoryFile(text: string): StoredHistory | "damaged" {
   const lines = text.split("\n");
   const checksum = lines.pop();
-  if (lines.length === 0 || checksum !== String(fingerprintOf(new TextEncoder().encode(lines.join("\n"))))) {
+  if (
+    lines.length === 0 || checksum !== String(computeFingerprint(new TextEncoder().encode(lines.join("\n"))))
+  ) {
     return "damaged";
   }
   const rows = lines.map((line) => line.split(" "));
   const [, , , committed = "0", state] = rows.find(([epoch]) => epoch === "0") ?? [];
   return {
-    history: rows.filter(([epoch]) => Number(epoch) > 0).map(entryOf),
+    history: rows.filter(([epoch]) => Number(epoch) > 0).map(parseEntry),
     committed: Number.parseInt(committed, 16),
     isStopped: state !== "running",
   };
 }
 
-function entryOf([epochText, fingerprintText, follows, kindText, from, begins]: string[]): HistoryEntry {
+function parseEntry([epochText, fingerprintText, follows, kindText, from, begins]: string[]): HistoryEntry {
   const [epoch, fingerprint] = [Number(epochText), Number(fingerprintText)];
   const kind = decisionKinds.find((each) => each === kindText);
   return {
@@ -94,26 +96,26 @@ function entryOf([epochText, fingerprintText, follows, kindText, from, begins]: 
 }
 
 /** Writes both files, durably. @throws {DiskError} */
-export function* writingHistory(directory: string, stored: StoredHistory): DiskWork {
-  yield* writingHistoryCopy(directory, stored);
-  yield* writingWhole(joinPath(directory, historyName), textOf(stored));
+export function* writeHistory(directory: string, stored: StoredHistory): DiskWork {
+  yield* writeHistoryCopy(directory, stored);
+  yield* writeAtomically(joinPath(directory, historyName), formatHistoryFile(stored));
 }
 
 /** Writes the copy, durably. @throws {DiskError} */
-export function* writingHistoryCopy(directory: string, stored: StoredHistory): DiskWork {
-  yield* writingWhole(joinPath(directory, historyCopyName), textOf(stored));
+export function* writeHistoryCopy(directory: string, stored: StoredHistory): DiskWork {
+  yield* writeAtomically(joinPath(directory, historyCopyName), formatHistoryFile(stored));
 }
 
-/** Writes over `.zoon.epochs`: see {@link overwriting}. @throws {DiskError} */
-export function overwritingHistory(
+/** Writes over `.zoon.epochs`: see {@link overwriteFile}. @throws {DiskError} */
+export function overwriteHistory(
   directory: string,
   stored: StoredHistory,
   oldLength?: number,
 ): DiskWork<number> {
-  return overwriting(joinPath(directory, historyName), textOf(stored), oldLength);
+  return overwriteFile(joinPath(directory, historyName), formatHistoryFile(stored), oldLength);
 }
 
-function textOf({ history, committed, isStopped }: StoredHistory): string {
+function formatHistoryFile({ history, committed, isStopped }: StoredHistory): string {
   const entries = history.map(({ epoch, fingerprint, follows, decision, isGap }) => {
     const decided = decision
       ? ` ${decision.kind} ${zxidToHex(decision.from)} ${zxidToHex(decision.begins)}`
@@ -127,12 +129,12 @@ function textOf({ history, committed, isStopped }: StoredHistory): string {
   for (let filler = 10;; filler++) {
     const text = [`0 0 2 ${zxidToHex(committed)} ${isStopped ? "stopped" : "running"} ${filler}`, ...entries]
       .join("\n");
-    const checksum = fingerprintOf(new TextEncoder().encode(text));
+    const checksum = computeFingerprint(new TextEncoder().encode(text));
     if (checksum >= 1e9) return `${text}\n${checksum}`;
   }
 }
 
 /** @returns The checksum for {@link HistoryEntry.fingerprint}. */
-export function fingerprintOf(bytes: Uint8Array): number {
+export function computeFingerprint(bytes: Uint8Array): number {
   return crc32(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength), 0, bytes.length, 0) >>> 0;
 }

@@ -16,19 +16,19 @@ import { DiskError } from "../../base/disk.ts";
 import { upTo, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
-import { DiskQueue, type DiskWork, trying } from "../disk_work.ts";
-import type { ServerLogParts } from "../log/server_log.ts";
+import { attempt, DiskQueue, type DiskWork } from "../disk_work.ts";
+import type { ServerLogOptions } from "../log/server_log.ts";
 import {
   noHistory,
-  overwritingHistory,
+  overwriteHistory,
   type StoredHistory,
-  writingHistory,
-  writingHistoryCopy,
+  writeHistory,
+  writeHistoryCopy,
 } from "./history_file.ts";
 import type { SmallFiles } from "./inspect.ts";
-import { removingLeftovers } from "./prepare.ts";
+import { removeLeftovers } from "./prepare.ts";
 import type { DataVerdict, HistoryVerdict } from "./verdict.ts";
-import { readZxidSeen, removingZxidSeen, writingZxidSeen } from "./zxid_seen.ts";
+import { readZxidSeen, removeZxidSeen, writeZxidSeen } from "./zxid_seen.ts";
 
 /**
  * The history is written at most once in this time, ms. After `kill -9` the file lacks the commits of that
@@ -59,7 +59,7 @@ type Pace =
   /** No write may begin. */
   | { readonly name: "closed" };
 
-export type HistoryRecordParts = Pick<ServerLogParts, "disk" | "dirs" | "logger" | "clock" | "config">;
+export type HistoryRecordOptions = Pick<ServerLogOptions, "disk" | "dirs" | "logger" | "clock" | "config">;
 
 /** What a {@link HistoryRecord} asks of its database. */
 export interface HistorySource {
@@ -70,7 +70,7 @@ export interface HistorySource {
 }
 
 export class HistoryRecord {
-  readonly #parts: HistoryRecordParts;
+  readonly #parts: HistoryRecordOptions;
   readonly #source: HistorySource;
   /** Queue for writes of the history files and `.zoon.heard`. */
   readonly #queue: DiskQueue;
@@ -85,7 +85,7 @@ export class HistoryRecord {
   #copied: History | null = noHistory.history;
   #highestZxidSeen: Zxid = 0;
 
-  constructor(parts: HistoryRecordParts, source: HistorySource) {
+  constructor(parts: HistoryRecordOptions, source: HistorySource) {
     this.#parts = parts;
     this.#source = source;
     this.#queue = new DiskQueue(parts.disk);
@@ -131,9 +131,9 @@ export class HistoryRecord {
    * @throws {DiskError}
    */
   *repair(): DiskWork {
-    if (this.#files === "left over") yield* this.#rewrite(removingLeftovers(this.#parts.dirs));
+    if (this.#files === "left over") yield* this.#rewrite(removeLeftovers(this.#parts.dirs));
     if (this.#files !== "outdated") return;
-    const error = yield* trying(this.#rewrite(this.#writeDurably(this.#written)));
+    const error = yield* attempt(this.#rewrite(this.#writeDurably(this.#written)));
     this.#warn(error, "The history of the data could not be written");
   }
 
@@ -141,7 +141,7 @@ export class HistoryRecord {
   noteZxidSeen(zxid: Zxid): void {
     this.#highestZxidSeen = zxid;
     this.#queue.add(
-      writingZxidSeen(this.#parts.dirs, zxid),
+      writeZxidSeen(this.#parts.dirs, zxid),
       (error) => this.#warn(error, "Could not record that the ensemble has data"),
     );
   }
@@ -150,7 +150,7 @@ export class HistoryRecord {
   forgetZxidSeen(): void {
     if (this.#highestZxidSeen === 0) return;
     this.#highestZxidSeen = 0;
-    this.#queue.add(removingZxidSeen(this.#parts.dirs));
+    this.#queue.add(removeZxidSeen(this.#parts.dirs));
   }
 
   #warn(error: Error | null, message: string): void {
@@ -245,7 +245,7 @@ export class HistoryRecord {
     const stored = this.#stored = { ...this.#stored, isStopped };
     const directory = this.#parts.dirs.snapshots;
     try {
-      this.#writtenBytes = yield* overwritingHistory(directory, this.#limitClaim(stored), this.#writtenBytes);
+      this.#writtenBytes = yield* overwriteHistory(directory, this.#limitClaim(stored), this.#writtenBytes);
       this.#written = stored;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -257,7 +257,7 @@ export class HistoryRecord {
 
   /** @throws {DiskError} */
   *#copy(stored = this.#stored): DiskWork {
-    yield* writingHistoryCopy(this.#parts.dirs.snapshots, this.#limitClaim(stored));
+    yield* writeHistoryCopy(this.#parts.dirs.snapshots, this.#limitClaim(stored));
     this.#copied = stored.history;
   }
 
@@ -294,7 +294,7 @@ export class HistoryRecord {
     assert(this.#files !== "rewriting", "the files of the history have one writer at a time");
     this.#files = "rewriting";
     try {
-      yield* this.#queue.draining();
+      yield* this.#queue.drainInSteps();
       yield* work;
     } finally {
       this.#files = "ready";
@@ -305,7 +305,7 @@ export class HistoryRecord {
   *#writeDurably(stored: StoredHistory): DiskWork {
     this.#copied = null;
     this.#writtenBytes = undefined;
-    yield* writingHistory(this.#parts.dirs.snapshots, stored);
+    yield* writeHistory(this.#parts.dirs.snapshots, stored);
     this.#written = stored;
     this.#copied = stored.history;
   }
@@ -318,7 +318,7 @@ export class HistoryRecord {
 
   /** Waits for the calls in flight. */
   drain(): DiskWork {
-    return this.#queue.draining();
+    return this.#queue.drainInSteps();
   }
 
   /** The server stops. @param loggedZxid The txn that `currentEpoch` names. */
@@ -326,6 +326,6 @@ export class HistoryRecord {
     assert(this.#pace.name === "closed", "the last write of the history follows all others");
     if (this.#stored.isStopped && this.#stored === this.#written) return;
     yield* this.#overwrite(this.#stored.committed <= loggedZxid);
-    yield* trying(this.#copy());
+    yield* attempt(this.#copy());
   }
 }

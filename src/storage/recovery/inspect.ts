@@ -21,10 +21,10 @@ import {
   type Evidence,
   historyEvidence,
   type HistoryFindings,
-  historyOf,
   type HistoryVerdict,
+  judgeHistory,
   type LogEnd,
-  verdictOf,
+  reachVerdict,
 } from "./verdict.ts";
 
 export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZxid"> {
@@ -65,7 +65,7 @@ export function readSmallFiles(disk: DiskReader, dirs: DataDirs): SmallFiles {
   return { ...common, marker: null, histories: [ignored(histories[0]), ignored(histories[1])] };
 }
 
-export function evidenceOf(small: SmallFiles, dirs: DataDirs): Evidence[] {
+export function collectEvidence(small: SmallFiles, dirs: DataDirs): Evidence[] {
   const current = { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: small.current.loggedZxid };
   return [current, ...historyEvidence(small)];
 }
@@ -77,7 +77,7 @@ export function inspect(
 ): Inspection {
   const { disk, dirs, tree, fieldBytesMax } = options;
   const { marker } = small;
-  const evidence = evidenceOf(small, dirs);
+  const evidence = collectEvidence(small, dirs);
   const hadZxid = Math.max(...evidence.map(({ zxid }) => zxid));
   const damages: Error[] = [];
   let snapshot = null as LoadedSnapshot | null;
@@ -101,7 +101,7 @@ export function inspect(
   if (snapshot !== null || damages.length === 0 || options.readsBehindDamage) {
     loadedZxid = tree.lastProcessedZxid;
   }
-  const verdict = verdictOf({
+  const verdict = reachVerdict({
     dirs,
     hasData: snapshot !== null || loadedZxid > 0,
     hasLogs: listDated(disk, dirs.logs, "log").length > 0,
@@ -115,11 +115,11 @@ export function inspect(
     epochFiles: options.isMember ? small : null,
     logEnd: () => readLogEnd(disk, dirs, fieldBytesMax, hadZxid),
   });
-  return { verdict, damages, snapshot, history: historyOf(small, verdict.had) };
+  return { verdict, damages, snapshot, history: judgeHistory(small, verdict.had) };
 }
 
 /** @returns What a server with this data tells others. */
-export function summaryOf(
+export function summarizeData(
   verdict: Pick<DataVerdict, "state" | "zxid" | "had" | "currentEpoch" | "acceptedEpoch" | "isAcceptedKnown">,
   stored: StoredHistory,
   isDeclaredNew = false,

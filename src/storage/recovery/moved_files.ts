@@ -1,9 +1,9 @@
 import { DiskError } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { calling, type DiskWork, namesIn, type ReadWork, trying } from "../disk_work.ts";
-import { joinPath, listingDated, nameOf, parentOf } from "../file_names.ts";
-import { discarding, renaming } from "../small_files.ts";
+import { attempt, type DiskWork, fileCall, fsyncNames, type ReadWork } from "../disk_work.ts";
+import { joinPath, listDatedInSteps, nameOf, parentOf } from "../file_names.ts";
+import { discardFile, renameDurably } from "../small_files.ts";
 
 /**
  * When new data replaces the files of a server, the old files are moved and not deleted, because they may be
@@ -46,7 +46,7 @@ export class MovedFiles {
   /** New directories, by the directory from which the files come. */
   readonly #directories = new Map<string, string>();
   /**
-   * All new directories with files, including those that {@link #givingUp} removed from {@link #directories}.
+   * All new directories with files, including those that {@link #abandonDirectory} removed from {@link #directories}.
    */
   readonly #used = new Set<string>();
 
@@ -64,18 +64,18 @@ export class MovedFiles {
   }
 
   /** @throws {DiskError} */
-  *moving(path: string): DiskWork {
+  *move(path: string): DiskWork {
     try {
-      yield* this.#movingTo(yield* this.#findingDirectoryFor(path), path);
+      yield* this.#moveTo(yield* this.#findDirectoryFor(path), path);
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== "EXDEV") throw error;
-      yield* this.#givingUp(parentOf(path));
-      yield* this.#movingTo(yield* this.#makingDirectory(parentOf(path), parentOf(path)), path);
+      yield* this.#abandonDirectory(parentOf(path));
+      yield* this.#moveTo(yield* this.#makeDirectory(parentOf(path), parentOf(path)), path);
     }
   }
 
-  *#movingTo(directory: string, path: string): DiskWork {
-    yield* renaming(path, joinPath(directory, nameOf(path)));
+  *#moveTo(directory: string, path: string): DiskWork {
+    yield* renameDurably(path, joinPath(directory, nameOf(path)));
   }
 
   /**
@@ -84,16 +84,16 @@ export class MovedFiles {
    *
    * @throws {DiskError} Then there is no new file.
    */
-  *copyingPart(path: string, from: number, to: number, head: Readonly<Uint8Array>, name: string): DiskWork {
-    const target = joinPath(yield* this.#findingDirectoryFor(path), name);
-    if (yield* calling({ op: "exists", path: target })) return;
+  *copyPart(path: string, from: number, to: number, head: Readonly<Uint8Array>, name: string): DiskWork {
+    const target = joinPath(yield* this.#findDirectoryFor(path), name);
+    if (yield* fileCall({ op: "exists", path: target })) return;
     try {
-      using source = yield* calling({ op: "open", path, mode: "read" });
-      using file = yield* calling({ op: "open", path: target, mode: "exclusive" });
+      using source = yield* fileCall({ op: "open", path, mode: "read" });
+      using file = yield* fileCall({ op: "open", path: target, mode: "exclusive" });
       yield { op: "write", file, chunks: [head as Uint8Array], position: 0 };
       const piece = new Uint8Array(Math.min(pieceBytes, to - from));
       for (let at = from; at < to;) {
-        const count = yield* calling({
+        const count = yield* fileCall({
           op: "read",
           file: source,
           target: piece.subarray(0, to - at),
@@ -103,36 +103,36 @@ export class MovedFiles {
         at += count;
       }
       yield { op: "fsync", file };
-      yield namesIn(parentOf(target));
+      yield fsyncNames(parentOf(target));
     } catch (error) {
       // The disk may be full, and the caller may try again often. The first error says more than a second
       // one.
-      yield* discarding(target);
-      yield* trying(this.#givingUp(parentOf(path)));
+      yield* discardFile(target);
+      yield* attempt(this.#abandonDirectory(parentOf(path)));
       throw error;
     }
   }
 
   /** Stops using the new directory for files of `from`, and removes it if it is empty. */
-  *#givingUp(from: string): DiskWork {
+  *#abandonDirectory(from: string): DiskWork {
     const directory = this.#directories.get(from)!;
     this.#directories.delete(from);
-    if (yield* removingIfEmpty(directory)) this.#used.delete(directory);
+    if (yield* removeIfEmpty(directory)) this.#used.delete(directory);
   }
 
-  *#findingDirectoryFor(path: string): DiskWork<string> {
+  *#findDirectoryFor(path: string): DiskWork<string> {
     const from = parentOf(path);
-    return this.#directories.get(from) ?? (yield* this.#makingDirectory(from, parentOf(from)));
+    return this.#directories.get(from) ?? (yield* this.#makeDirectory(from, parentOf(from)));
   }
 
-  *#makingDirectory(from: string, parent: string): DiskWork<string> {
+  *#makeDirectory(from: string, parent: string): DiskWork<string> {
     const first = joinPath(parent, this.#name);
     let directory = first;
-    for (let number = 2; yield* calling({ op: "exists", path: directory }); number++) {
+    for (let number = 2; yield* fileCall({ op: "exists", path: directory }); number++) {
       directory = `${first}-${number}`;
     }
     yield { op: "makeDirectory", path: directory };
-    yield namesIn(parentOf(directory));
+    yield fsyncNames(parentOf(directory));
     this.#directories.set(from, directory);
     this.#used.add(directory);
     return directory;
@@ -150,35 +150,35 @@ export class MovedFiles {
  *
  * @throws {DiskError}
  */
-export function* movingAllBut(zxid: Zxid | null, dirs: DataDirs, moved: MovedFiles): DiskWork {
-  const others = (yield* listingDated(dirs.snapshots, "snapshot")).filter((snapshot) =>
+export function* moveAllExcept(zxid: Zxid | null, dirs: DataDirs, moved: MovedFiles): DiskWork {
+  const others = (yield* listDatedInSteps(dirs.snapshots, "snapshot")).filter((snapshot) =>
     snapshot.zxid !== zxid
   );
   for (const snapshot of others.toReversed()) {
-    if (zxid === null || snapshot.zxid > zxid) yield* moved.moving(snapshot.path);
+    if (zxid === null || snapshot.zxid > zxid) yield* moved.move(snapshot.path);
   }
-  yield namesIn(dirs.snapshots);
-  for (const log of (yield* listingDated(dirs.logs, "log")).toReversed()) {
-    if (zxid === null || log.zxid <= zxid) yield* moved.moving(log.path);
+  yield fsyncNames(dirs.snapshots);
+  for (const log of (yield* listDatedInSteps(dirs.logs, "log")).toReversed()) {
+    if (zxid === null || log.zxid <= zxid) yield* moved.move(log.path);
   }
-  yield namesIn(dirs.logs);
+  yield fsyncNames(dirs.logs);
   for (const snapshot of others) {
     if (zxid === null || snapshot.zxid > zxid) continue;
     // The first snapshot of a server that never had data is not worth keeping.
     if (snapshot.zxid === 0 && moved.directories.length === 0) yield { op: "remove", path: snapshot.path };
-    else yield* moved.moving(snapshot.path);
+    else yield* moved.move(snapshot.path);
   }
-  yield namesIn(dirs.snapshots);
+  yield fsyncNames(dirs.snapshots);
 }
 
 /**
  * @returns The directories of files that the data of a leader has replaced, the newest first.
  * @throws {DiskError}
  */
-export function* findingReplaced(dirs: DataDirs): ReadWork<string[]> {
+export function* findReplaced(dirs: DataDirs): ReadWork<string[]> {
   const found: string[] = [];
   for (const path of new Set([dirs.snapshots, dirs.logs].flatMap((each) => [parentOf(each), each]))) {
-    const names = yield* calling({ op: "list", path });
+    const names = yield* fileCall({ op: "list", path });
     found.push(...names.filter((name) => replaced.test(name)).map((name) => joinPath(path, name)));
   }
   return found.sort((one, other) => nameOf(one) < nameOf(other) ? 1 : -1);
@@ -191,16 +191,16 @@ export function* findingReplaced(dirs: DataDirs): ReadWork<string[]> {
  * @returns Paths of the files.
  * @throws {DiskError} If a directory cannot be listed.
  */
-export function* findingOldReplaced(dirs: DataDirs, nowMs: number, sinceMs = Infinity): ReadWork<string[]> {
+export function* findOldReplaced(dirs: DataDirs, nowMs: number, sinceMs = Infinity): ReadWork<string[]> {
   const old: string[] = [];
   let snapshots = 0;
   // With a dataLogDir there are two directories with the same name.
-  for (const [name, paths] of Map.groupBy(yield* findingReplaced(dirs), nameOf)) {
-    const isOld = timeOf(name) < Math.min(nowMs - replacedKeptMs, sinceMs) ||
+  for (const [name, paths] of Map.groupBy(yield* findReplaced(dirs), nameOf)) {
+    const isOld = parseDirectoryTime(name) < Math.min(nowMs - replacedKeptMs, sinceMs) ||
       (name.includes(redundantEnding) && snapshots >= replacedSnapshotsMax);
     for (const path of paths) {
-      if (isOld) old.push(...(yield* calling({ op: "list", path })).map((file) => joinPath(path, file)));
-      snapshots += (yield* listingDated(path, "snapshot")).length;
+      if (isOld) old.push(...(yield* fileCall({ op: "list", path })).map((file) => joinPath(path, file)));
+      snapshots += (yield* listDatedInSteps(path, "snapshot")).length;
     }
   }
   return old;
@@ -211,19 +211,19 @@ export function* findingOldReplaced(dirs: DataDirs, nowMs: number, sinceMs = Inf
  *
  * @throws {DiskError}
  */
-export function* removingOldFile(path: string): DiskWork {
+export function* removeOldFile(path: string): DiskWork {
   yield { op: "remove", path };
-  if (replaced.test(nameOf(parentOf(path)))) yield* removingIfEmpty(parentOf(path));
+  if (replaced.test(nameOf(parentOf(path)))) yield* removeIfEmpty(parentOf(path));
 }
 
 /** @returns True if the directory was removed. */
-function* removingIfEmpty(path: string): DiskWork<boolean> {
-  const isEmpty = (yield* calling({ op: "list", path })).length === 0;
+function* removeIfEmpty(path: string): DiskWork<boolean> {
+  const isEmpty = (yield* fileCall({ op: "list", path })).length === 0;
   if (isEmpty) yield { op: "removeDirectory", path };
   return isEmpty;
 }
 
-function timeOf(name: string): number {
+function parseDirectoryTime(name: string): number {
   const [year, month, ...rest] = replaced.exec(name)!.slice(1).map(Number);
   return Date.UTC(year, month - 1, ...rest);
 }

@@ -34,9 +34,9 @@ function findNearbyData(disk: DiskReader, dirs: DataDirs): string[] {
     // dataDir=/data/zookeeper, with the data in /data
     joinPath(parent, versionDirectory),
     // dataDir=/data, with the data in /data/zookeeper
-    ...namesIn(disk, dataDir).map((name) => joinPath(joinPath(dataDir, name), versionDirectory)),
+    ...listIfReadable(disk, dataDir).map((name) => joinPath(joinPath(dataDir, name), versionDirectory)),
     // dataDir=/srv/Zookeeper, with the data in /srv/zookeeper
-    ...namesIn(disk, parent).filter((name) => isSpelledAlike(joinPath(parent, name), dataDir))
+    ...listIfReadable(disk, parent).filter((name) => isSpelledAlike(joinPath(parent, name), dataDir))
       .map((name) => joinPath(joinPath(parent, name), versionDirectory)),
   ];
   const elsewhere = [...new Set(places)].filter((place) =>
@@ -87,7 +87,7 @@ function warnOfNearbyLogs(disk: DiskReader, dirs: DataDirs, logger: Logger): voi
   const dataDir = parentOf(dirs.snapshots);
   const found = [dataDir, parentOf(dataDir)].flatMap((parent) => [
     parent,
-    ...namesIn(disk, parent).map((name) => joinPath(parent, name)),
+    ...listIfReadable(disk, parent).map((name) => joinPath(parent, name)),
   ]).filter((directory) => {
     const place = joinPath(directory, versionDirectory);
     return hasKind(disk, place, "log") && !hasKind(disk, place, "snapshot");
@@ -128,7 +128,7 @@ export function misplacedData(disk: DiskReader, dirs: DataDirs): string | undefi
 }
 
 function hasKind(disk: DiskReader, directory: string, kind: FileKind): boolean {
-  return namesIn(disk, directory).some((name) => zxidOfName(name, kind) !== null);
+  return listIfReadable(disk, directory).some((name) => zxidOfName(name, kind) !== null);
 }
 
 /** @returns True if a server with these directories has more than an empty database. */
@@ -143,7 +143,7 @@ function hasData(disk: DiskReader, directory: string): boolean {
 }
 
 /** @returns Nothing if the directory cannot be read. */
-function namesIn(disk: DiskReader, directory: string): string[] {
+function listIfReadable(disk: DiskReader, directory: string): string[] {
   return unlessDiskError(() => disk.list(directory)) ?? [];
 }
 

@@ -13,17 +13,17 @@
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { calling, type DiskWork, namesIn, type ReadWork } from "../disk_work.ts";
-import { type DatedFile, joinPath, listingDated, logName, partialName } from "../file_names.ts";
+import { type DiskWork, fileCall, fsyncNames, type ReadWork } from "../disk_work.ts";
+import { type DatedFile, joinPath, listDatedInSteps, logName, partialName } from "../file_names.ts";
 import { LogEntryBuffer } from "../log/log_entry_buffer.ts";
-import { creatingLog, LogFile } from "../log/log_file.ts";
-import { discarding, renaming } from "../small_files.ts";
+import { createLog, LogFile } from "../log/log_file.ts";
+import { discardFile, renameDurably } from "../small_files.ts";
 
 const pendingName = /^\.log\.([0-9a-f]+)\.after\.([0-9a-f]+)$/;
 const batchBytes = 1024 * 1024;
 
 /** Durably writes the txns that follow a snapshot. There must be at least one. @throws {DiskError} */
-export function* writingPendingLog(
+export function* writePendingLog(
   dirs: DataDirs,
   snapshotZxid: Zxid,
   txns: readonly LoggedEntry[],
@@ -31,22 +31,22 @@ export function* writingPendingLog(
   const partial = joinPath(dirs.logs, partialName("log"));
   const name = `.${logName(txns[0].zxid)}.after.${zxidToHex(snapshotZxid)}`;
   try {
-    yield* writingLog(partial, snapshotZxid, txns);
-    yield* renaming(partial, joinPath(dirs.logs, name));
+    yield* writeLog(partial, snapshotZxid, txns);
+    yield* renameDurably(partial, joinPath(dirs.logs, name));
   } catch (error) {
-    yield* discarding(partial);
+    yield* discardFile(partial);
     throw error;
   }
 }
 
-function* writingLog(path: string, zxidBefore: Zxid, txns: readonly LoggedEntry[]): DiskWork {
-  yield* creatingLog(path, 0, false);
-  using file = yield* calling({ op: "open", path, mode: "write" });
+function* writeLog(path: string, zxidBefore: Zxid, txns: readonly LoggedEntry[]): DiskWork {
+  yield* createLog(path, 0, false);
+  using file = yield* fileCall({ op: "open", path, mode: "write" });
   const [log, buffer] = [new LogFile(file, 0), new LogEntryBuffer()];
   for (const txn of txns) {
     buffer.append(txn.bytes, txn.start, txn.end, txn.zxid);
     if (buffer.length < batchBytes && txn !== txns.at(-1)) continue;
-    yield* log.appending(buffer.take(), zxidBefore, false);
+    yield* log.append(buffer.take(), zxidBefore, false);
     buffer.release();
   }
   yield { op: "fsync", file };
@@ -54,28 +54,28 @@ function* writingLog(path: string, zxidBefore: Zxid, txns: readonly LoggedEntry[
 }
 
 /** @returns The pending log that counts, if there is one. @throws {DiskError} */
-export function* findingPendingLog(dirs: DataDirs): ReadWork<DatedFile | undefined> {
-  return (yield* listingPending(dirs)).find(({ counts }) => counts);
+export function* findPendingLog(dirs: DataDirs): ReadWork<DatedFile | undefined> {
+  return (yield* listPendingLogs(dirs)).find(({ counts }) => counts);
 }
 
 /** Durably renames the pending log that counts to a real log, and removes all others. @throws {DiskError} */
-export function* settlingPendingLogs(dirs: DataDirs): DiskWork {
-  for (const { path, zxid, counts } of yield* listingPending(dirs)) {
+export function* settlePendingLogs(dirs: DataDirs): DiskWork {
+  for (const { path, zxid, counts } of yield* listPendingLogs(dirs)) {
     // The process that renamed the snapshot may have been killed before that was durable.
-    yield namesIn(dirs.snapshots);
+    yield fsyncNames(dirs.snapshots);
     yield counts ? { op: "rename", path, to: joinPath(dirs.logs, logName(zxid)) } : { op: "remove", path };
-    yield namesIn(dirs.logs);
+    yield fsyncNames(dirs.logs);
   }
 }
 
-function* listingPending(dirs: DataDirs): ReadWork<(DatedFile & { counts: boolean })[]> {
+function* listPendingLogs(dirs: DataDirs): ReadWork<(DatedFile & { counts: boolean })[]> {
   const found = [];
-  for (const name of yield* calling({ op: "list", path: dirs.logs })) {
+  for (const name of yield* fileCall({ op: "list", path: dirs.logs })) {
     const [zxid, after] = pendingName.exec(name)?.slice(1).map((hex) => Number.parseInt(hex, 16)) ?? [];
     if (zxid === undefined) continue;
-    const snapshots = yield* listingDated(dirs.snapshots, "snapshot");
+    const snapshots = yield* listDatedInSteps(dirs.snapshots, "snapshot");
     // Apache and earlier releases ignore the file, and may have written logs since.
-    const logs = yield* listingDated(dirs.logs, "log");
+    const logs = yield* listDatedInSteps(dirs.logs, "log");
     const counts = snapshots.at(-1)?.zxid === after && logs.every((log) => log.zxid <= after);
     found.push({ name, path: joinPath(dirs.logs, name), zxid, counts });
   }

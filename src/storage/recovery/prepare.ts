@@ -1,8 +1,8 @@
-import { type Disk, diskErrorOf, type DiskReader } from "../../base/disk.ts";
+import { catchDiskError, type Disk, type DiskReader } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
-import { calling, type DiskWork, namesIn, runNow } from "../disk_work.ts";
-import { removingIfThere } from "../small_files.ts";
+import { type DiskWork, fileCall, fsyncNames, runNow } from "../disk_work.ts";
+import { removeIfExists } from "../small_files.ts";
 import {
   historyCopyName,
   historyName,
@@ -51,7 +51,7 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
   const { disk, dirs, isMember } = options;
   return isMember
     ? initializeFiles(dirs).some((path) => disk.exists(path))
-    : runNow(disk, removingInitializeFiles(dirs));
+    : runNow(disk, removeInitializeFiles(dirs));
 }
 
 /**
@@ -60,17 +60,17 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
  *
  * @throws {DiskError}
  */
-export function* fsyncingDataDirectory(disk: DiskReader, dirs: DataDirs, zxid: Zxid): DiskWork {
+export function* fsyncDataDirectory(disk: DiskReader, dirs: DataDirs, zxid: Zxid): DiskWork {
   for (const log of logsFrom(disk, dirs.logs, zxid)) {
-    using file = yield* calling({ op: "open", path: log.path, mode: "write" });
+    using file = yield* fileCall({ op: "open", path: log.path, mode: "write" });
     yield { op: "fsync", file };
   }
-  for (const directory of new Set([dirs.logs, dirs.snapshots])) yield namesIn(directory);
+  for (const directory of new Set([dirs.logs, dirs.snapshots])) yield fsyncNames(directory);
 }
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */
 function removeUnfinished({ disk, dirs, logger }: PrepareOptions): void {
-  const error = diskErrorOf(() => {
+  const error = catchDiskError(() => {
     for (const directory of new Set([dirs.snapshots, dirs.logs])) {
       const names = disk.list(directory).filter((name) => isPartialName(name) || name === nextLogName);
       for (const name of names) disk.remove(joinPath(directory, name));
@@ -117,17 +117,17 @@ function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: 
  *
  * @throws {DiskError}
  */
-export function* removingLeftovers(dirs: DataDirs): DiskWork {
+export function* removeLeftovers(dirs: DataDirs): DiskWork {
   const own = [syncMarkerName, zxidSeenName, historyName, historyCopyName];
-  const names = (yield* calling({ op: "list", path: dirs.snapshots })).filter((name) => own.includes(name));
+  const names = (yield* fileCall({ op: "list", path: dirs.snapshots })).filter((name) => own.includes(name));
   for (const name of names) yield { op: "remove", path: joinPath(dirs.snapshots, name) };
-  if (names.length > 0) yield namesIn(dirs.snapshots);
+  if (names.length > 0) yield fsyncNames(dirs.snapshots);
 }
 
 /** Removes the files named `initialize`. @returns True if there was one. @throws {DiskError} */
-export function* removingInitializeFiles(dirs: DataDirs): DiskWork<boolean> {
+export function* removeInitializeFiles(dirs: DataDirs): DiskWork<boolean> {
   let wasThere = false;
-  for (const path of initializeFiles(dirs)) if (yield* removingIfThere(path)) wasThere = true;
+  for (const path of initializeFiles(dirs)) if (yield* removeIfExists(path)) wasThere = true;
   return wasThere;
 }
 

@@ -8,10 +8,10 @@ import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { BadSnapshotError, CorruptLogError, MissingTxnsError, RecoveryError } from "../errors.ts";
 import { compressionOfName, listDated } from "../file_names.ts";
 import { LogReader } from "../log/log_reader.ts";
-import { isUnusable, loadSnapshot, lookingWhole } from "../snapshots/snapshot_reader.ts";
+import { isUnusable, loadSnapshot, looksComplete } from "../snapshots/snapshot_reader.ts";
 import { UnusableSnapshots } from "../snapshots/unusable_snapshots.ts";
 import { readNow } from "../disk_work.ts";
-import { findingPendingLog } from "./pending_log.ts";
+import { findPendingLog } from "./pending_log.ts";
 
 /** What {@link recover} needs. */
 export interface RecoveryOptions extends DataFiles {
@@ -68,7 +68,7 @@ export function recover(options: RecoveryOptions): void {
   if (snapshot === null) startWithoutSnapshot(options);
   options.onSnapshot?.(snapshot);
   replay(options, snapshot !== null, unusable);
-  const problem = (snapshot && unusable.problemAfter(snapshot.zxid, tree.digestAudit.agreedZxid)) ??
+  const problem = (snapshot && unusable.findProblemAfterReplay(snapshot.zxid, tree.digestAudit.agreedZxid)) ??
     digestProblem(tree, options.dirs);
   if (problem !== null) report(options, problem);
 }
@@ -82,7 +82,7 @@ function report({ onDamage }: RecoveryOptions, damage: RecoveryError): void {
 /**
  * @returns Sessions that own ephemerals and do not exist. The leader closes them (ZooKeeperServer.loadData).
  */
-export function orphansOf(tree: DataTree): SessionId[] {
+export function findOrphanedSessions(tree: DataTree): SessionId[] {
   return [...tree.ephemerals.sessions()].filter((session) => !tree.sessions.has(session));
 }
 
@@ -94,7 +94,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
   for (const snapshot of all.toReversed()) {
     let hasEnd = true;
     try {
-      hasEnd = readNow(disk, lookingWhole(snapshot));
+      hasEnd = readNow(disk, looksComplete(snapshot));
       if (!hasEnd) throw new BadSnapshotError("it lacks its end", true);
       if (tried++ === snapshotsTriedMax) break;
       const { digest, lastZxid } = loadSnapshot(disk, snapshot, tree, fieldBytesMax, options.choice);
@@ -180,7 +180,7 @@ function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: Unusab
     fromZxid: tree.lastProcessedZxid + 1,
     // The first log after a snapshot may be missing. (Apache does not notice that.)
     gapless: hasSnapshot,
-    pendingLog: readNow(disk, findingPendingLog(dirs)),
+    pendingLog: readNow(disk, findPendingLog(dirs)),
     logger,
     entryBytesMax: fieldBytesMax,
     hadZxid: options.hadZxid,
@@ -198,7 +198,7 @@ function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: Unusab
           `its checksum is right, so a newer ZooKeeper may have written it`,
         );
       }
-      if (tree.digestEnabled) tree.digestAudit.look();
+      if (tree.digestEnabled) tree.digestAudit.compareNewest();
       unusable.onReplayed(reader.zxid);
       options.onTxn?.(reader.zxid, reader.bytes, reader.start, reader.end);
     }

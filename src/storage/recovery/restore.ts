@@ -7,7 +7,7 @@
  *    elected more leaders than the files show, and its clients refuse a server with older zxids than they
  *    have seen. The function also adds the decision to the history. From that entry other servers learn which
  *    txns the operator has agreed to lose.
- * 2. {@link replacingData} writes the tree as a snapshot, and moves the old files aside.
+ * 2. {@link replaceDataInSteps} writes the tree as a snapshot, and moves the old files aside.
  */
 import { assert } from "../../base/assert.ts";
 import type { Disk, DiskReader } from "../../base/disk.ts";
@@ -17,7 +17,7 @@ import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { bootstrapFrom } from "../snapshots/backup.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { calling, type DiskWork, namesIn, runNow } from "../disk_work.ts";
+import { type DiskWork, fileCall, fsyncNames, runNow } from "../disk_work.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
 import {
@@ -29,12 +29,12 @@ import {
   parentOf,
   syncMarkerName,
 } from "../file_names.ts";
-import { fingerprintOf, writingHistory } from "./history_file.ts";
-import { evidenceOf, readLogEnd, readSmallFiles } from "./inspect.ts";
+import { computeFingerprint, writeHistory } from "./history_file.ts";
+import { collectEvidence, readLogEnd, readSmallFiles } from "./inspect.ts";
 import { MovedFiles } from "./moved_files.ts";
-import { removingLeftovers } from "./prepare.ts";
+import { removeLeftovers } from "./prepare.ts";
 import { SnapshotWriter } from "../snapshots/snapshot_writer.ts";
-import { historyOf, newestNamed } from "./verdict.ts";
+import { judgeHistory, newestNamedZxid } from "./verdict.ts";
 
 /** Data that a server left in its directories. */
 export interface OldData {
@@ -70,13 +70,13 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
   ];
   const small = readSmallFiles(disk, dirs);
   const { current, accepted, marker } = small;
-  const zxid = newestNamed(readLogEnd(disk, dirs), marker, evidenceOf(small, dirs));
+  const zxid = newestNamedZxid(readLogEnd(disk, dirs), marker, collectEvidence(small, dirs));
   const epochs = dated.flatMap(({ files }) => files.map(({ zxid }) => epochOf(zxid)));
   return {
     files: files.length === 0 ? [] : [...existing([historyName, historyCopyName, syncMarkerName]), ...files],
     epoch: Math.max(epochOf(zxid), current.epoch ?? 0, accepted.epoch ?? 0, ...epochs),
     zxid,
-    history: historyOf(small, zxid).stored.history,
+    history: judgeHistory(small, zxid).stored.history,
   };
 }
 
@@ -106,7 +106,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   // A backup has no history, so it covers nothing: another ensemble may have used its zxids for other txns.
   const before = upTo(newest.history, newest.zxid);
   // The fingerprint is the same on every machine, so that servers recognize the same backup.
-  const fingerprint = fingerprintOf(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
+  const fingerprint = computeFingerprint(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
   bootstrapFrom(tree, epoch, wallMs, keepsSessions);
   const decision = { kind, from: upTo(newest.history, from).zxid, begins: tree.lastProcessedZxid };
   assert(before.zxid < decision.begins, "a decision is newer than all that it covers");
@@ -114,7 +114,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   return withEntries(before.history, [entry]);
 }
 
-/** What {@link replacingData} writes. */
+/** What {@link replaceDataInSteps} writes. */
 export interface NewData {
   readonly dirs: DataDirs;
   /** The tree as {@link decide} left it. */
@@ -134,14 +134,14 @@ export interface NewData {
  * @returns The directories with the old files.
  * @throws {DiskError}
  */
-export function* replacingData({ dirs, tree, history, old, aside }: NewData): DiskWork<string[]> {
+export function* replaceDataInSteps({ dirs, tree, history, old, aside }: NewData): DiskWork<string[]> {
   assert(history.at(-1)?.decision?.begins === tree.lastProcessedZxid, "new data begins with a decision");
   assert(epochOf(tree.lastProcessedZxid) > old.epoch, "new data is newer than all old files");
   const directory = dirs.snapshots;
   yield { op: "makeDirectory", path: directory };
-  yield namesIn(parentOf(directory));
-  if (old.files.length === 0) yield* removingLeftovers(dirs);
-  yield* SnapshotWriter.writingAtOnce({
+  yield fsyncNames(parentOf(directory));
+  if (old.files.length === 0) yield* removeLeftovers(dirs);
+  yield* SnapshotWriter.writeAtOnce({
     directory,
     tree,
     compression: "none",
@@ -149,13 +149,13 @@ export function* replacingData({ dirs, tree, history, old, aside }: NewData): Di
     withLastZxid: true,
   });
   const moved = new MovedFiles(aside);
-  for (const path of old.files) yield* moved.moving(path);
-  if (yield* calling({ op: "exists", path: dirs.logs })) yield namesIn(dirs.logs);
-  yield* writingHistory(directory, { history, committed: tree.lastProcessedZxid, isStopped: true });
+  for (const path of old.files) yield* moved.move(path);
+  if (yield* fileCall({ op: "exists", path: dirs.logs })) yield fsyncNames(dirs.logs);
+  yield* writeHistory(directory, { history, committed: tree.lastProcessedZxid, isStopped: true });
   return moved.directories;
 }
 
-/** {@link replacingData}, blocking. @throws {DiskError} */
+/** {@link replaceDataInSteps}, blocking. @throws {DiskError} */
 export function replaceData(disk: Disk, data: NewData): string[] {
-  return runNow(disk, replacingData(data));
+  return runNow(disk, replaceDataInSteps(data));
 }

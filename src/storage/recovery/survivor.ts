@@ -4,7 +4,7 @@ import type { DataSummary } from "../../protocol/data_summary.ts";
 import { txnTimeOf } from "../../protocol/txn.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { inspect, summaryOf } from "./inspect.ts";
+import { inspect, summarizeData } from "./inspect.ts";
 import { findOldData, type OldData } from "./restore.ts";
 
 /** What can still be read from the files of a stopped server, whether they are damaged or not. */
@@ -40,7 +40,7 @@ export function readSurvivor(disk: Disk, dirs: DataDirs, tree: DataTree, fieldBy
     onTxn: (_zxid, bytes, start) => newestMs = txnTimeOf(bytes, start),
   });
   const old = findOldData(disk, dirs);
-  const data = summaryOf(verdict, stored);
+  const data = summarizeData(verdict, stored);
   return {
     tree,
     old: { ...old, zxid: Math.max(old.zxid, verdict.had), history: stored.history },

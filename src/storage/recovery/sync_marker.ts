@@ -13,9 +13,9 @@
 import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { type DiskWork, namesIn } from "../disk_work.ts";
+import { type DiskWork, fsyncNames } from "../disk_work.ts";
 import { joinPath, syncMarkerName } from "../file_names.ts";
-import { readText, removingIfThere, writingWhole } from "../small_files.ts";
+import { readText, removeIfExists, writeAtomically } from "../small_files.ts";
 
 export interface SyncMarker {
   /** The newest txn that this server can have acknowledged; null if unknown. */
@@ -24,14 +24,14 @@ export interface SyncMarker {
 }
 
 /** @throws {DiskError} */
-export function* writingSyncMarker(dirs: DataDirs, acknowledgedMax: Zxid | null): DiskWork {
+export function* writeSyncMarker(dirs: DataDirs, acknowledgedMax: Zxid | null): DiskWork {
   const text = acknowledgedMax === null ? "unknown" : zxidToHex(acknowledgedMax);
-  yield* writingWhole(joinPath(dirs.snapshots, syncMarkerName), text);
+  yield* writeAtomically(joinPath(dirs.snapshots, syncMarkerName), text);
 }
 
 /** @throws {DiskError} */
-export function* removingSyncMarker(dirs: DataDirs): DiskWork {
-  if (yield* removingIfThere(joinPath(dirs.snapshots, syncMarkerName))) yield namesIn(dirs.snapshots);
+export function* removeSyncMarker(dirs: DataDirs): DiskWork {
+  if (yield* removeIfExists(joinPath(dirs.snapshots, syncMarkerName))) yield fsyncNames(dirs.snapshots);
 }
 
 /** @returns Null if there is no such file. @throws {DiskError} */

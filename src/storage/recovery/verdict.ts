@@ -91,10 +91,10 @@ export interface DataVerdict extends Epochs {
   readonly epochsText: string;
 }
 
-export function verdictOf(findings: Findings): DataVerdict {
+export function reachVerdict(findings: Findings): DataVerdict {
   const { loadedZxid, marker, evidence, snapshotEnd } = findings;
-  const { isCurrentKnown, ...epochs } = epochsOf(findings, loadedZxid);
-  const problems = problemsOf(findings, isCurrentKnown ? null : epochs.epochsText);
+  const { isCurrentKnown, ...epochs } = determineEpochs(findings, loadedZxid);
+  const problems = findProblems(findings, isCurrentKnown ? null : epochs.epochsText);
   if (problems.length === 0) {
     const state = loadedZxid === 0 && epochs.currentEpoch === 0 ? "empty" : "whole";
     return { state, problems, zxid: loadedZxid, had: loadedZxid, isExact: true, ...epochs };
@@ -106,9 +106,9 @@ export function verdictOf(findings: Findings): DataVerdict {
   const isMarkerExact = marker !== null && ending !== null && evidence.every(({ zxid }) => zxid <= ending);
   const had = isMarkerExact
     ? ending
-    : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, newestNamed(end, marker, evidence));
+    : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, newestNamedZxid(end, marker, evidence));
   const zxid = Math.min(had, Math.max(loadedZxid, end.zxid));
-  const { isCurrentKnown: isKnown, ...lastEpochs } = epochsOf(findings, had);
+  const { isCurrentKnown: isKnown, ...lastEpochs } = determineEpochs(findings, had);
   assert(epochOf(had) <= lastEpochs.currentEpoch, "a server has begun the epoch of each txn that it had");
   // The server may have followed a leader of a later epoch, and lost those txns.
   const isExact = had === ending && isKnown && epochOf(had) === lastEpochs.currentEpoch;
@@ -116,7 +116,7 @@ export function verdictOf(findings: Findings): DataVerdict {
 }
 
 /** @returns The newest txn that any file names, without loading the data. */
-export function newestNamed(end: LogEnd, marker: SyncMarker | null, evidence: readonly Evidence[]): Zxid {
+export function newestNamedZxid(end: LogEnd, marker: SyncMarker | null, evidence: readonly Evidence[]): Zxid {
   return Math.max(end.zxid, end.namedZxid, marker?.acknowledgedMax ?? 0, ...evidence.map(({ zxid }) => zxid));
 }
 
@@ -164,7 +164,7 @@ function hasChecksum({ epoch, isPlain }: EpochFile): boolean {
 }
 
 /** @param had See {@link DataVerdict.had}. */
-export function historyOf(findings: HistoryFindings, had: Zxid): HistoryVerdict {
+export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdict {
   const { histories, snapshotEpoch } = findings;
   const lastEpochOf = ({ history }: StoredHistory) => history.at(-1)?.epoch ?? 0;
   // A file that knows of more txns belongs to other data. One that ends a decision too early was set back.
@@ -203,7 +203,7 @@ export function historyOf(findings: HistoryFindings, had: Zxid): HistoryVerdict 
 }
 
 /** @param epochProblem Null if the current epoch is known. */
-function problemsOf(findings: Findings, epochProblem: string | null): string[] {
+function findProblems(findings: Findings, epochProblem: string | null): string[] {
   const { dirs, damages, loadedZxid, epochFiles } = findings;
   if (findings.marker !== null) {
     return [
@@ -250,7 +250,7 @@ function isMissing(file: EpochFile | undefined): boolean {
   return file === undefined || (file.epoch === null && !file.isDamaged);
 }
 
-function textOf(file: EpochFile | undefined): string {
+function describeEpochFile(file: EpochFile | undefined): string {
   return file?.isDamaged
     ? "is damaged"
     : (file?.epoch ?? null) === null
@@ -267,7 +267,7 @@ function textOf(file: EpochFile | undefined): string {
  *   counts as damaged.
  * - A server that forgets an accepted epoch could accept it again, and two leaders could get the same one.
  */
-function epochsOf({ dirs, epochFiles, marker }: Findings, zxid: Zxid) {
+function determineEpochs({ dirs, epochFiles, marker }: Findings, zxid: Zxid) {
   const hasNoFiles = isMissing(epochFiles?.current) && isMissing(epochFiles?.accepted);
   const [current, accepted] = [epochFiles?.current.epoch ?? null, epochFiles?.accepted.epoch ?? null];
   // The server may have stopped after it had logged txns of a new leader, and before it wrote the leader's
@@ -283,8 +283,12 @@ function epochsOf({ dirs, epochFiles, marker }: Findings, zxid: Zxid) {
     acceptedEpoch,
     isCurrentKnown,
     epochsText:
-      `The epoch files do not fit the data: ${dirs.snapshots}/currentEpoch ${textOf(epochFiles?.current)}, ` +
-      `acceptedEpoch ${textOf(epochFiles?.accepted)}, and the newest txn on disk is 0x${zxidToHex(zxid)}`,
+      `The epoch files do not fit the data: ${dirs.snapshots}/currentEpoch ${
+        describeEpochFile(epochFiles?.current)
+      }, ` +
+      `acceptedEpoch ${describeEpochFile(epochFiles?.accepted)}, and the newest txn on disk is 0x${
+        zxidToHex(zxid)
+      }`,
     isAcceptedKnown: (hasNoFiles || accepted === acceptedEpoch) && marker?.isAcceptedKnown !== false,
   };
 }

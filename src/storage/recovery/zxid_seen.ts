@@ -12,7 +12,7 @@ import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import type { DiskWork } from "../disk_work.ts";
 import { joinPath, zxidSeenName } from "../file_names.ts";
-import { discarding, readText, writingWhole } from "../small_files.ts";
+import { discardFile, readText, writeAtomically } from "../small_files.ts";
 
 /** @returns 0 if there is no such file. A damaged one still shows that there was some txn. */
 export function readZxidSeen(disk: DiskReader, dirs: DataDirs): Zxid {
@@ -24,10 +24,10 @@ export function readZxidSeen(disk: DiskReader, dirs: DataDirs): Zxid {
 }
 
 /** @throws {DiskError} */
-export function writingZxidSeen(dirs: DataDirs, zxid: Zxid): DiskWork {
-  return writingWhole(joinPath(dirs.snapshots, zxidSeenName), zxidToHex(zxid));
+export function writeZxidSeen(dirs: DataDirs, zxid: Zxid): DiskWork {
+  return writeAtomically(joinPath(dirs.snapshots, zxidSeenName), zxidToHex(zxid));
 }
 
-export function removingZxidSeen(dirs: DataDirs): DiskWork {
-  return discarding(joinPath(dirs.snapshots, zxidSeenName));
+export function removeZxidSeen(dirs: DataDirs): DiskWork {
+  return discardFile(joinPath(dirs.snapshots, zxidSeenName));
 }

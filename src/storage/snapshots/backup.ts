@@ -11,7 +11,7 @@ import { makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { snapshotName } from "../file_names.ts";
 import { SnapshotCheck, type SnapshotSummary } from "./snapshot_check.ts";
-import { readingCompression, SnapshotInput } from "./snapshot_input.ts";
+import { readCompression, SnapshotInput } from "./snapshot_input.ts";
 import { loadSnapshot } from "./snapshot_reader.ts";
 import { FileSource } from "../byte_source.ts";
 import { readNow } from "../disk_work.ts";
@@ -24,7 +24,7 @@ import { readNow } from "../disk_work.ts";
  */
 export function checkBackup(disk: DiskReader, path: string): SnapshotSummary {
   using file = disk.open(path, "read");
-  const compression = readNow(disk, readingCompression(path));
+  const compression = readNow(disk, readCompression(path));
   return new SnapshotCheck(new SnapshotInput(new FileSource(file), compression)).finish();
 }
 
@@ -34,7 +34,7 @@ export function checkBackup(disk: DiskReader, path: string): SnapshotSummary {
  */
 export function loadBackup(disk: DiskReader, path: string, tree: DataTree): SnapshotSummary {
   const summary = checkBackup(disk, path);
-  const name = snapshotName(summary.zxid, readNow(disk, readingCompression(path)));
+  const name = snapshotName(summary.zxid, readNow(disk, readCompression(path)));
   loadSnapshot(disk, { name, path, zxid: summary.zxid }, tree);
   return summary;
 }

@@ -10,8 +10,8 @@ import { DiskError } from "../../base/disk.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { joinPath, parentOf } from "../file_names.ts";
-import { overwriting, readingText } from "../small_files.ts";
-import { findingPurgeable, type PurgeRules } from "./purge.ts";
+import { overwriteFile, readTextInSteps } from "../small_files.ts";
+import { findPurgeable, type PurgeRules } from "./purge.ts";
 import type { DiskWork } from "../disk_work.ts";
 
 /** A short delay, so that the server finishes starting first. */
@@ -19,16 +19,16 @@ const soonMs = 2_000;
 const graceMs = 3_600_000;
 
 /** @returns Time until the first purge, in ms. */
-export function* planningFirstPurge(
+export function* computeFirstPurgeDelay(
   { dirs, logger }: DataFiles,
   config: PurgeConfig,
   rules: PurgeRules,
 ): DiskWork<number> {
   if (config.isConfigured) return soonMs;
   try {
-    const files = yield* findingPurgeable(dirs, rules);
+    const files = yield* findPurgeable(dirs, rules);
     if (files.length === 0) return graceMs;
-    const inMs = Math.min(graceMs, (yield* findingEndOfGrace(dirs, rules.nowMs)) - rules.nowMs);
+    const inMs = Math.min(graceMs, (yield* findEndOfGrace(dirs, rules.nowMs)) - rules.nowMs);
     if (inMs <= soonMs) return soonMs;
     logger.warn(
       `Old snapshots and txn logs will be removed in ${
@@ -45,12 +45,12 @@ export function* planningFirstPurge(
 }
 
 /** @returns The time in the file, in ms since 1970. If it has none, one is written. */
-function* findingEndOfGrace(dirs: DataDirs, nowMs: number): DiskWork<number> {
+function* findEndOfGrace(dirs: DataDirs, nowMs: number): DiskWork<number> {
   const path = joinPath(parentOf(dirs.snapshots), ".zoon.purge");
   // The file holds the version of its format, and the time.
-  const [, stored] = /^1 (\d+)\n/.exec((yield* readingText(path)) ?? "") ?? [];
+  const [, stored] = /^1 (\d+)\n/.exec((yield* readTextInSteps(path)) ?? "") ?? [];
   if (stored !== undefined) return Number(stored);
   const endMs = Math.round(nowMs + graceMs);
-  yield* overwriting(path, `1 ${endMs}\n`);
+  yield* overwriteFile(path, `1 ${endMs}\n`);
   return endMs;
 }

@@ -1,8 +1,8 @@
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type DatedFile, listingDated } from "../file_names.ts";
-import { findingLogAt } from "../log/log_times.ts";
-import { findingOldReplaced, removingOldFile } from "../recovery/moved_files.ts";
-import { listingWhole } from "./snapshot_reader.ts";
+import { type DatedFile, listDatedInSteps } from "../file_names.ts";
+import { findLogAtInSteps } from "../log/log_times.ts";
+import { findOldReplaced, removeOldFile } from "../recovery/moved_files.ts";
+import { listWholeInSteps } from "./snapshot_reader.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import type { DiskWork, ReadWork } from "../disk_work.ts";
 
@@ -22,7 +22,7 @@ export interface PurgeRules {
 /**
  * Finds snapshots and logs that can be removed (PurgeTxnLog). The logs from the oldest kept snapshot on stay,
  * including the one in which its zxid lies.
- * Also finds old files that the data of a leader has replaced: see {@link findingOldReplaced}.
+ * Also finds old files that the data of a leader has replaced: see {@link findOldReplaced}.
  *
  * If there is no complete snapshot, nothing is found. Files with other names belong to the operator. (Apache
  * removes some of them.)
@@ -30,19 +30,19 @@ export interface PurgeRules {
  * @returns Their paths.
  * @throws {DiskError} If a directory cannot be listed, or a file not read.
  */
-export function* findingPurgeable(dirs: DataDirs, rules: PurgeRules): ReadWork<string[]> {
-  const unneeded = yield* findingUnneeded(dirs, rules);
-  return [...unneeded, ...yield* findingOldReplaced(dirs, rules.nowMs, rules.sinceMs)];
+export function* findPurgeable(dirs: DataDirs, rules: PurgeRules): ReadWork<string[]> {
+  const unneeded = yield* findUnneeded(dirs, rules);
+  return [...unneeded, ...yield* findOldReplaced(dirs, rules.nowMs, rules.sinceMs)];
 }
 
-function* findingUnneeded(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWork<string[]> {
-  const snapshots = yield* listingDated(dirs.snapshots, "snapshot");
-  const whole = yield* listingWhole(dirs.snapshots);
+function* findUnneeded(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWork<string[]> {
+  const snapshots = yield* listDatedInSteps(dirs.snapshots, "snapshot");
+  const whole = yield* listWholeInSteps(dirs.snapshots);
   if (whole.length === 0) return [];
-  const logs = yield* listingDated(dirs.logs, "log");
+  const logs = yield* listDatedInSteps(dirs.logs, "log");
   const oldestKept = Math.min(
     whole[Math.max(0, whole.length - Math.max(keep, keepMin))].zxid,
-    sinceMs === undefined ? Infinity : yield* findingSnapshotAt(whole, logs, sinceMs),
+    sinceMs === undefined ? Infinity : yield* findSnapshotAt(whole, logs, sinceMs),
   );
   const spanning = logs.findLast((log) => log.zxid <= oldestKept)?.zxid ?? -1;
   return [
@@ -54,28 +54,28 @@ function* findingUnneeded(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWo
 /**
  * @returns Zxid of the snapshot that is needed to show the tree at a time; the oldest one if all are later.
  */
-function* findingSnapshotAt(
+function* findSnapshotAt(
   whole: readonly DatedFile[],
   logs: readonly DatedFile[],
   timeMs: number,
 ): ReadWork<Zxid> {
-  const log = logs[yield* findingLogAt(logs, timeMs)];
+  const log = logs[yield* findLogAtInSteps(logs, timeMs)];
   return (log && whole.findLast((snapshot) => snapshot.zxid <= log.zxid) || whole[0]).zxid;
 }
 
 /**
- * Removes the files that {@link findingPurgeable} finds. The server may be running, so unfinished files stay:
+ * Removes the files that {@link findPurgeable} finds. The server may be running, so unfinished files stay:
  * it may be writing them.
  *
  * @param isWanted Asked before each removal. False ends the purge.
  * @returns Paths that were removed.
  * @throws {DiskError} If a directory cannot be listed or a file not removed.
  */
-export function* purging(dirs: DataDirs, rules: PurgeRules, isWanted = () => true): DiskWork<string[]> {
+export function* purgeFiles(dirs: DataDirs, rules: PurgeRules, isWanted = () => true): DiskWork<string[]> {
   const removed: string[] = [];
-  for (const path of yield* findingPurgeable(dirs, rules)) {
+  for (const path of yield* findPurgeable(dirs, rules)) {
     if (!isWanted()) break;
-    yield* removingOldFile(path);
+    yield* removeOldFile(path);
     removed.push(path);
   }
   return removed;

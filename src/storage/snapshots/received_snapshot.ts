@@ -51,7 +51,7 @@ export class ReceivedSnapshot {
   }
 
   /**
-   * Writes the next bytes of the leader's tree, `bytes[start, end)`. {@link completing} throws the error.
+   * Writes the next bytes of the leader's tree, `bytes[start, end)`. {@link complete} throws the error.
    */
   push(bytes: Uint8Array, start: number, end: number): void {
     if (this.#file.waitingBytes > this.#options.budget.logQueueBytesMax) this.discard();
@@ -60,7 +60,7 @@ export class ReceivedSnapshot {
     this.#file.collect(bytes.subarray(start, end));
     if (this.#isWriting) return;
     this.#isWriting = true;
-    this.#options.queue.add(this.#writing(), this.#noteError);
+    this.#options.queue.add(this.#write(), this.#noteError);
   }
 
   /**
@@ -75,37 +75,37 @@ export class ReceivedSnapshot {
    * Writes the end of the file and makes all of it durable. The tree must have {@link txns}.
    * @throws {DiskError}
    */
-  *completing(): DiskWork {
+  *complete(): DiskWork {
     const end = new JuteWriter();
     writeEnd(end, this.#sum, partsAfterTree(this.#options));
-    yield* this.#options.queue.draining();
+    yield* this.#options.queue.drainInSteps();
     if (this.#error !== null) throw this.#error;
     this.#file.collect(end.view());
-    yield* this.#file.flushing();
-    yield* this.#fsyncs.draining();
+    yield* this.#file.flush();
+    yield* this.#fsyncs.drainInSteps();
     if (this.#error !== null) throw this.#error;
   }
 
   /** Gives the file its final name, durably. @throws {DiskError} */
-  publishing(): DiskWork {
-    return this.#file.publishing();
+  publishInSteps(): DiskWork {
+    return this.#file.publishInSteps();
   }
 
   /** Removes the unfinished file. */
   discard(): void {
     if (this.isDiscarded) return;
     this.isDiscarded = true;
-    this.#options.queue.add(this.#file.discarding());
-    this.#options.queue.add(this.#fsyncs.draining());
+    this.#options.queue.add(this.#file.discard());
+    this.#options.queue.add(this.#fsyncs.drainInSteps());
   }
 
-  *#writing(): DiskWork {
+  *#write(): DiskWork {
     const file = this.#file;
     while (file.waitingBytes > 0) {
-      yield* file.writing();
+      yield* file.write();
       if (file.length < this.#fsyncedBytes + fsyncEveryBytes || this.#fsyncs.isBusy) continue;
       this.#fsyncedBytes = file.length;
-      this.#fsyncs.add(file.fsyncing(), this.#noteError);
+      this.#fsyncs.add(file.fsync(), this.#noteError);
     }
     this.#isWriting = false;
   }

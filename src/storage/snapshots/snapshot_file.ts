@@ -1,8 +1,8 @@
 import type { FileHandle } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { calling, type DiskWork } from "../disk_work.ts";
+import { type DiskWork, fileCall } from "../disk_work.ts";
 import { type Compression, joinPath, partialName, snapshotName } from "../file_names.ts";
-import { discarding, renaming } from "../small_files.ts";
+import { discardFile, renameDurably } from "../small_files.ts";
 import { ChunkQueue } from "../chunk_queue.ts";
 
 /** Compresses bytes piece by piece. Header and pieces together are a valid stream. */
@@ -49,46 +49,46 @@ export class SnapshotFile {
     return this.#collected.length + this.#collected.takenBytes;
   }
 
-  /** Keeps the next bytes in memory, until {@link writing}. */
+  /** Keeps the next bytes in memory, until {@link write}. */
   collect(bytes: Uint8Array): void {
     this.#collected.push(this.#packer?.pack(bytes) ?? bytes);
   }
 
   /** Writes what was collected. */
-  *writing(): DiskWork {
+  *write(): DiskWork {
     const collected = this.#collected;
-    this.#file ??= yield* calling({ op: "open", path: this.#partialPath, mode: "create" });
+    this.#file ??= yield* fileCall({ op: "open", path: this.#partialPath, mode: "create" });
     if (collected.length === 0) return;
     yield { op: "write", file: this.#file, chunks: collected.take(), position: this.length };
     this.length += collected.takenBytes;
     collected.release();
   }
 
-  /** Makes what was written durable. It may run in parallel with {@link writing}. */
-  *fsyncing(): DiskWork {
+  /** Makes what was written durable. It may run in parallel with {@link write}. */
+  *fsync(): DiskWork {
     yield { op: "fsync", file: this.#file! };
   }
 
   /** Writes what was collected, and makes it durable. */
-  *flushing(): DiskWork {
-    yield* this.writing();
-    yield* this.fsyncing();
+  *flush(): DiskWork {
+    yield* this.write();
+    yield* this.fsync();
   }
 
   /** Gives the file its final name, durably. Its content must be durable already. */
-  *publishing(): DiskWork {
+  *publishInSteps(): DiskWork {
     yield { op: "close", file: this.#file! };
-    yield* renaming(this.#partialPath, this.path);
+    yield* renameDurably(this.#partialPath, this.path);
   }
 
   /** Frees the collected bytes at once. @returns The work that removes the unfinished file. */
-  discarding(): DiskWork {
+  discard(): DiskWork {
     this.#collected.clear();
-    return this.#removing();
+    return this.#remove();
   }
 
-  *#removing(): DiskWork {
+  *#remove(): DiskWork {
     this.#file?.close();
-    yield* discarding(this.#partialPath);
+    yield* discardFile(this.#partialPath);
   }
 }

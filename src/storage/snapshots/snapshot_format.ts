@@ -38,7 +38,7 @@ const others: readonly (readonly [at: number, bytes: string, what: string])[] = 
 ];
 
 /** @returns The format of the file that begins with `bytes[start, end)`, if it is another known one. */
-export function otherFormat(bytes: Uint8Array, start: number, end: number): string | undefined {
+export function detectOtherFormat(bytes: Uint8Array, start: number, end: number): string | undefined {
   return others.find(([at, text]) => has(bytes.subarray(start, end), at, text))?.[2];
 }
 
@@ -48,7 +48,7 @@ export function otherFormat(bytes: Uint8Array, start: number, end: number): stri
  */
 export function checkMagic(bytes: Uint8Array, start: number, end: number): void {
   if (has(bytes.subarray(start, end), 0, "ZKSN")) return;
-  const other = otherFormat(bytes, start, end);
+  const other = detectOtherFormat(bytes, start, end);
   throw other === undefined
     ? new BadSnapshotError("it does not begin with ZKSN")
     : new OtherFormatError(other);

@@ -2,7 +2,7 @@ import { digestVersion } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ZxidDigest } from "../../tree/digest_audit.ts";
 import { Adler32 } from "../adler32.ts";
-import { type ByteSource, joined } from "../byte_source.ts";
+import { type ByteSource, joinBlocks } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
 import type { Compression } from "../file_names.ts";
 import { FileWindow } from "../file_window.ts";
@@ -17,7 +17,7 @@ import {
 import { unsnappy } from "./unsnappy.ts";
 import { latin1 } from "../../base/text.ts";
 import type { ReadWork } from "../disk_work.ts";
-import { readingBytes } from "../small_files.ts";
+import { readBytes } from "../small_files.ts";
 
 /** The parts of a snapshot after its znodes. Null for a part that an older version or a setting left out. */
 export interface SnapshotEnd {
@@ -43,7 +43,7 @@ export class SnapshotInput extends FileWindow {
   /** Reads the header. */
   constructor(packed: ByteSource, compression: Compression, windowBytes?: number) {
     super(
-      compression === "none" ? packed : joined((compression === "gz" ? gunzip : unsnappy)(packed)),
+      compression === "none" ? packed : joinBlocks((compression === "gz" ? gunzip : unsnappy)(packed)),
       windowBytes,
     );
     this.need(snapshotHeader.length);
@@ -112,8 +112,8 @@ export class SnapshotInput extends FileWindow {
 }
 
 /** @returns The compression that the first bytes of a file show. */
-export function* readingCompression(path: string): ReadWork<Compression> {
-  const first = latin1(yield* readingBytes(path, 8));
+export function* readCompression(path: string): ReadWork<Compression> {
+  const first = latin1(yield* readBytes(path, 8));
   if (first.startsWith("\x1f\x8b")) return "gz";
   return first === "\x82SNAPPY\0" ? "snappy" : "none";
 }

@@ -7,8 +7,8 @@ import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { DiskQueue, type DiskWork, runLater } from "../disk_work.ts";
 import type { Compression } from "../file_names.ts";
-import { planningFirstPurge } from "./first_purge.ts";
-import { type PurgeRules, purging } from "./purge.ts";
+import { computeFirstPurgeDelay } from "./first_purge.ts";
+import { purgeFiles, type PurgeRules } from "./purge.ts";
 import { SnapshotExport } from "./snapshot_export.ts";
 import { ReceivedSnapshot, type ReceivedSnapshotOptions } from "./received_snapshot.ts";
 import type { SnapshotPacker } from "./snapshot_file.ts";
@@ -17,7 +17,7 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import type { MemoryBudget } from "../../base/memory_budget.ts";
 
 /** What a {@link SnapshotKeeper} needs. */
-export interface SnapshotKeeperParts extends DataFiles {
+export interface SnapshotKeeperOptions extends DataFiles {
   readonly tree: DataTree;
   readonly budget: MemoryBudget;
   readonly clock: Clock;
@@ -38,7 +38,7 @@ export interface LastSnapshot {
 
 /** Takes snapshots, one at a time, while the server serves, and removes old files. */
 export class SnapshotKeeper {
-  readonly #parts: SnapshotKeeperParts & ReceivedSnapshotOptions;
+  readonly #parts: SnapshotKeeperOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
   #isPurgeWanted = false;
   /** Why the last snapshot could not be written; null if it was written. */
@@ -48,15 +48,15 @@ export class SnapshotKeeper {
   #writing: { readonly writer: SnapshotWriter; onEnd(path: string | null): void } | null = null;
   #export: SnapshotExport | null = null;
 
-  constructor(parts: SnapshotKeeperParts) {
+  constructor(parts: SnapshotKeeperOptions) {
     this.#parts = { ...parts, directory: parts.dirs.snapshots, queue: new DiskQueue(parts.disk) };
     this.#purges = new DiskQueue(parts.disk);
   }
 
   /** Writes a snapshot without a pause: a new database needs one before its first txn. @throws {DiskError} */
-  *takingAtOnce(): DiskWork {
-    yield* this.#parts.queue.draining();
-    this.#onWritten(yield* SnapshotWriter.writingAtOnce(this.#parts));
+  *takeAtOnce(): DiskWork {
+    yield* this.#parts.queue.drainInSteps();
+    this.#onWritten(yield* SnapshotWriter.writeAtOnce(this.#parts));
   }
 
   /** Begins a snapshot that takes the tree of a leader as it arrives. */
@@ -65,8 +65,8 @@ export class SnapshotKeeper {
   }
 
   /** Gives a complete snapshot of {@link receive} its name, durably. @throws {DiskError} */
-  *publishing(received: ReceivedSnapshot): DiskWork {
-    yield* received.publishing();
+  *publishInSteps(received: ReceivedSnapshot): DiskWork {
+    yield* received.publishInSteps();
     this.#onWritten(received.zxid);
   }
 
@@ -148,9 +148,9 @@ export class SnapshotKeeper {
   }
 
   /** Waits for the calls that are still in flight after {@link stop}. */
-  *draining(): DiskWork {
-    yield* this.#parts.queue.draining();
-    yield* this.#purges.draining();
+  *drainInSteps(): DiskWork {
+    yield* this.#parts.queue.drainInSteps();
+    yield* this.#purges.drainInSteps();
   }
 
   #onWritten(zxid: Zxid): void {
@@ -159,7 +159,7 @@ export class SnapshotKeeper {
 
   /** @param done Gets the time until the first purge after the start, in ms. */
   planFirstPurge(config: PurgeConfig, done: (inMs: number) => void): void {
-    const work = planningFirstPurge(this.#parts, config, this.#rules(config));
+    const work = computeFirstPurgeDelay(this.#parts, config, this.#rules(config));
     runLater(this.#parts.disk, work, (_error, inMs) => done(inMs!));
   }
 
@@ -167,16 +167,16 @@ export class SnapshotKeeper {
   purge(config: PurgeConfig): void {
     if (this.#purges.isBusy) return;
     this.#isPurgeWanted = true;
-    this.#purges.add(this.#purging(config), (error) => {
+    this.#purges.add(this.#purge(config), (error) => {
       if (error !== null) {
         this.#parts.logger.error("Old files could not be removed", { error: error.message });
       }
     });
   }
 
-  *#purging(config: PurgeConfig): DiskWork {
+  *#purge(config: PurgeConfig): DiskWork {
     const { dirs, logger } = this.#parts;
-    const { length: files } = yield* purging(dirs, this.#rules(config), () => this.#isPurgeWanted);
+    const { length: files } = yield* purgeFiles(dirs, this.#rules(config), () => this.#isPurgeWanted);
     if (files === 0) return;
     logger.info("Old snapshots and txn logs removed", { files, keptSnapshots: config.keepSnapshots });
   }

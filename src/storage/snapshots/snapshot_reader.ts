@@ -4,11 +4,11 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import { TreeSnapshotLoader, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
 import { FileSource } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
-import { compressionOfName, type DatedFile, listingDated } from "../file_names.ts";
-import { readingCompression, type SnapshotEnd, SnapshotInput } from "./snapshot_input.ts";
+import { compressionOfName, type DatedFile, listDatedInSteps } from "../file_names.ts";
+import { readCompression, type SnapshotEnd, SnapshotInput } from "./snapshot_input.ts";
 import { latin1 } from "../../base/text.ts";
 import { readNow, type ReadWork } from "../disk_work.ts";
-import { readingBytes } from "../small_files.ts";
+import { readBytes } from "../small_files.ts";
 
 const windowBytes = 512 * 1024;
 
@@ -59,15 +59,15 @@ export function loadSnapshot(
  * @throws {DiskError}
  */
 export function listWhole(disk: DiskReader, directory: string): DatedFile[] {
-  return readNow(disk, listingWhole(directory));
+  return readNow(disk, listWholeInSteps(directory));
 }
 
 /** {@link listWhole} as work. */
-export function* listingWhole(directory: string): ReadWork<DatedFile[]> {
+export function* listWholeInSteps(directory: string): ReadWork<DatedFile[]> {
   const whole: DatedFile[] = [];
-  for (const snapshot of yield* listingDated(directory, "snapshot")) {
+  for (const snapshot of yield* listDatedInSteps(directory, "snapshot")) {
     try {
-      if (yield* lookingWhole(snapshot)) whole.push(snapshot);
+      if (yield* looksComplete(snapshot)) whole.push(snapshot);
     } catch (error) {
       if (!isUnusable(error)) throw error;
     }
@@ -84,8 +84,8 @@ export function isUnusable(error: unknown): error is BadSnapshotError | DiskErro
  * Quick check: true if a file has the last bytes of a snapshot, or the first of a compressed one
  * (SnapStream.isValidSnapshot).
  */
-export function* lookingWhole({ name, path }: DatedFile): ReadWork<boolean> {
+export function* looksComplete({ name, path }: DatedFile): ReadWork<boolean> {
   const compression = compressionOfName(name);
-  if (compression !== "none") return (yield* readingCompression(path)) === compression;
-  return latin1(yield* readingBytes(path, 10, -10)).slice(5) === "\0\0\0\x01/";
+  if (compression !== "none") return (yield* readCompression(path)) === compression;
+  return latin1(yield* readBytes(path, 10, -10)).slice(5) === "\0\0\0\x01/";
 }

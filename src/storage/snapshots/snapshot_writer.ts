@@ -50,7 +50,7 @@ export class SnapshotWriter {
     this.#queue = queue;
     this.#schedule = options.schedule ?? ((work) => work());
     this.#whenLogged = options.whenLogged ?? ((done) => done(null));
-    this.#source = sourceOf(options);
+    this.#source = openSnapshotBytes(options);
     this.zxid = this.#source.zxid;
     this.#file = new SnapshotFile(options, this.zxid);
   }
@@ -66,7 +66,7 @@ export class SnapshotWriter {
   }
 
   start(): void {
-    this.#run(this.#file.writing(), this.#makeChunk);
+    this.#run(this.#file.write(), this.#makeChunk);
   }
 
   /** Stops and removes the unfinished file. `onEnd` is not called. */
@@ -74,23 +74,23 @@ export class SnapshotWriter {
     if (this.#ended) return;
     this.#ended = true;
     this.#source.close();
-    this.#queue.add(this.#file.discarding());
+    this.#queue.add(this.#file.discard());
   }
 
   /** Writes a whole snapshot of a tree that does not change meanwhile. @throws {DiskError} */
-  static *writingAtOnce(options: SnapshotSource & SnapshotTarget): DiskWork<Zxid> {
-    const source = sourceOf(options);
+  static *writeAtOnce(options: SnapshotSource & SnapshotTarget): DiskWork<Zxid> {
+    const source = openSnapshotBytes(options);
     const file = new SnapshotFile(options, source.zxid);
     try {
       while (!source.isDone) {
         file.collect(source.next());
-        if (file.waitingBytes >= batchBytes) yield* file.writing();
+        if (file.waitingBytes >= batchBytes) yield* file.write();
       }
-      yield* file.flushing();
-      yield* file.publishing();
+      yield* file.flush();
+      yield* file.publishInSteps();
     } catch (error) {
       source.close();
-      yield* file.discarding();
+      yield* file.discard();
       throw error;
     }
     return source.zxid;
@@ -112,7 +112,7 @@ export class SnapshotWriter {
   #flush(): void {
     this.#batchedBytes = 0;
     this.#isFlushing = true;
-    this.#run(this.#file.flushing(), this.#onFlushed);
+    this.#run(this.#file.flush(), this.#onFlushed);
     if (!this.#source.isDone) this.#schedule(this.#makeChunk);
   }
 
@@ -120,22 +120,22 @@ export class SnapshotWriter {
     this.#isFlushing = false;
     if (this.#isBatchFull) return this.#flush();
     // After a power cut, a snapshot that is ahead of the log would look like damage.
-    if (this.#source.isDone) this.#whenLogged((error) => this.#goOn(error, this.#publish));
+    if (this.#source.isDone) this.#whenLogged((error) => this.#continueWith(error, this.#publish));
   };
 
   readonly #publish = (): void => {
-    this.#run(this.#file.publishing(), () => {
+    this.#run(this.#file.publishInSteps(), () => {
       this.#ended = true;
       this.#onEnd(null);
     });
   };
 
   #run(work: DiskWork, step: () => void): void {
-    this.#queue.add(work, (error) => this.#goOn(error as DiskError | null, step));
+    this.#queue.add(work, (error) => this.#continueWith(error as DiskError | null, step));
   }
 
   /** Takes the next step, unless the last one failed or the snapshot was aborted meanwhile. */
-  #goOn(error: DiskError | null, step: () => void): void {
+  #continueWith(error: DiskError | null, step: () => void): void {
     if (this.#ended) return;
     if (error === null) return step();
     this.abort();
@@ -143,6 +143,6 @@ export class SnapshotWriter {
   }
 }
 
-function sourceOf(options: SnapshotSource): SnapshotBytes {
+function openSnapshotBytes(options: SnapshotSource): SnapshotBytes {
   return new SnapshotBytes(new TreeSnapshotCursor(options.tree), () => partsAfterTree(options));
 }

@@ -64,7 +64,7 @@ export class UnusableSnapshots {
    * @param agreedZxid The newest txn after which the tree had the right digest.
    * @returns An error if the log may lack txns that led to one of these snapshots.
    */
-  problemAfter(loadedZxid: Zxid, agreedZxid: Zxid): RecoveryError | null {
+  findProblemAfterReplay(loadedZxid: Zxid, agreedZxid: Zxid): RecoveryError | null {
     for (const snapshot of this.#snapshots) {
       const { file: { zxid }, isCut, isReached, isPassed } = snapshot;
       if (zxid === loadedZxid || isReached || (isCut && !isPassed)) continue;

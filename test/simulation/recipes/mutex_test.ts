@@ -4,7 +4,7 @@ import { BadArgumentsError, ConnectionLossError, SessionExpiredError } from "../
 import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
 import { LockLostError, LockTimeoutError, NotHeldError } from "../../../src/recipes/errors.ts";
 import { RecipeSession } from "../../../src/recipes/_session.ts";
-import type { LeaseUser } from "../../../src/recipes/_session_lease.ts";
+import type { SessionLeaseHost } from "../../../src/recipes/_session_lease.ts";
 import { Mutex } from "../../../src/recipes/mutex.ts";
 import { ReadWriteLock } from "../../../src/recipes/read_write_lock.ts";
 import type { Actor } from "./actor.ts";
@@ -294,7 +294,7 @@ test("waits that gave up for the same client's lock leave no listeners behind", 
   const node = ownNodes.get(holder.path)!;
   const { onOver } = node;
   node.onOver = (callback) => onOver.call(node, () => (calls++, callback()));
-  const users = new Set<LeaseUser>();
+  const users = new Set<SessionLeaseHost>();
   const { add, delete: remove } = lease;
   lease.add = (user) => (users.add(user), add.call(lease, user));
   lease.delete = (user) => (users.delete(user), remove.call(lease, user));

@@ -124,23 +124,23 @@ describe("storing", () => {
       acl("digest", "ip:1.1.1.1"),
       acl("digest", "null:x"),
     ];
-    expect(access.storable([...list, ...list], [])).toEqual(list);
-    expect(access.storable([...openAcl, acl("world", null)], [])).toBe(ErrorCode.marshallingError);
+    expect(access.resolveAcl([...list, ...list], [])).toEqual(list);
+    expect(access.resolveAcl([...openAcl, acl("world", null)], [])).toBe(ErrorCode.marshallingError);
   });
 
   test("a list that fits in no txn is refused before it uses memory", () => {
     const ids = Array.from({ length: 4096 }, (_, index) => ({ scheme: "digest", id: `user${index}:hash` }));
     const list = Array.from({ length: 100_000 }, (_, index) => acl("auth", "", index));
-    expect(access.storable(list, ids)).toBe(ErrorCode.marshallingError);
+    expect(access.resolveAcl(list, ids)).toBe(ErrorCode.marshallingError);
   });
 
   test("an entry of scheme auth becomes the client's own ids, but not its address", () => {
     const carol = { scheme: "digest", id: "carol:hash" };
-    expect(access.storable([acl("auth", "ignored", Perms.read)], [local, bob, carol])).toEqual([
+    expect(access.resolveAcl([acl("auth", "ignored", Perms.read)], [local, bob, carol])).toEqual([
       acl("digest", "bob:hash", Perms.read),
       acl("digest", "carol:hash", Perms.read),
     ]);
-    expect(access.storable([acl("auth", null)], [local])).toBe(ErrorCode.invalidACL);
+    expect(access.resolveAcl([acl("auth", null)], [local])).toBe(ErrorCode.invalidACL);
   });
 
   test.each([
@@ -152,5 +152,5 @@ describe("storing", () => {
     [[acl("super", "x")], ErrorCode.invalidACL],
     [[acl("digest", "nocolon")], ErrorCode.invalidACL],
     [[acl("ip", "nowhere")], ErrorCode.invalidACL],
-  ])("%j is answered %p", (list, error) => expect(access.storable(list, [bob])).toBe(error));
+  ])("%j is answered %p", (list, error) => expect(access.resolveAcl(list, [bob])).toBe(error));
 });

@@ -16,12 +16,15 @@ const aclFor = (id: string) => [{ perms: Perms.read, scheme: "x509", id }];
 describe("scheme x509", () => {
   test("gives a client the subject of its certificate as an id, beside its address", () => {
     const address = { scheme: "ip", id: "10.0.0.1" };
-    expect(access.firstIds("10.0.0.1", certificate)).toEqual([address, { scheme: "x509", id: subject }]);
-    expect(access.firstIds("10.0.0.1", undefined)).toEqual([address]);
+    expect(access.makeInitialIds("10.0.0.1", certificate)).toEqual([address, {
+      scheme: "x509",
+      id: subject,
+    }]);
+    expect(access.makeInitialIds("10.0.0.1", undefined)).toEqual([address]);
   });
 
   test("gives access to a client that an ACL names, and to no other", () => {
-    const ids = access.firstIds("10.0.0.1", certificate);
+    const ids = access.makeInitialIds("10.0.0.1", certificate);
     expect(access.allows(aclFor(subject), Perms.read, ids)).toBe(true);
     expect(access.allows(aclFor("CN=other,O=Zoon"), Perms.read, ids)).toBe(false);
   });
@@ -34,10 +37,10 @@ describe("scheme x509", () => {
 
   test("refuses ACLs that could never match: Java writes subjects in one way", () => {
     for (const id of [subject, "CN=a\\, b+UID=u1,C=DE", "1.2.840.113549.1.9.1=#1603616263,C=DE"]) {
-      expect(access.storable(aclFor(id), [])).toEqual(aclFor(id));
+      expect(access.resolveAcl(aclFor(id), [])).toEqual(aclFor(id));
     }
     for (const id of ["nonsense", "", "cn=a,o=b", "CN=a, O=b", "CN=a,", ",CN=a", "E=a@b"]) {
-      expect(access.storable(aclFor(id), [])).toBe(ErrorCode.invalidACL);
+      expect(access.resolveAcl(aclFor(id), [])).toBe(ErrorCode.invalidACL);
     }
   });
 });

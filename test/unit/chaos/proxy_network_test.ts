@@ -3,7 +3,7 @@
  */
 import { afterEach, describe, expect, test } from "bun:test";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { both, link } from "../../../local_ensemble/links.ts";
+import { link, linkBothWays } from "../../../local_ensemble/links.ts";
 import { HandshakeRewriter } from "../../../local_ensemble/handshake_rewriter.ts";
 import { freePorts } from "../../../local_ensemble/local_ensemble.ts";
 import { ProxyNetwork } from "../../../local_ensemble/proxy_network.ts";
@@ -92,7 +92,7 @@ describe("a network of proxies", () => {
     const network = await openNetwork(3);
     const [one, two] = await dial(network, 1, 2);
     const [three, four] = await dial(network, 1, 3);
-    network.setBlocked(new Set(both(1, 2)));
+    network.setBlocked(new Set(linkBothWays(1, 2)));
     one.socket.destroy();
     // News of the same kind on an open link is the clock.
     three.socket.destroy();

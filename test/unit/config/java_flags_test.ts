@@ -3,7 +3,7 @@ import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { digestBytes } from "../../../src/base/digest_algorithms.ts";
 import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
-import { impossibleId } from "../../../src/protocol/acl.ts";
+import { findIdProblem } from "../../../src/protocol/acl.ts";
 import { load, refusal } from "../../kit/load_config.ts";
 
 const cfg = "dataDir=/data\nclientPort=2181\n";
@@ -135,7 +135,7 @@ describe("values that Java accepts", () => {
     const { auth } = load({ cfg: `${cfg}DigestAuthenticationProvider.digestAlg=${name}` }).config;
     const digest = systemHasher.digest(auth.digestAlgorithm, new Uint8Array(1));
     expect(digest).toHaveLength(bytes);
-    expect(impossibleId({ scheme: "digest", id: `bob:${Buffer.from(digest).toString("base64")}` }))
+    expect(findIdProblem({ scheme: "digest", id: `bob:${Buffer.from(digest).toString("base64")}` }))
       .toBeUndefined();
   });
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { bestOf } from "../../../src/consensus/data_order.ts";
+import { chooseBestData } from "../../../src/consensus/data_order.ts";
 import { dataOf } from "../../kit/histories.ts";
 
 const uncommitted = { committed: 0 };
@@ -17,12 +17,12 @@ test("the best data has txns, then is whole, then of the latest epoch, then has 
   ];
   for (const [at, one] of best.entries()) {
     for (const worse of best.slice(at + 1)) {
-      expect([bestOf([one, worse]), bestOf([worse, one])]).toEqual([one, one]);
+      expect([chooseBestData([one, worse]), chooseBestData([worse, one])]).toEqual([one, one]);
     }
   }
 });
 
 test("a later epoch gives way to data with all of its txns and more committed ones, as in an election", () => {
   const [setBack, whole] = [dataOf("1a3", { currentEpoch: 2 }), dataOf("1a5")];
-  expect([bestOf([setBack, whole]), bestOf([whole, setBack])]).toEqual([whole, whole]);
+  expect([chooseBestData([setBack, whole]), chooseBestData([whole, setBack])]).toEqual([whole, whole]);
 });

@@ -1,9 +1,9 @@
 /**
- * The table of `eligibilityOf`. Server 1 of three hears the others; each row is one second after the last of
+ * The table of `decideEligibility`. Server 1 of three hears the others; each row is one second after the last of
  * them.
  */
 import { expect, test } from "bun:test";
-import { eligibilityOf, noProgress, type Progress } from "../../../src/consensus/eligibility.ts";
+import { decideEligibility, noProgress, type Progress } from "../../../src/consensus/eligibility.ts";
 import { type ElectionInput, ReceivedVotes } from "../../../src/consensus/election_input.ts";
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
 import { longMin, type Notification } from "../../../src/protocol/notification.ts";
@@ -213,7 +213,7 @@ test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, eve
     ineligibleReason: null,
   };
   const times = { nowMs: 1000, startEndsMs: 0, idleSinceMs: 0 };
-  const eligibility = eligibilityOf(
+  const eligibility = decideEligibility(
     { ...self, membership, state, heard, elsewhere, ...times, ...changes },
     { ...noProgress, ...changes },
   );

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import {
   type Answer,
-  answerOf,
-  givenUp,
+  compareHistories,
+  findLostTxns,
   lacksDecision,
   upTo,
   withEntries,
@@ -70,15 +70,15 @@ const questions: [what: string, own: DataSummary, other: DataSummary, answer: An
 ];
 
 test.each(questions)("the answer for %s", (_what, own, other, answer) => {
-  expect(answerOf(own, other)).toBe(answer);
+  expect(compareHistories(own, other)).toBe(answer);
 });
 
 test("the txns that are given up lie between the data of a decision and the newest one here", () => {
   const range = (after: string, upTo: string) => ({ after: zxidOf(after), upTo: zxidOf(upTo) });
-  expect(givenUp(dataOf("1a5"), dataOf("1a5 1001r0:restore:1.2"))).toEqual(range("1.2", "1.5"));
-  expect(givenUp(dataOf("1a5"), dataOf("1a3 2b1"))).toEqual(range("1.3", "1.5"));
-  expect(givenUp(dataOf("1a5"), dataOf("1a5 2b1"))).toBeNull();
-  expect(givenUp(dataOf("1a5 1001r0:repair:1.5"), dataOf("1a9"))).toBeNull();
+  expect(findLostTxns(dataOf("1a5"), dataOf("1a5 1001r0:restore:1.2"))).toEqual(range("1.2", "1.5"));
+  expect(findLostTxns(dataOf("1a5"), dataOf("1a3 2b1"))).toEqual(range("1.3", "1.5"));
+  expect(findLostTxns(dataOf("1a5"), dataOf("1a5 2b1"))).toBeNull();
+  expect(findLostTxns(dataOf("1a5 1001r0:repair:1.5"), dataOf("1a9"))).toBeNull();
 });
 
 test("a history lacks a decision only if the other one has it", () => {

@@ -93,7 +93,7 @@ describe("a dial with TLS", () => {
 
   test("that succeeds has the peer's certificate, and is closed if that is revoked", async () => {
     const certificate = Uint8Array.of(1);
-    spyOn(tlsGate, "certificateOf").mockReturnValue(certificate);
+    spyOn(tlsGate, "readPeerCertificate").mockReturnValue(certificate);
     const { dialed, isArmed, watch, end } = await beginHandshake();
     end.done(makeRawSocket());
     expect(isArmed()).toBe(false);

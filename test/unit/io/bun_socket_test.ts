@@ -99,7 +99,7 @@ describe("a short write", () => {
         shared.retain();
         expect(socket.writeShared(head, shared, tail)).toBe(written - sent.length);
         // The caller reuses its buffers, and the next reply overwrites the margins of the shared bytes.
-        shared.between(head.fill(255), tail.fill(255));
+        shared.wrapWith(head.fill(255), tail.fill(255));
         shared.release();
         // The kernel has room again before it says so. Later bytes must still wait their turn.
         if (socket.unsentBytes > 0) connection.room = 1;

@@ -209,7 +209,7 @@ describe("the names in a server's certificate", () => {
 
   test("include the host or the address that was dialled", () => {
     const problemOf = (host: string, address: string, checks = true) =>
-      names([], [], checks).problemOfDialled(certificate, null, { host, address });
+      names([], [], checks).findDialledProblem(certificate, null, { host, address });
     expect(problemOf("localhost", "10.0.0.7")).toBeUndefined();
     expect(problemOf("zk2.example", "127.0.0.1")).toBeUndefined();
     expect(problemOf("zk2.example", "10.0.0.7", false)).toBeUndefined();
@@ -232,11 +232,11 @@ describe("the names in a server's certificate", () => {
 
   test("are those of a member, or of the address that it comes from", async () => {
     const from = "10.0.0.7";
-    expect(await names(["zk1", "localhost"]).problemOfCaller(certificate, from)).toBeUndefined();
-    expect(await names(["zk1"]).problemOfCaller(certificate, "127.0.0.1")).toBeUndefined();
-    expect(await names(["zk1"], [from]).problemOfCaller(certificate, from)).toBeUndefined();
-    expect(await names(["zk1"], [], false).problemOfCaller(certificate, from)).toBeUndefined();
-    expect(await names(["zk1", "zk2"], ["10.0.0.8"]).problemOfCaller(certificate, from)).toBe(
+    expect(await names(["zk1", "localhost"]).findCallerProblem(certificate, from)).toBeUndefined();
+    expect(await names(["zk1"]).findCallerProblem(certificate, "127.0.0.1")).toBeUndefined();
+    expect(await names(["zk1"], [from]).findCallerProblem(certificate, from)).toBeUndefined();
+    expect(await names(["zk1"], [], false).findCallerProblem(certificate, from)).toBeUndefined();
+    expect(await names(["zk1", "zk2"], ["10.0.0.8"]).findCallerProblem(certificate, from)).toBe(
       "its certificate is for localhost, 127.0.0.1, expected a server of this ensemble (zk1, zk2) or 10.0.0.7 " +
         "(ssl.quorum.clientHostnameVerification)",
     );

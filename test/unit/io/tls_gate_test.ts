@@ -15,7 +15,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
-import { subjectOf } from "../../../src/tls/certificate.ts";
+import { readSubject } from "../../../src/tls/certificate.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 
@@ -55,7 +55,7 @@ async function serveEcho(config: TlsConfig, use: TlsUse = "required") {
     "127.0.0.1",
     0,
     (socket) => {
-      served.push(socket.certificate && subjectOf(socket.certificate));
+      served.push(socket.certificate && readSubject(socket.certificate));
       return { onData: (bytes) => void socket.write(bytes), onDrain() {}, onClose() {} };
     },
     undefined,

@@ -139,7 +139,7 @@ test("a server that connects must not show a certificate for clients only, whate
       resolve: () => Promise.resolve([]),
     });
     const { der } = pemBlocks(textOf(name)).find(({ label }) => label === "CERTIFICATE")!;
-    return await peers.problemOfCaller(der, "127.0.0.1");
+    return await peers.findCallerProblem(der, "127.0.0.1");
   };
   for (const checksCallers of [true, false]) {
     expect(await problemOf("chain_for_clients.pem", checksCallers)).toContain("is for clients only");

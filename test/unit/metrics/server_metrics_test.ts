@@ -145,7 +145,7 @@ test("ServerMetrics.reset() zeroes all but the failed authentications, as srst d
 
 describe("TreeTraffic", () => {
   const record = (traffic: TreeTraffic, name: string, bytes: number) =>
-    traffic.at(traffic.numberOf(name)).reads.record(bytes);
+    traffic.at(traffic.findOrAssignNumber(name)).reads.record(bytes);
   const sums = (traffic: TreeTraffic) =>
     Object.fromEntries(
       Array.from(traffic.summaries("reads"), ([name, { count, sum }]) => [name, [count, sum]]),
@@ -172,7 +172,7 @@ describe("TreeTraffic", () => {
 
   test("numbers stay valid after a reset", () => {
     const traffic = new TreeTraffic();
-    const number = traffic.numberOf("a");
+    const number = traffic.findOrAssignNumber("a");
     record(traffic, "a", 1);
     traffic.reset();
     expect(sums(traffic)).toEqual({});

@@ -2,7 +2,7 @@ import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
 import { deleteContainer } from "../../../src/pipeline/ops/delete.ts";
-import { opOf } from "../../../src/pipeline/op_table.ts";
+import { findOp } from "../../../src/pipeline/op_table.ts";
 import type { Preparation, PreparationSettings, WriteOrigin } from "../../../src/pipeline/preparation.ts";
 import { WriteReplyBuilder } from "../../../src/pipeline/write_reply.ts";
 import { type Acl, type AuthId, openAcl } from "../../../src/protocol/acl.ts";
@@ -50,7 +50,7 @@ export class PipelineBench {
 
   /** Prepares a request and leaves its txn pending. @returns The error it was given. */
   prepare(code: number, write: (body: JuteWriter) => void, origin: Partial<WriteOrigin> = {}): number {
-    const op = code === OpCode.deleteContainer ? deleteContainer : opOf(code);
+    const op = code === OpCode.deleteContainer ? deleteContainer : findOp(code);
     if (op?.kind !== "write") throw new Error(`${code} is no write`);
     const body = new JuteWriter();
     write(body);
@@ -71,7 +71,7 @@ export class PipelineBench {
       const reply = new WriteReplyBuilder(this.tree.store);
       reply.begin(op.reply);
       this.tree.apply(bytes, 0, bytes.length, reply, null);
-      this.tree.digestAudit.look();
+      this.tree.digestAudit.compareNewest();
       reply.end();
       this.preparation.onApplied(zxid);
       return { error: reply.error, body: new JuteReader(reply.body.copy()) };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { int64Of } from "../../../src/jute/int_at.ts";
+import { int64FromHalves } from "../../../src/jute/int_at.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
 import type { ReconfigContext } from "../../../src/pipeline/preparation.ts";
@@ -118,7 +118,7 @@ describe("reconfig", () => {
     const before = bench.tree.digest;
     bench.prepare(OpCode.reconfig, reconfigBody({ leaving: "2" }));
     const { digestHigh, digestLow } = bench.preparation.pending;
-    expect(int64Of(digestHigh, digestLow)).toBe(before);
+    expect(int64FromHalves(digestHigh, digestLow)).toBe(before);
     bench.applyAll();
     expect(bench.tree.digest).toBe(before);
   });

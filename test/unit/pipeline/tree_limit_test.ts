@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
-import { reserveBytesOf } from "../../../src/base/memory_budget.ts";
+import { computeReserveBytes } from "../../../src/base/memory_budget.ts";
 import { TreeLimit } from "../../../src/pipeline/tree_limit.ts";
 import { type Acl, openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
@@ -171,7 +171,7 @@ describe("in a full tree", () => {
       bench.prepare(OpCode.create, sized(`/${index}`, 1000, ephemeral), { sessionId: BigInt(index + 1000) })
     );
     expect(bench.run(OpCode.create, sized("/lock", 10, ephemeral), other).error).toBe(ok);
-    expect(bench.tree.bytes).toBeLessThan(treeBytesMax + reserveBytesOf(treeBytesMax));
+    expect(bench.tree.bytes).toBeLessThan(treeBytesMax + computeReserveBytes(treeBytesMax));
     const next = new PipelineBench({ treeBytesMax }, bench.tree);
     expect(next.prepare(OpCode.create, sized("/more", 1000, ephemeral))).toBe(systemError);
   });

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { int64Of } from "../../../src/jute/int_at.ts";
+import { int64FromHalves } from "../../../src/jute/int_at.ts";
 import {
   containerOwner,
   firstSessionId,
@@ -42,6 +42,6 @@ test("ids are shown as 64 bits in hexadecimal without padding", () => {
 test("an id is taken apart into signed halves, and put together again", () => {
   expect(sessionIdHalves(-2n)).toEqual([-1, -2]);
   for (const id of [0n, 1n, -1n, 0x0100001335490000n, 0x01ffffff_80000001n, -0x7fffffff_00000001n]) {
-    expect(int64Of(...sessionIdHalves(id))).toBe(id);
+    expect(int64FromHalves(...sessionIdHalves(id))).toBe(id);
   }
 });

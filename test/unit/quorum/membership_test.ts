@@ -3,10 +3,10 @@ import { Hierarchical } from "../../../src/quorum/hierarchical.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import {
   comparableHost,
+  findMember,
+  makeQuorum,
   membershipText,
-  quorumOf,
   sameQuorumAddresses,
-  serverOf,
   votersOf,
   weightOf,
 } from "../../../src/quorum/membership.ts";
@@ -27,8 +27,8 @@ const grouped = membershipOf(
 describe("a membership", () => {
   test("has voters by id", () => {
     expect(votersOf(plain).map(({ id }) => id)).toEqual([1, 2]);
-    expect(serverOf(plain, 2)?.addresses[0].host).toBe("b");
-    expect(serverOf(plain, 7)).toBeUndefined();
+    expect(findMember(plain, 2)?.addresses[0].host).toBe("b");
+    expect(findMember(plain, 7)).toBeUndefined();
   });
 
   test("weighs voters alone: one each without groups, by their lines with groups", () => {
@@ -37,15 +37,15 @@ describe("a membership", () => {
   });
 
   test("needs a majority, or a majority of its groups", () => {
-    expect(quorumOf(plain)).toBeInstanceOf(Majority);
-    expect(quorumOf(plain).voters).toEqual([1, 2]);
-    const quorum = quorumOf(grouped);
+    expect(makeQuorum(plain)).toBeInstanceOf(Majority);
+    expect(makeQuorum(plain).voters).toEqual([1, 2]);
+    const quorum = makeQuorum(grouped);
     expect(quorum).toBeInstanceOf(Hierarchical);
     expect(quorum.voters).toEqual([1, 2, 3]);
     expect(quorum.contains(new Set([1]))).toBe(false);
     expect(quorum.contains(new Set([1, 2]))).toBe(false);
     expect(quorum.contains(new Set([1, 3, 4]))).toBe(false);
-    expect(quorumOf({ ...grouped, weights: new Map([[2, 0]]) }).contains(new Set([1, 3]))).toBe(true);
+    expect(makeQuorum({ ...grouped, weights: new Map([[2, 0]]) }).contains(new Set([1, 3]))).toBe(true);
   });
 
   test("keeps its members under another version", () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { type Membership, membershipText, quorumOf, votersOf } from "../../../src/quorum/membership.ts";
+import { makeQuorum, type Membership, membershipText, votersOf } from "../../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { randomMembership } from "./_memberships.ts";
 import { countCases } from "../../kit/quick_run.ts";
@@ -145,7 +145,7 @@ describe("parseMembershipText()", () => {
       }
       taken++;
       const voters = votersOf(membership).map(({ id }) => id);
-      expect(quorumOf(membership).voters).toEqual(voters);
+      expect(makeQuorum(membership).voters).toEqual(voters);
       const canonical = membershipText(membership);
       expect(membershipText(parseMembershipText(canonical))).toBe(canonical);
     }

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { serverOf } from "../../../src/quorum/membership.ts";
+import { findMember } from "../../../src/quorum/membership.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";
 import { load } from "../../kit/load_config.ts";
 
@@ -12,7 +12,7 @@ test.each([
   ["a server in a group", 1, `${settings}${servers.join("\n")}\ngroup.1=1:2\nweight.1=1\nweight.2=1`],
 ])("%s becomes the only member, with a vote, and keeps all other settings", (_, serverId, cfg) => {
   const before = load({ cfg, serverId }).config;
-  const after = withOnlyMember(cfg, serverOf(before.ensemble!.membership, serverId)!);
+  const after = withOnlyMember(cfg, findMember(before.ensemble!.membership, serverId)!);
   expect(after).toStartWith(settings);
   const { config } = load({ cfg: after, serverId });
   expect(config.ensemble).toMatchObject({

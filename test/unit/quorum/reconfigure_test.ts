@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { type Membership, membershipText, plainAmongProtected } from "../../../src/quorum/membership.ts";
+import { findPlaintextMembers, type Membership, membershipText } from "../../../src/quorum/membership.ts";
 import {
   isRefusal,
   type ReconfigRefusal,
@@ -256,7 +256,7 @@ describe("ports for clients with TLS", () => {
     const next = add(`server.4=${given}`);
     expect(membershipText(next)).toContain(`server.4=${written}\n`);
     expect(membershipOf(membershipText(next))).toEqual(next);
-    expect(plainAmongProtected(next).map(({ id }) => id)).toEqual(warned);
+    expect(findPlaintextMembers(next).map(({ id }) => id)).toEqual(warned);
   });
 
   test("the own line opens the port, and one without TLS among them is warned of", () => {

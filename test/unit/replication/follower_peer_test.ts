@@ -91,7 +91,7 @@ describe("a follower", () => {
   test("that cannot cut them off connects again for a snapshot", async () => {
     const { group, leader, third } = await forked();
     // It was sent a snapshot of that state, say: it has no older one.
-    runNow(third.disk, third.core.database.snapshots.takingAtOnce());
+    runNow(third.disk, third.core.database.snapshots.takeAtOnce());
     third.disk.remove(`${dirs.snapshots}/snapshot.0`);
     third.follow(2);
     await group.settle();

@@ -1,7 +1,7 @@
 /** The states of a follower's synchronization, and that its tree equals its disk wherever that ends. */
 import { expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
-import { FollowerSync, type FollowerSyncParts } from "../../../src/replication/learner/follower_sync.ts";
+import { FollowerSync, type FollowerSyncOptions } from "../../../src/replication/learner/follower_sync.ts";
 import type { QuorumLink } from "../../../src/replication/quorum_link.ts";
 import { closeDatabase, emptyDisk, logTxns, openDatabase } from "../../kit/databases.ts";
 import { recoverFrom } from "../../kit/log_files.ts";
@@ -34,7 +34,7 @@ class Follower {
     const link = { leaderInfo: null, hold() {}, release() {}, send: () => this.acks++ };
     const world = { database, host: hub, metrics, clock: this.group.clock, logger: silentLogger };
     const parts = { ...world, leader: 1, isObserver: false, isLogged: true, membership: this.server };
-    this.sync = new FollowerSync(parts as unknown as FollowerSyncParts, {
+    this.sync = new FollowerSync(parts as unknown as FollowerSyncOptions, {
       getLink: () => link as unknown as QuorumLink,
       hasEnded: () => this.hasEnded,
       onProgress() {},

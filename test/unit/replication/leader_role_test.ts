@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
-import { opOf } from "../../../src/pipeline/op_table.ts";
+import { findOp } from "../../../src/pipeline/op_table.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
@@ -128,7 +128,7 @@ test("a late write from a session's previous server is refused, also after its c
     mayBeLocal: false,
     cxid: -2,
     code: OpCode.create,
-    op: opOf(OpCode.create) as WriteOp,
+    op: findOp(OpCode.create) as WriteOp,
     authIds: [],
     body: new JuteReader(body.view()),
   });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { diskErrorOf } from "../../../src/base/disk.ts";
+import { catchDiskError } from "../../../src/base/disk.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import type { EnsembleConfig } from "../../../src/config/server_config.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -65,7 +65,7 @@ function keeperOn(disk: MemoryDisk, onRefused = () => {}): MembershipKeeper {
     writeAtStart: (work) => runNow(disk, work),
     logger,
     onRefused,
-    write: (work, _holdsLog, done) => done(diskErrorOf(() => runNow(disk, work))),
+    write: (work, _holdsLog, done) => done(catchDiskError(() => runNow(disk, work))),
   });
 }
 
@@ -102,7 +102,7 @@ describe("a membership keeper", () => {
     keeper.propose(membership(v2, [1, 4, 5]));
     expect([keeper.isChanging, versions(keeper)]).toEqual([true, [0, v2]]);
     expect(keeper.quorums.map(({ voters }) => voters)).toEqual([[1, 2, 3], [1, 4, 5]]);
-    expect(keeper.forElection().quorums).toHaveLength(2);
+    expect(keeper.toElectionMembership().quorums).toHaveLength(2);
     expect([keeper.find(2)?.id, keeper.find(4)?.id, keeper.find(9)]).toEqual([2, 4, undefined]);
     expect(keeper.commit(keeper.lastSeen)).toBe(true);
     expect([keeper.isChanging, versions(keeper)]).toEqual([false, [v2, v2]]);
@@ -158,7 +158,7 @@ describe("a membership keeper", () => {
     const keeper = keeperOn(disk);
     keeper.commit(membership(v1, [1, 2, 3]));
     keeper.remember(membership(v2, [2, 3]), false);
-    expect([versions(keeper), keeper.shown(false).version]).toEqual([[v1, v2], v1]);
+    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v2], v1]);
     expect(configOn(disk).lastSeen?.version).toBe(v2);
     keeper.remember(membership(v1, [1, 2, 3]), false);
     expect(versions(keeper)).toEqual([v1, v2]);
@@ -168,9 +168,13 @@ describe("a membership keeper", () => {
     const disk = diskWith();
     const keeper = keeperOn(disk);
     keeper.remember(membership(v2, [2, 3]), true);
-    expect([versions(keeper), keeper.shown(false).version, keeper.quorums.length]).toEqual([[0, 0], v2, 1]);
+    expect([versions(keeper), keeper.visibleMembership(false).version, keeper.quorums.length]).toEqual([
+      [0, 0],
+      v2,
+      1,
+    ]);
     expect(keeper.commit(membership(v1, [1, 2, 3]))).toBe(true);
-    expect([versions(keeper), keeper.shown(false).version]).toEqual([[v1, v2], v1]);
+    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v2], v1]);
     expect(keeper.quorums.map(({ voters }) => voters)).toEqual([[1, 2, 3], [2, 3]]);
     disk.loseUnsynced();
     expect(versions(keeperOn(disk))).toEqual([v1, v2]);
@@ -181,13 +185,13 @@ describe("a membership keeper", () => {
       const told = keeperOn(diskWith());
       told.remember(membership(v2, [2, 3]), true);
       told.commit(membership(newer, [1, 2, 4]));
-      expect([versions(told), told.shown(false).version]).toEqual([[newer, newer], newer]);
+      expect([versions(told), told.visibleMembership(false).version]).toEqual([[newer, newer], newer]);
     }
     const led = keeperOn(diskWith());
     led.remember(membership(v2, [2, 3]), true);
     led.adopt(membership(v1, [1, 2, 3]));
     led.commit(membership(v1, [1, 2, 3]));
-    expect([versions(led), led.shown(false).version]).toEqual([[v1, v1], v1]);
+    expect([versions(led), led.visibleMembership(false).version]).toEqual([[v1, v1], v1]);
   });
 
   test("counts what the data says even if the disk does not take it", () => {
@@ -206,20 +210,20 @@ describe("a membership keeper", () => {
     keeper.commit(membership(v1, [1, 2, 3]));
     disk.fault = () => "ENOSPC";
     keeper.propose(membership(v2, [1, 4, 5]));
-    expect([versions(keeper), keeper.shown(false).version]).toEqual([[v1, v2], v2]);
-    expect(keeper.shown(true).version).toBe(v1);
+    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v2], v2]);
+    expect(keeper.visibleMembership(true).version).toBe(v1);
     keeper.propose(membership(v3, [1, 4]));
-    expect(keeper.shown(false).version).toBe(v3);
+    expect(keeper.visibleMembership(false).version).toBe(v3);
     disk.fault = null;
     // Whoever is told of it again may not ack it before.
     keeper.propose(membership(v3, [1, 4]));
-    expect([versions(keeper), keeper.shown(false).version]).toEqual([[v1, v3], v1]);
+    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v3], v1]);
     expect(versions(keeperOn(disk))).toEqual([v1, v3]);
     disk.fault = () => "ENOSPC";
     keeper.adopt(membership(v2, [1, 4, 5]));
-    expect(keeper.shown(false).version).toBe(v2);
+    expect(keeper.visibleMembership(false).version).toBe(v2);
     keeper.commit(membership(v2, [1, 4, 5]));
-    expect([versions(keeper), keeper.shown(false).version]).toEqual([[v2, v2], v2]);
+    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v2, v2], v2]);
     // Three proposals must not be acked. A commit needs no file.
     expect(refusals).toBe(3);
   });
@@ -235,17 +239,17 @@ describe("a membership keeper", () => {
 
   test("says what this server is by the committed membership", () => {
     const keeper = keeperOn(diskWith());
-    expect(keeper.forElection()).toMatchObject({ self: 1, selfVotes: true, selfObserves: false });
-    expect(keeper.forElection().weightOf(1)).toBe(1);
+    expect(keeper.toElectionMembership()).toMatchObject({ self: 1, selfVotes: true, selfObserves: false });
+    expect(keeper.toElectionMembership().weightOf(1)).toBe(1);
     keeper.propose(membership(v1, [2, 3], [1]));
     expect(keeper.own?.observer).toBe(false);
     keeper.commit(keeper.lastSeen);
     expect(keeper.own?.observer).toBe(true);
-    expect(keeper.forElection()).toMatchObject({ selfVotes: false, selfObserves: true });
-    expect(keeper.forElection().configText).toBe(membershipText(membership(v1, [2, 3], [1])));
+    expect(keeper.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: true });
+    expect(keeper.toElectionMembership().configText).toBe(membershipText(membership(v1, [2, 3], [1])));
     keeper.commit(membership(v2, [2, 3]));
     expect(keeper.own).toBeUndefined();
-    expect(keeper.forElection()).toMatchObject({ selfVotes: false, selfObserves: false });
+    expect(keeper.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: false });
   });
 
   test("keeps this server's addresses while it is no member", () => {
@@ -366,15 +370,15 @@ describe("a txn", () => {
   test("of a reconfiguration brings a membership, others none", () => {
     const keeper = keeperOn(diskWith());
     const proposed = membership(v2, [1, 2, 7]);
-    expect(keeper.proposedBy(reconfig(membershipText(proposed)), 2)).toEqual(proposed);
-    expect(keeper.proposedBy(reconfig(null), 2)).toBeNull();
-    expect(keeper.proposedBy(entry(create("/zookeeper/config")), 2)).toBeNull();
+    expect(keeper.readProposedMembership(reconfig(membershipText(proposed)), 2)).toEqual(proposed);
+    expect(keeper.readProposedMembership(reconfig(null), 2)).toBeNull();
+    expect(keeper.readProposedMembership(entry(create("/zookeeper/config")), 2)).toBeNull();
   });
 
   test("whose text is none is told of, and brings nothing", () => {
     const keeper = keeperOn(diskWith());
     logger.lines.length = 0;
-    expect(keeper.proposedBy(reconfig("server.1=nonsense\nversion=1"), 2)).toBeNull();
+    expect(keeper.readProposedMembership(reconfig("server.1=nonsense\nversion=1"), 2)).toBeNull();
     expect(keeper.read("", 3)).toBeNull();
     expect(logger.lines).toEqual([
       "warn A server sent an invalid configuration",

@@ -31,7 +31,7 @@ function run(
   function endTurn(): void {
     timer?.cancel();
     if (sent === writes.length) return;
-    if (batching.waits(time.nowMs)) return void (timer = time.after(1, endTurn));
+    if (batching.shouldWait(time.nowMs)) return void (timer = time.after(1, endTurn));
     if (time.nowMs > 500) heldMs = Math.max(heldMs, time.nowMs - writes[sent].atMs);
     if (time.nowMs > 500) batches++;
     sent = writes.length;

@@ -46,7 +46,7 @@ class Doorway extends World {
 
   /** Who waits when this server learns that it leads. */
   take(): (ServerId | undefined)[] {
-    return this.#port.takeEarly().map((link) => link.announcedId);
+    return this.#port.takeEarlyLearners().map((link) => link.announcedId);
   }
 }
 

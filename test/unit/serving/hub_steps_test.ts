@@ -3,7 +3,7 @@ import { expect, spyOn, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
-import { opOf } from "../../../src/pipeline/op_table.ts";
+import { findOp } from "../../../src/pipeline/op_table.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
@@ -48,7 +48,7 @@ test("a write of the server itself is applied without any input from a client", 
   const bench = new HubBench();
   const body = new JuteWriter();
   createBody("/own")(body);
-  bench.hub.submitOwn(opOf(OpCode.create) as WriteOp, new JuteReader(body.view()));
+  bench.hub.submitOwn(findOp(OpCode.create) as WriteOp, new JuteReader(body.view()));
   bench.settle();
   expect(bench.tree.lastProcessedZxid).toBe(1);
 });

@@ -6,7 +6,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { needsGlobalSession } from "../../../src/serving/client_sessions.ts";
-import { opOf } from "../../../src/pipeline/op_table.ts";
+import { findOp } from "../../../src/pipeline/op_table.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
@@ -165,7 +165,7 @@ describe("a write for a session that the leader does not know", () => {
       mayBeLocal: true,
       cxid: 1,
       code: OpCode.create,
-      op: opOf(OpCode.create) as WriteOp,
+      op: findOp(OpCode.create) as WriteOp,
       authIds: [],
       body: new JuteReader(body.copy()),
     });
@@ -190,7 +190,7 @@ test("needsGlobalSession() finds ephemerals without moving the reader, and accep
     const body = new JuteWriter();
     write(body);
     const reader = new JuteReader(body.copy(), 0, body.length - cut);
-    const found = needsGlobalSession(opOf(code) as WriteOp, reader);
+    const found = needsGlobalSession(findOp(code) as WriteOp, reader);
     expect(reader.position).toBe(0);
     return found;
   };

@@ -5,9 +5,9 @@ import { SessionIds } from "../../../src/session/session_ids.ts";
 test("gaveOut() knows the ids that were given out", () => {
   const ids = new SessionIds(1, 1000);
   const first = firstSessionId(1, 1000);
-  expect(ids.gaveOut(first)).toBe(false);
+  expect(ids.hasIssued(first)).toBe(false);
   ids.next();
-  expect([first - 1n, first, first + 1n].map((id) => ids.gaveOut(id))).toEqual([false, true, false]);
+  expect([first - 1n, first, first + 1n].map((id) => ids.hasIssued(id))).toEqual([false, true, false]);
 });
 
 test("processes of one server never give out the same id, also after one of them restarts", () => {
@@ -17,8 +17,8 @@ test("processes of one server never give out the same id, also after one of them
     for (let count = 0; count < 1024; count++) {
       const id = own.next();
       expect(id % 64n).toBe(BigInt(index));
-      expect(own.gaveOut(id)).toBe(true);
-      expect(own.gaveOut(id + 1n)).toBe(false);
+      expect(own.hasIssued(id)).toBe(true);
+      expect(own.hasIssued(id + 1n)).toBe(false);
       ids.add(id);
     }
   }
@@ -31,7 +31,7 @@ test("when the time in the ids wraps, they keep the server's id and stay valid",
     const given = Array.from({ length: 8 }, () => ids.next());
     expect(new Set(given).size).toBe(8);
     for (const id of given) {
-      expect([Number(BigInt.asUintN(8, id >> 56n)), ids.gaveOut(id)]).toEqual([serverId, true]);
+      expect([Number(BigInt.asUintN(8, id >> 56n)), ids.hasIssued(id)]).toEqual([serverId, true]);
       expect([noSession, containerOwner]).not.toContain(id);
     }
   }

@@ -12,13 +12,13 @@ import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { Access } from "../../../src/auth/access.ts";
 import { IpAuth } from "../../../src/auth/ip_auth.ts";
-import { opOf } from "../../../src/pipeline/op_table.ts";
+import { findOp } from "../../../src/pipeline/op_table.ts";
 import { Preparation } from "../../../src/pipeline/preparation.ts";
 import { type Acl, encodeAcl, openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import type { LogEffects, LogWriter } from "../../../src/storage/log/log_writer.ts";
-import { purging } from "../../../src/storage/snapshots/purge.ts";
+import { purgeFiles } from "../../../src/storage/snapshots/purge.ts";
 import type { SnapshotPacker } from "../../../src/storage/snapshots/snapshot_file.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -132,7 +132,7 @@ class Life implements LogEffects {
     } else if (choice === 16) {
       this.onSnapshotWanted();
     } else if (choice === 17) {
-      this.#tolerate(() => runNow(this.#disk, purging(dirs, { keep: 3, nowMs: 0 })));
+      this.#tolerate(() => runNow(this.#disk, purgeFiles(dirs, { keep: 3, nowMs: 0 })));
     } else if (choice === 18) {
       const full = randomBelow(this.#random, 3) === 0;
       this.#disk.capacityBytes = full ? this.#disk.usedBytes + randomBelow(this.#random, 40_000) : Infinity;
@@ -210,7 +210,7 @@ class Life implements LogEffects {
     if (code === OpCode.createSession) {
       preparation.prepareCreateSession(session, 4000 + randomBelow(random, 9), preparation.zxid);
     } else {
-      const op = opOf(code);
+      const op = findOp(code);
       if (op?.kind !== "write") throw new Error(`${code} is no write`);
       const origin = { sessionId: session, authIds: [{ scheme: "ip", id: "127.0.0.1" }] };
       preparation.prepare(op, origin, 7, new JuteReader(body.bytes, 0, body.length), preparation.zxid * 10);

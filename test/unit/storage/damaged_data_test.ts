@@ -5,9 +5,9 @@
 import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
-import { answerOf } from "../../../src/consensus/history.ts";
+import { compareHistories } from "../../../src/consensus/history.ts";
 import { epochText } from "../../../src/storage/recovery/epoch_files.ts";
-import { fingerprintOf, readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
+import { computeFingerprint, readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { RecoveryError } from "../../../src/storage/errors.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
@@ -240,7 +240,7 @@ describe("the history of restored data", () => {
   }
 
   const lines = "0 0 2 0 stopped 10\n1 97 0";
-  const setBack = `${lines}\n${fingerprintOf(text(lines))}`;
+  const setBack = `${lines}\n${computeFingerprint(text(lines))}`;
 
   test.each([
     [{}, true],
@@ -256,11 +256,12 @@ describe("the history of restored data", () => {
     const disk = restored(changes);
     for (const _ of ["first start", "second start"]) {
       const { summary } = openDatabase(disk).database;
-      expect([summary.state, answerOf(wentOn, summary), summary.history.at(-1)?.decision?.kind]).toEqual([
-        "whole",
-        "lacks",
-        isKnown ? "restore" : undefined,
-      ]);
+      expect([summary.state, compareHistories(wentOn, summary), summary.history.at(-1)?.decision?.kind])
+        .toEqual([
+          "whole",
+          "lacks",
+          isKnown ? "restore" : undefined,
+        ]);
     }
   });
 

@@ -42,7 +42,7 @@ import {
   truncate,
 } from "../../kit/databases.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
-import { writingWhole } from "../../../src/storage/small_files.ts";
+import { writeAtomically } from "../../../src/storage/small_files.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 
 /** A snapshot file of a tree with these txns. */
@@ -259,14 +259,14 @@ describe("a file that is no part of the data", () => {
     const { disk, database, user } = openDatabase(emptyDisk());
     disk.fault = fault;
     database.writeOtherFiles(
-      writingWhole("/data/next", "text"),
+      writeAtomically("/data/next", "text"),
       holdsLog,
       (error) => user.lines.push(`written ${error === null}`),
     );
     const { bytes, start, end } = txn(zxid("1.1"));
     database.log.append(bytes, start, end, zxid("1.1"));
     database.log.flush();
-    database.whenAtRest(() => user.lines.push("at rest"));
+    database.whenFilesIdle(() => user.lines.push("at rest"));
     // The newest fsync ends first.
     while (disk.laterCount > 0) disk.runLater(disk.laterCount - 1);
     return user.take();
@@ -317,7 +317,7 @@ describe("truncating the log (TRUNC)", () => {
     const { disk, open: { database, user } } = usedDisk();
     const before = database.summary;
     database.truncate(all[2], undefined, () => user.lines.push("cut"));
-    database.whenAtRest(() => user.lines.push("at rest"));
+    database.whenFilesIdle(() => user.lines.push("at rest"));
     for (; user.lines.length === 0; disk.runLater()) {
       expect([database.isChanging, database.summary]).toEqual([true, before]);
     }
@@ -556,8 +556,8 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     database.beginReceiving();
     const received = database.receiveTree(common.at(-1)!)!;
     database.snapshots.purge({ keepSnapshots: 3, everyMs: 1 });
-    runNow(disk, received.completing());
-    runNow(disk, received.publishing());
+    runNow(disk, received.complete());
+    runNow(disk, received.publishInSteps());
     expect(namesIn(disk)).toContain(`snapshot.${received.zxid.toString(16)}`);
   });
 

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
-import { lastDeletionOf } from "../../../cli/lib/server_files/look_back/deletion.ts";
+import { findLastDeletion } from "../../../cli/lib/server_files/look_back/deletion.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { create, entryOf, remove, setData } from "../../kit/txns.ts";
@@ -23,7 +23,7 @@ function deletionOf(
   });
   const disk = new MemoryDisk();
   disk.put(`${dirs.logs}/log.1`, join(logHeader, ...entries));
-  const found = lastDeletionOf({ disk, directory: dirs.logs, path });
+  const found = findLastDeletion({ disk, directory: dirs.logs, path });
   return found && [found.firstZxid, found.zxid];
 }
 
@@ -54,5 +54,5 @@ test("an ephemeral that ended with its session is recognized as such", () => {
   const disk = new MemoryDisk();
   const end: TxnBody = { type: OpCode.closeSession, paths: ["/a/e"] };
   disk.put(`${dirs.logs}/log.1`, join(logHeader, record(entryOf(end, { zxid: 1 }))));
-  expect(lastDeletionOf({ disk, directory: dirs.logs, path: "/a/e" })?.isEnd).toBe(true);
+  expect(findLastDeletion({ disk, directory: dirs.logs, path: "/a/e" })?.isEnd).toBe(true);
 });

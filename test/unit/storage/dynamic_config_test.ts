@@ -57,7 +57,7 @@ function begin(disk: MemoryDisk): EnsembleConfig {
 describe("a membership on disk", () => {
   test("is kept before it is known to be committed, with its version", () => {
     const disk = diskWith(staticCfg);
-    runNow(disk, new DynamicConfig(zooCfg, 1).proposing(first));
+    runNow(disk, new DynamicConfig(zooCfg, 1).propose(first));
     expect(textOf(disk, "zoo.cfg.dynamic.next")).toBe(
       "server.1=a:2888:3888:participant;0.0.0.0:2181\nserver.2=b:2888:3888:participant;0.0.0.0:2181\n" +
         "server.3=c:2888:3888:participant;0.0.0.0:2181\nversion=100000000\n",
@@ -68,9 +68,9 @@ describe("a membership on disk", () => {
   test("moves out of zoo.cfg, whose other lines stay as they are", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(zooCfg, 1);
-    runNow(disk, files.backingUp());
-    runNow(disk, files.proposing(first));
-    runNow(disk, files.committing(first, true));
+    runNow(disk, files.backUp());
+    runNow(disk, files.propose(first));
+    runNow(disk, files.commit(first, true));
     expect(textOf(disk, "zoo.cfg")).toBe(`# The ensemble of the west.
 dataDir=/data
 tickTime = 2000
@@ -91,15 +91,15 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
   test("changes from file to file, and the old files stay", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(zooCfg, 1);
-    runNow(disk, files.committing(first, true));
-    runNow(disk, files.proposing(second));
+    runNow(disk, files.commit(first, true));
+    runNow(disk, files.propose(second));
     expect(membershipText(begin(disk).membership)).toBe(membershipText(first));
     expect(membershipText(begin(disk).lastSeen!)).toBe(membershipText(second));
-    runNow(disk, files.committing(second, true));
+    runNow(disk, files.commit(second, true));
     expect(begin(disk).lastSeen).toBeUndefined();
     expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
-    runNow(disk, files.proposing(third));
-    runNow(disk, files.committing(third, true));
+    runNow(disk, files.propose(third));
+    runNow(disk, files.commit(third, true));
     expect(membershipText(begin(disk).membership)).toBe(membershipText(third));
     expect(textOf(disk, "zoo.cfg").match(/dynamicConfigFile/g)).toHaveLength(1);
     expect(textOf(disk, "zoo.cfg.dynamic.200000000").split("\n")).toEqual([
@@ -119,9 +119,9 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
   test("stays proposed while an older one is committed", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(zooCfg, 1);
-    runNow(disk, files.committing(first, true));
-    runNow(disk, files.proposing(third));
-    runNow(disk, files.committing(second, false));
+    runNow(disk, files.commit(first, true));
+    runNow(disk, files.propose(third));
+    runNow(disk, files.commit(second, false));
     expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
     expect(membershipText(begin(disk).lastSeen!)).toBe(membershipText(third));
   });
@@ -129,13 +129,13 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
   test("leaves the client port of zoo.cfg where the membership has none", () => {
     const list = servers.replaceAll(";2181", "");
     const disk = diskWith(staticCfg.replace(servers, list));
-    runNow(disk, new DynamicConfig(zooCfg, 1).committing(parseMembershipText(`${list}version=5`), true));
+    runNow(disk, new DynamicConfig(zooCfg, 1).commit(parseMembershipText(`${list}version=5`), true));
     expect(textOf(disk, "zoo.cfg")).toContain("\nclientPort=2181\n");
   });
 
   test("writes hosts of other scripts so that they are read back", () => {
     const disk = diskWith(staticCfg);
-    runNow(disk, new DynamicConfig(zooCfg, 1).committing(second, true));
+    runNow(disk, new DynamicConfig(zooCfg, 1).commit(second, true));
     expect(textOf(disk, "zoo.cfg.dynamic.100000005")).toContain("server.4=zo\\u00eb:2888");
     expect(begin(disk).membership.servers[3].addresses[0].host).toBe("zoë");
   });
@@ -144,23 +144,23 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
     const disk = new MemoryDisk();
     const head = [0x23, 0x20, 0xe9, 0xff, 0x0a];
     disk.put(zooCfg, Uint8Array.from([...head, ...new TextEncoder().encode(staticCfg)]));
-    runNow(disk, new DynamicConfig(zooCfg, 1).committing(first, true));
+    runNow(disk, new DynamicConfig(zooCfg, 1).commit(first, true));
     expect([...disk.bytesOf(zooCfg).slice(0, 5)]).toEqual(head);
   });
 
   test("is backed up again only when zoo.cfg is another one", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(zooCfg, 1);
-    runNow(disk, files.backingUp());
+    runNow(disk, files.backUp());
     let writes = 0;
     disk.fault = ({ operation }) => {
       if (operation === "write") writes++;
       return null;
     };
-    runNow(disk, files.backingUp());
+    runNow(disk, files.backUp());
     expect(writes).toBe(0);
     disk.put(zooCfg, new TextEncoder().encode(`${staticCfg}\nautopurge.purgeInterval=1`));
-    runNow(disk, files.backingUp());
+    runNow(disk, files.backUp());
     expect(textOf(disk, "zoo.cfg.bak")).toEndWith("purgeInterval=1");
   });
 });
@@ -173,14 +173,14 @@ describe("when the disk fails or the machine stops", () => {
         for (let failing = 0;; failing++) {
           const disk = diskWith(staticCfg);
           const files = new DynamicConfig(zooCfg, 1);
-          runNow(disk, files.committing(first, true));
+          runNow(disk, files.commit(first, true));
           let calls = 0;
           disk.fault = () => calls++ >= failing ? "EIO" : null;
           let told: "nothing" | "proposed" | "committed" = "nothing";
           try {
-            runNow(disk, files.proposing(second));
+            runNow(disk, files.propose(second));
             told = "proposed";
-            runNow(disk, files.committing(second, true));
+            runNow(disk, files.commit(second, true));
             told = "committed";
           } catch (error) {
             expect(error).toBeInstanceOf(DiskError);
@@ -215,8 +215,8 @@ describe("when the disk fails or the machine stops", () => {
   slowTest("the change can be made again", () => {
     atEveryCall((disk) => {
       const files = new DynamicConfig(zooCfg, 1);
-      runNow(disk, files.proposing(second));
-      runNow(disk, files.committing(second, true));
+      runNow(disk, files.propose(second));
+      runNow(disk, files.commit(second, true));
       expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
     });
   });
@@ -224,10 +224,10 @@ describe("when the disk fails or the machine stops", () => {
   test("a full disk is reported, and nothing is lost", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(zooCfg, 1);
-    runNow(disk, files.committing(first, true));
+    runNow(disk, files.commit(first, true));
     disk.fault = ({ operation }) => operation === "write" ? "ENOSPC" : null;
-    expect(() => runNow(disk, files.proposing(second))).toThrow("ENOSPC");
-    expect(() => runNow(disk, files.committing(second, true))).toThrow("ENOSPC");
+    expect(() => runNow(disk, files.propose(second))).toThrow("ENOSPC");
+    expect(() => runNow(disk, files.commit(second, true))).toThrow("ENOSPC");
     expect(membershipText(begin(disk).membership)).toBe(membershipText(first));
     expect(begin(disk).lastSeen).toBeUndefined();
     expect(disk.openFiles).toBe(0);

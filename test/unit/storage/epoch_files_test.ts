@@ -6,8 +6,8 @@
 import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { raisingEpochs, readEpoch, writingEpoch } from "../../../src/storage/recovery/epoch_files.ts";
-import { removingIfThere } from "../../../src/storage/small_files.ts";
+import { raiseEpochs, readEpoch, writeEpoch } from "../../../src/storage/recovery/epoch_files.ts";
+import { removeIfExists } from "../../../src/storage/small_files.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
@@ -28,7 +28,7 @@ const epochsOn = (disk: MemoryDisk) =>
 describe("an epoch file", () => {
   test("begins with a line of decimal text, which Apache reads", () => {
     const disk = diskWith();
-    runNow(disk, writingEpoch(directory, "currentEpoch", 12));
+    runNow(disk, writeEpoch(directory, "currentEpoch", 12));
     expect(new TextDecoder().decode(disk.bytesOf(`${directory}/currentEpoch`))).toStartWith("12\n");
     expect(readEpoch(disk, directory, "currentEpoch").epoch).toBe(12);
     expect(readEpoch(disk, directory, "acceptedEpoch").epoch).toBeNull();
@@ -44,7 +44,7 @@ describe("an epoch file", () => {
 
   test("never gives another epoch or zxid after one bit has changed", () => {
     const disk = diskWith();
-    runNow(disk, writingEpoch(directory, "currentEpoch", 12, makeZxid(11, 0x50c0)));
+    runNow(disk, writeEpoch(directory, "currentEpoch", 12, makeZxid(11, 0x50c0)));
     const bytes = disk.bytesOf(`${directory}/currentEpoch`);
     for (let bit = 0; bit < 8 * bytes.length; bit++) {
       const changed = bytes.slice();
@@ -58,7 +58,7 @@ describe("an epoch file", () => {
 
   test("never gives another epoch or zxid after its start was written over a later part", () => {
     const disk = diskWith();
-    runNow(disk, writingEpoch(directory, "currentEpoch", 15, makeZxid(15, 6)));
+    runNow(disk, writeEpoch(directory, "currentEpoch", 15, makeZxid(15, 6)));
     const bytes = disk.bytesOf(`${directory}/currentEpoch`);
     for (let at = 1; at < bytes.length; at++) {
       for (let length = 1; at + length <= bytes.length; length++) {
@@ -72,7 +72,7 @@ describe("an epoch file", () => {
 
   test("is whole after an editor has changed the ends of its lines", () => {
     const disk = diskWith();
-    runNow(disk, writingEpoch(directory, "currentEpoch", 15, 6));
+    runNow(disk, writeEpoch(directory, "currentEpoch", 15, 6));
     const text = new TextDecoder().decode(disk.bytesOf(`${directory}/currentEpoch`));
     expect(
       readEpoch(diskWith({ currentEpoch: `${text}\n`.replaceAll("\n", "\r\n") }), directory, "currentEpoch"),
@@ -94,7 +94,7 @@ describe("an epoch file", () => {
         disk.fault = ({ index }) => index >= failing ? "EIO" : null;
         let told = true;
         try {
-          runNow(disk, writingEpoch(directory, "currentEpoch", 67890));
+          runNow(disk, writeEpoch(directory, "currentEpoch", 67890));
         } catch {
           told = false;
         }
@@ -115,13 +115,13 @@ describe("an epoch file", () => {
 describe("the epochs at a start", () => {
   test("are written where the files differ, the accepted one first", () => {
     const disk = diskWith({ currentEpoch: "?" });
-    runNow(disk, raisingEpochs(directory, { currentEpoch: 3, acceptedEpoch: 5 }));
+    runNow(disk, raiseEpochs(directory, { currentEpoch: 3, acceptedEpoch: 5 }));
     expect(epochsOn(disk)).toEqual([3, 5]);
     const { calls } = disk;
     disk.fault = ({ operation }) => operation === "write" ? "EIO" : null;
-    runNow(disk, raisingEpochs(directory, { currentEpoch: 3, acceptedEpoch: 5 }));
+    runNow(disk, raiseEpochs(directory, { currentEpoch: 3, acceptedEpoch: 5 }));
     expect(disk.calls).toBeGreaterThan(calls);
-    expect(() => runNow(disk, raisingEpochs(directory, { currentEpoch: 6, acceptedEpoch: 6 }))).toThrow(
+    expect(() => runNow(disk, raiseEpochs(directory, { currentEpoch: 6, acceptedEpoch: 6 }))).toThrow(
       "acceptedEpoch",
     );
   });
@@ -129,8 +129,8 @@ describe("the epochs at a start", () => {
 
 test("a file that need not be there is removed, or not missed; other trouble is told", () => {
   const disk = diskWith();
-  expect(runNow(disk, removingIfThere("/v2/other"))).toBe(true);
-  expect(runNow(disk, removingIfThere("/v2/other"))).toBe(false);
+  expect(runNow(disk, removeIfExists("/v2/other"))).toBe(true);
+  expect(runNow(disk, removeIfExists("/v2/other"))).toBe(false);
   disk.fault = () => "EACCES";
-  expect(() => runNow(disk, removingIfThere("/v2/other"))).toThrow("EACCES");
+  expect(() => runNow(disk, removeIfExists("/v2/other"))).toThrow("EACCES");
 });

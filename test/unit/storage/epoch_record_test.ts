@@ -3,7 +3,7 @@ import { DiskError } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 import type { LogStep } from "../../../src/storage/log/server_log.ts";
-import { type EpochName, readEpoch, writingEpoch } from "../../../src/storage/recovery/epoch_files.ts";
+import { type EpochName, readEpoch, writeEpoch } from "../../../src/storage/recovery/epoch_files.ts";
 import { EpochRecord } from "../../../src/storage/recovery/epoch_record.ts";
 import { dirs } from "../../kit/log_files.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -17,8 +17,8 @@ class Server {
 
   constructor(isAcceptedKnown: boolean) {
     this.disk.makeDirectory(dirs.snapshots);
-    runNow(this.disk, writingEpoch(dirs.snapshots, "currentEpoch", 3, zxid("3.5")));
-    if (isAcceptedKnown) runNow(this.disk, writingEpoch(dirs.snapshots, "acceptedEpoch", 3));
+    runNow(this.disk, writeEpoch(dirs.snapshots, "currentEpoch", 3, zxid("3.5")));
+    if (isAcceptedKnown) runNow(this.disk, writeEpoch(dirs.snapshots, "acceptedEpoch", 3));
     this.record.open({ acceptedEpoch: 3, currentEpoch: 3, isAcceptedKnown }, zxid("3.5"));
   }
 

@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
-import { purging } from "../../../src/storage/snapshots/purge.ts";
+import { purgeFiles } from "../../../src/storage/snapshots/purge.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
@@ -132,7 +132,7 @@ describe("whichever disk call fails, once or from then on,", () => {
               if (storage.effects.fatal !== null) break;
               if (round === 5) storage.roll();
             }
-            if (storage.effects.fatal === null) runNow(disk, purging(dirs, { keep: 3, nowMs: 0 }));
+            if (storage.effects.fatal === null) runNow(disk, purgeFiles(dirs, { keep: 3, nowMs: 0 }));
           } catch (error) {
             expect(error).toMatchObject({ name: "DiskError", code });
           }

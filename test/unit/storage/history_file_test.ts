@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { crc32 } from "node:zlib";
 import {
-  fingerprintOf,
+  computeFingerprint,
   noHistory,
-  overwritingHistory,
+  overwriteHistory,
   readHistoryFiles,
   type StoredHistory,
 } from "../../../src/storage/recovery/history_file.ts";
@@ -36,7 +36,7 @@ function diskWith(text: string): MemoryDisk {
 
 test("a history is read as it was written, also over a longer one", () => {
   const disk = diskWith("x".repeat(999));
-  runNow(disk, overwritingHistory("/v2", stored));
+  runNow(disk, overwriteHistory("/v2", stored));
   expect(readHistory(disk, "/v2")).toEqual(stored);
 });
 
@@ -56,7 +56,7 @@ test("a reader of version 1 finds its checksum and its fingerprints, and the len
   const disk = diskWith("");
   const lengths = new Set<number>();
   for (let counter = 16; counter < 60; counter++) {
-    runNow(disk, overwritingHistory("/v2", { ...stored, committed: zxidOf(`1002.${counter}`) }));
+    runNow(disk, overwriteHistory("/v2", { ...stored, committed: zxidOf(`1002.${counter}`) }));
     const lines = new TextDecoder().decode(disk.bytesOf(path)).split("\n");
     expect(lines.pop()).toBe(String(crc32(lines.join("\n"))));
     expect([lines[0], lines[2]].map((line) => line.split(" ", 2).map(Number))).toEqual([[0, 0], [2, 97]]);
@@ -68,11 +68,11 @@ test("a reader of version 1 finds its checksum and its fingerprints, and the len
 test("a file that is damaged or cannot be read counts as damaged", () => {
   const disk = diskWith("1 97\n12345");
   expect(readHistory(disk, "/v2")).toBe("damaged");
-  runNow(disk, overwritingHistory("/v2", stored));
+  runNow(disk, overwriteHistory("/v2", stored));
   disk.fault = () => "EIO";
   expect(readHistory(disk, "/v2")).toBe("damaged");
 });
 
 test("a fingerprint is unsigned, as earlier releases have stored it", () => {
-  expect(fingerprintOf(new TextEncoder().encode("123456789"))).toBe(0xcbf43926);
+  expect(computeFingerprint(new TextEncoder().encode("123456789"))).toBe(0xcbf43926);
 });

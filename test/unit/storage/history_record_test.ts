@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { type DiskWork, runLater, runNow } from "../../../src/storage/disk_work.ts";
-import { readHistoryFiles, writingHistory } from "../../../src/storage/recovery/history_file.ts";
+import { readHistoryFiles, writeHistory } from "../../../src/storage/recovery/history_file.ts";
 import { HistoryRecord } from "../../../src/storage/recovery/history_record.ts";
 import { readSmallFiles } from "../../../src/storage/recovery/inspect.ts";
-import { historyOf } from "../../../src/storage/recovery/verdict.ts";
+import { judgeHistory } from "../../../src/storage/recovery/verdict.ts";
 import { emptyDisk } from "../../kit/databases.ts";
 import { load } from "../../kit/load_config.ts";
 import { dirs } from "../../kit/log_files.ts";
@@ -26,10 +26,10 @@ class Server {
 
   constructor(missing: readonly string[]) {
     const history = [{ epoch: 1, fingerprint: 7, follows: 0 }];
-    runNow(this.disk, writingHistory(dirs.snapshots, { history, committed: zxid("1.1"), isStopped: false }));
+    runNow(this.disk, writeHistory(dirs.snapshots, { history, committed: zxid("1.1"), isStopped: false }));
     for (const name of missing) this.disk.remove(`${dirs.snapshots}/${name}`);
     const small = readSmallFiles(this.disk, dirs);
-    this.record.open(small.hasFiles ? "whole" : "empty", historyOf(small, zxid("1.9")), small);
+    this.record.open(small.hasFiles ? "whole" : "empty", judgeHistory(small, zxid("1.9")), small);
     this.disk.defers = "all";
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { changesOf } from "../../../cli/lib/server_files/look_back/history.ts";
+import { readChanges } from "../../../cli/lib/server_files/look_back/history.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, pathFor } from "../../kit/log_files.ts";
 
@@ -13,7 +13,7 @@ test("a search tells where the logs begin, and where txns are missing", () => {
     const told: unknown[] = [];
     const onBegin = (before: number, { zxid, timeMs }: { zxid: number; timeMs: number }) =>
       told.push([before, zxid, timeMs]);
-    const changes = changesOf({ disk, directory: dirs.logs, path, below: false, sinceMs, onBegin });
+    const changes = readChanges({ disk, directory: dirs.logs, path, below: false, sinceMs, onBegin });
     return { zxids: [...changes].map(({ header }) => header.zxid), told };
   };
   expect(search(pathFor(5))).toEqual({ zxids: [5], told: [[-1, 4, 4000], [6, 9, 9000]] });

@@ -1,7 +1,7 @@
 /** How a log file takes up the disk. */
 import { expect, test } from "bun:test";
 import { DiskError } from "../../../src/base/disk.ts";
-import { creatingLog, LogFile } from "../../../src/storage/log/log_file.ts";
+import { createLog, LogFile } from "../../../src/storage/log/log_file.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { logFile } from "../../kit/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
@@ -10,11 +10,11 @@ const preallocBytes = 4 * 1024 * 1024;
 
 function openFile() {
   const disk = new MemoryDisk();
-  runNow(disk, creatingLog("/log.1", preallocBytes, true));
+  runNow(disk, createLog("/log.1", preallocBytes, true));
   const file = new LogFile(disk.open("/log.1", "write"), preallocBytes);
   const append = (entries: Uint8Array) => {
     const batch = { chunks: [entries], bytes: entries.length, txns: 1, firstZxid: 1, lastZxid: 1 };
-    runNow(disk, file.appending(batch, 0, false));
+    runNow(disk, file.append(batch, 0, false));
   };
   return { disk, file, append };
 }

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSyn
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import {
-  findingOldReplaced,
+  findOldReplaced,
   MovedFiles,
   movedName,
-  removingOldFile,
+  removeOldFile,
 } from "../../../src/storage/recovery/moved_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
@@ -24,14 +24,14 @@ test.skipIf(statSync(scratch).dev === statSync(elsewhere).dev)(
     for (const name of ["log.1", "snapshot.0"]) writeFileSync(join(version2, name), "x");
     const name = movedName("replaced", 0);
     const moved = new MovedFiles(name);
-    runNow(nodeDisk, moved.moving(join(version2, "log.1")));
-    runNow(nodeDisk, moved.moving(join(version2, "snapshot.0")));
+    runNow(nodeDisk, moved.move(join(version2, "log.1")));
+    runNow(nodeDisk, moved.move(join(version2, "snapshot.0")));
     expect(moved.directories).toEqual([join(version2, name)]);
     expect(readdirSync(scratch)).toEqual(["version-2"]);
     expect(readdirSync(join(version2, name)).sort()).toEqual(["log.1", "snapshot.0"]);
 
-    const old = runNow(nodeDisk, findingOldReplaced({ snapshots: version2, logs: version2 }, Date.now()));
-    for (const path of old) runNow(nodeDisk, removingOldFile(path));
+    const old = runNow(nodeDisk, findOldReplaced({ snapshots: version2, logs: version2 }, Date.now()));
+    for (const path of old) runNow(nodeDisk, removeOldFile(path));
     expect(readdirSync(version2)).toEqual([]);
   },
 );

@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { compress } from "snappyjs";
 import { seededRandom } from "../../../src/base/random.ts";
 import { packerFor } from "../../../src/io/packers.ts";
-import { type ByteSource, joined } from "../../../src/storage/byte_source.ts";
+import { type ByteSource, joinBlocks } from "../../../src/storage/byte_source.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { gunzip } from "../../../src/storage/snapshots/gunzip.ts";
 import { unsnappy } from "../../../src/storage/snapshots/unsnappy.ts";
@@ -51,8 +51,8 @@ function someBytes(length: number, seed = 1): Uint8Array {
   return bytes;
 }
 
-const gunzipped = (packed: ByteSource) => joined(gunzip(packed));
-const unsnapped = (packed: ByteSource) => joined(unsnappy(packed));
+const gunzipped = (packed: ByteSource) => joinBlocks(gunzip(packed));
+const unsnapped = (packed: ByteSource) => joinBlocks(unsnappy(packed));
 const unzip = (packed: Uint8Array, pieceBytes?: number, windowBytes?: number) =>
   readAll(gunzipped(sourceOf(packed, pieceBytes)), windowBytes);
 const unsnap = (packed: Uint8Array, pieceBytes?: number) => readAll(unsnapped(sourceOf(packed, pieceBytes)));

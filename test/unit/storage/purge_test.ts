@@ -5,9 +5,9 @@
  */
 import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
-import { planningFirstPurge } from "../../../src/storage/snapshots/first_purge.ts";
+import { computeFirstPurgeDelay } from "../../../src/storage/snapshots/first_purge.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
-import { findingPurgeable, purging } from "../../../src/storage/snapshots/purge.ts";
+import { findPurgeable, purgeFiles } from "../../../src/storage/snapshots/purge.ts";
 import { movedName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
 import { prepareDataDirectory } from "../../../src/storage/recovery/prepare.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -31,7 +31,7 @@ function diskWith(...names: string[]): MemoryDisk {
 
 function removedFrom(disk: MemoryDisk, keep = 3): string[] {
   const before = namesIn(disk);
-  const removed = runNow(disk, purging(dirs, { keep, nowMs: 0 })).map((path) =>
+  const removed = runNow(disk, purgeFiles(dirs, { keep, nowMs: 0 })).map((path) =>
     path.slice(dirs.logs.length + 1)
   )
     .sort();
@@ -95,7 +95,7 @@ describe("purging", () => {
       disk.put(`${dirs.logs}/log.${zxid.toString(16)}`, logFile([zxid, zxid + 1]));
     }
     const oldestSince = (seconds: number) =>
-      runNow(disk, findingPurgeable(dirs, { keep: 3, sinceMs: seconds * 1000, nowMs: 0 })).length / 2;
+      runNow(disk, findPurgeable(dirs, { keep: 3, sinceMs: seconds * 1000, nowMs: 0 })).length / 2;
     // Snapshots 40, 50 and 60 stay anyway.
     expect([0x10, 0x11, 0x20, 0x21, 0x25, 0x31, 0x61, 0x99].map(oldestSince)).toEqual([
       0,
@@ -132,7 +132,7 @@ describe("purging", () => {
     for (const zxid of [1, 2, 3, 4]) disk.put(`/data/version-2/snapshot.${zxid}`, whole);
     for (const zxid of [1, 2, 3]) disk.put(`/logs/version-2/log.${zxid}`, whole);
     disk.put("/data/version-2/log.1", cut);
-    expect(runNow(disk, purging(split, { keep: 3, nowMs: 0 })).sort()).toEqual([
+    expect(runNow(disk, purgeFiles(split, { keep: 3, nowMs: 0 })).sort()).toEqual([
       "/data/version-2/snapshot.1",
       "/logs/version-2/log.1",
     ]);
@@ -147,7 +147,7 @@ describe("purging", () => {
       disk.fault = ({ index }) => index >= failing ? "EIO" : null;
       let failed = false;
       try {
-        runNow(disk, purging(dirs, { keep: 3, nowMs: 0 }));
+        runNow(disk, purgeFiles(dirs, { keep: 3, nowMs: 0 }));
       } catch {
         failed = true;
       }
@@ -174,7 +174,7 @@ describe("files that a leader's data replaced", () => {
       disk.put(`/data/${name}/log.6`, logFile([6]));
     }
     disk.put(`/data/${movedName("before", 0)}/snapshot.5`, whole);
-    runNow(disk, purging(dirs, { keep: 3, nowMs, ...rules }));
+    runNow(disk, purgeFiles(dirs, { keep: 3, nowMs, ...rules }));
     expect(disk.exists(`/data/${movedName("before", 0)}/snapshot.5`)).toBe(true);
     return disk.list("/data").flatMap((name) => names.get(name) ?? []);
   }
@@ -198,7 +198,7 @@ describe("the first purge after a start", () => {
     Math.floor(
       runNow(
         disk,
-        planningFirstPurge({ disk, dirs, logger: silentLogger }, { ...config, isConfigured }, {
+        computeFirstPurgeDelay({ disk, dirs, logger: silentLogger }, { ...config, isConfigured }, {
           keep: 3,
           nowMs: minute * 60_000,
         }),

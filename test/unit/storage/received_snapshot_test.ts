@@ -12,5 +12,5 @@ test("a leader's tree does not count as durable after a failed fsync, although t
     received.push(piece, 0, piece.length);
     disk.settle();
   }
-  expect(() => finish(disk, (done) => runLater(disk, received.completing(), done))).toThrow("EIO");
+  expect(() => finish(disk, (done) => runLater(disk, received.complete(), done))).toThrow("EIO");
 });

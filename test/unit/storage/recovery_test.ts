@@ -9,7 +9,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { CorruptLogError, RecoveryError } from "../../../src/storage/errors.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";
-import { orphansOf } from "../../../src/storage/recovery/recovery.ts";
+import { findOrphanedSessions } from "../../../src/storage/recovery/recovery.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -217,7 +217,7 @@ describe("recovery", () => {
     const kept = entryOf(create("/f", { ephemeral: true }), { zxid: 3, clientId: 5n });
     const disk = diskWith([0], { "log.1": join(logHeader, ...[owned, opened, kept].map(record)) });
     const recovered = recoverFrom(disk);
-    expect(orphansOf(recovered.tree)).toEqual([77n]);
+    expect(findOrphanedSessions(recovered.tree)).toEqual([77n]);
     expect([...recovered.tree.sessions]).toEqual([[5n, 9]]);
   });
 

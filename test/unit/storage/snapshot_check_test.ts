@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { joined } from "../../../src/storage/byte_source.ts";
+import { joinBlocks } from "../../../src/storage/byte_source.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { SnapshotCheck, type SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
 import { SnapshotInput } from "../../../src/storage/snapshots/snapshot_input.ts";
@@ -18,7 +18,7 @@ function check(bytes: Uint8Array, pieceBytes = bytes.length): SnapshotSummary {
   function* pieces() {
     for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes);
   }
-  return new SnapshotCheck(new SnapshotInput(joined(pieces()), "none", 64)).finish();
+  return new SnapshotCheck(new SnapshotInput(joinBlocks(pieces()), "none", 64)).finish();
 }
 
 test.each(["3_8", "3_9_5"])("a snapshot of Apache %s has what its tree has", (version) => {

@@ -12,7 +12,7 @@ import type { DiskError } from "../../../src/base/disk.ts";
 import { adler32 } from "../../../src/storage/adler32.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { type Compression, snapshotName } from "../../../src/storage/file_names.ts";
-import { loadSnapshot, lookingWhole } from "../../../src/storage/snapshots/snapshot_reader.ts";
+import { loadSnapshot, looksComplete } from "../../../src/storage/snapshots/snapshot_reader.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -112,7 +112,7 @@ describe("a snapshot", () => {
       const loaded = load(disk, name, zxid);
       expect(dump(loaded)).toBe(dump(tree));
       expect(loaded.digestMismatches).toBe(0);
-      expect(runNow(disk, lookingWhole({ name, path: `${dirs.snapshots}/${name}`, zxid }))).toBe(true);
+      expect(runNow(disk, looksComplete({ name, path: `${dirs.snapshots}/${name}`, zxid }))).toBe(true);
     });
 
     slowTest(`packed with ${compression} and damaged in any byte is refused or gives the same tree`, () => {
@@ -384,7 +384,7 @@ describe("the quick check of a snapshot file", () => {
   const whole = (name: string, bytes: Uint8Array) => {
     const disk = newDisk();
     disk.put(`${dirs.snapshots}/${name}`, bytes);
-    return runNow(disk, lookingWhole({ name, path: `${dirs.snapshots}/${name}`, zxid: 1 }));
+    return runNow(disk, looksComplete({ name, path: `${dirs.snapshots}/${name}`, zxid: 1 }));
   };
 
   test("accepts the end of a plain file, and the start of a compressed one", () => {

@@ -1,9 +1,15 @@
 import { expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
-import { creating, readText, writingWhole } from "../../../src/storage/small_files.ts";
+import { createFile, readText, writeAtomically } from "../../../src/storage/small_files.ts";
 import { StagedFile } from "../../../src/storage/staged_file.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { type DiskWork, namesIn, runLater, runNow, type WorkDone } from "../../../src/storage/disk_work.ts";
+import {
+  type DiskWork,
+  fsyncNames,
+  runLater,
+  runNow,
+  type WorkDone,
+} from "../../../src/storage/disk_work.ts";
 import { finish } from "../../kit/databases.ts";
 
 /** /data/epoch has the text "old". */
@@ -11,11 +17,11 @@ function setUp() {
   const disk = new MemoryDisk();
   disk.makeDirectory("/data");
   disk.fsyncDirectory("/");
-  runNow(disk, writingWhole("/data/epoch", "old"));
-  const file = new StagedFile<string>(disk, "/data/.epoch.partial", creating);
+  runNow(disk, writeAtomically("/data/epoch", "old"));
+  const file = new StagedFile<string>(disk, "/data/.epoch.partial", createFile);
   function* replacing(text: string): DiskWork {
-    yield* file.renaming("/data/epoch", text);
-    yield namesIn("/data");
+    yield* file.renameTo("/data/epoch", text);
+    yield fsyncNames("/data");
   }
   const begin = (text: string, done: WorkDone) => runLater(disk, replacing(text), done);
   /** @returns The number of fsyncs that it has waited for. */

@@ -1,7 +1,7 @@
 /** Removing txns that the leader does not have (TRUNC). */
 import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
-import { truncatingData } from "../../../src/storage/log/truncation.ts";
+import { truncateData } from "../../../src/storage/log/truncation.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, namesIn, readZxids } from "../../kit/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
@@ -22,7 +22,7 @@ describe("truncating the log after a zxid", () => {
     "log.7": logFile([7, 8], 500),
   };
   const cut = (disk: MemoryDisk, afterZxid: number) =>
-    runNow(disk, truncatingData({ disk, dirs, logger: silentLogger }, afterZxid));
+    runNow(disk, truncateData({ disk, dirs, logger: silentLogger }, afterZxid));
 
   for (let zxid = 2; zxid <= 8; zxid++) {
     test(`leaves every txn up to ${zxid} and nothing newer, in logs and snapshots`, () => {
@@ -40,7 +40,7 @@ describe("truncating the log after a zxid", () => {
     const disk = diskWith({ "log.1": logFile([1, 2, 3]) });
     const snapshots = "/snapshots/version-2";
     for (const zxid of [1, 3]) disk.put(`${snapshots}/snapshot.${zxid}`, new Uint8Array(20));
-    runNow(disk, truncatingData({ disk, dirs: { ...dirs, snapshots }, logger: silentLogger }, 2));
+    runNow(disk, truncateData({ disk, dirs: { ...dirs, snapshots }, logger: silentLogger }, 2));
     disk.loseUnsynced();
     expect(disk.list(snapshots)).toEqual(["snapshot.1"]);
   });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { EpochFile } from "../../../src/storage/recovery/epoch_files.ts";
-import { type Findings, verdictOf } from "../../../src/storage/recovery/verdict.ts";
+import { type Findings, reachVerdict } from "../../../src/storage/recovery/verdict.ts";
 import { zxidOf } from "../../kit/histories.ts";
 import { show } from "../../kit/zab.ts";
 
@@ -76,7 +76,7 @@ function findingsOf(text: string): Findings {
 test.each(
   table.split("\n").filter((row) => row !== "").map((row) => row.split("|").map((part) => part.trim())),
 )("%s: %s", (text, expected) => {
-  const { state, problems, zxid, had, isExact, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdictOf(
+  const { state, problems, zxid, had, isExact, currentEpoch, acceptedEpoch, isAcceptedKnown } = reachVerdict(
     findingsOf(text),
   );
   const hadText = state === "damaged" ? `, had ${isExact ? "exactly" : "at least"} ${show(had)}` : "";
@@ -89,7 +89,7 @@ test.each(
 });
 
 test("each problem names its file", () => {
-  const problemOf = (text: string) => verdictOf(findingsOf(text)).problems[0];
+  const problemOf = (text: string) => reachVerdict(findingsOf(text)).problems[0];
   expect(problemOf("evidence=4.6")).toContain(
     "had txns up to 0x400000006, but the data in /logs ends at 0x400000005. So txn logs are missing, as /evidence shows",
   );

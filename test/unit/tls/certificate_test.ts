@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { concatBytes } from "../../../src/base/bytes.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { isSubject } from "../../../src/base/subject.ts";
-import { subjectOf } from "../../../src/tls/certificate.ts";
+import { readSubject } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
 import { pemBlocks } from "../../../src/tls/pem.ts";
 import { countCases } from "../../kit/quick_run.ts";
@@ -13,8 +13,8 @@ const derOf = (name: string) =>
 
 describe("the subject of a certificate", () => {
   test("is written as Java does", () => {
-    expect(subjectOf(derOf("server.pem"))).toBe("CN=srv,O=Zoon");
-    expect(subjectOf(derOf("odd_names.pem"))).toBe(
+    expect(readSubject(derOf("server.pem"))).toBe("CN=srv,O=Zoon");
+    expect(readSubject(derOf("odd_names.pem"))).toBe(
       String.raw`CN=Ada  Lovelace\;\<x\>\\y,1.2.840.113549.1.9.1=#160f616461406578616d706c652e6f7267,` +
         String.raw`OU=\#second,OU=a/b+UID=u1,O=Foo\, Inc. \"x\",` + "L=Müñchen,C=DE",
     );
@@ -23,7 +23,7 @@ describe("the subject of a certificate", () => {
   test("is refused, never half read, if the certificate is cut off", () => {
     const der = derOf("server.pem");
     for (let length = 0; length < der.length; length++) {
-      expect(() => subjectOf(der.subarray(0, length))).toThrow(DerError);
+      expect(() => readSubject(der.subarray(0, length))).toThrow(DerError);
     }
   });
 
@@ -38,7 +38,7 @@ describe("the subject of a certificate", () => {
           der[randomBelow(random, Math.min(der.length, 400))] = randomBelow(random, 256);
         }
         try {
-          expect(typeof subjectOf(der)).toBe("string");
+          expect(typeof readSubject(der)).toBe("string");
         } catch (error) {
           expect(error).toBeInstanceOf(DerError);
         }
@@ -58,7 +58,7 @@ describe("the subject of a certificate", () => {
     );
     const empty = der(Tag.sequence);
     const fields = [der(Tag.integer, new Uint8Array(1)), empty, empty, empty, der(Tag.sequence, part)];
-    expect(subjectOf(der(Tag.sequence, der(Tag.sequence, ...fields))) === `CN=${long}`).toBe(true);
+    expect(readSubject(der(Tag.sequence, der(Tag.sequence, ...fields))) === `CN=${long}`).toBe(true);
     for (
       const [text, isOne] of [[`CN=${long}`, true], [`CN=${"\\,".repeat(500_000)}`, true], [
         "1.".repeat(500_000),

@@ -17,13 +17,13 @@ function encoded(list: readonly Acl[] | null): { bytes: Uint8Array; start: numbe
 
 test("the open ACL has key -1 and is not stored; others get keys from 1, and equal ones the same", () => {
   const acls = new AclCache();
-  expect(acls.keyOf(openAcl)).toBe(openAclKey);
+  expect(acls.intern(openAcl)).toBe(openAclKey);
   expect(acls.size).toBe(0);
   expect(acls.get(-1)).toEqual(openAcl);
-  expect(acls.keyOf(readAcl)).toBe(1);
-  expect(acls.keyOf(ipAcl)).toBe(2);
-  expect(acls.keyOf([...readAcl])).toBe(1);
-  expect(acls.keyOf([])).toBe(3);
+  expect(acls.intern(readAcl)).toBe(1);
+  expect(acls.intern(ipAcl)).toBe(2);
+  expect(acls.intern([...readAcl])).toBe(1);
+  expect(acls.intern([])).toBe(3);
   expect(acls.get(2)).toEqual(ipAcl);
   expect(acls.get(3)).toEqual([]);
   expect(acls.size).toBe(3);
@@ -31,22 +31,22 @@ test("the open ACL has key -1 and is not stored; others get keys from 1, and equ
 
 test("a list's bytes and the list itself lead to one key", () => {
   const acls = new AclCache();
-  const key = acls.keyOf(ipAcl);
+  const key = acls.intern(ipAcl);
   const { bytes, start, end } = encoded(ipAcl);
-  expect(acls.keyOfBytes(bytes, start, end)).toBe(key);
+  expect(acls.internBytes(bytes, start, end)).toBe(key);
   const open = encoded(openAcl);
-  expect(acls.keyOfBytes(open.bytes, open.start, open.end)).toBe(openAclKey);
+  expect(acls.internBytes(open.bytes, open.start, open.end)).toBe(openAclKey);
   const none = encoded(null);
-  expect(acls.keyOfBytes(none.bytes, none.start, none.end)).toBe(openAclKey);
+  expect(acls.internBytes(none.bytes, none.start, none.end)).toBe(openAclKey);
 });
 
 test("an ACL is decoded once, and again after very many others were read", () => {
   const acls = new AclCache();
-  const key = acls.keyOf(ipAcl);
+  const key = acls.intern(ipAcl);
   const first = acls.get(key);
   expect(acls.get(key)).toBe(first);
   for (let index = 0; index < 500; index++) {
-    acls.get(acls.keyOf([{ perms: 1, scheme: "digest", id: `${index}:`.padEnd(10_000, "x") }]));
+    acls.get(acls.intern([{ perms: 1, scheme: "digest", id: `${index}:`.padEnd(10_000, "x") }]));
   }
   expect(acls.get(key)).not.toBe(first);
   expect(acls.get(key)).toEqual(ipAcl);

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { DiffText } from "../diff_text.tsx";
 import { type AclEntry, aclText, mergeAcl, permissions, readAclText, schemes } from "./acl_entries.ts";
 import type { FormProps } from "./change.ts";
-import { draftOf, forgetDrafts, isTyped, keepDraft, useDraft } from "./drafts.ts";
+import { forgetDrafts, getDraft, isTyped, keepDraft, useDraft } from "./drafts.ts";
 import { Steps } from "./steps.tsx";
 
 interface Base {
@@ -14,7 +14,7 @@ interface Base {
 export function AclForm({ change: { path, before, version }, now, onDone, onRefused }: FormProps<"setAcl">) {
   const form = `setAcl ${path}`;
   /** The ACL and version that the edit started from. */
-  const [base, setBase] = useState(draftOf<Base>(form, "base") ?? { acl: before, version });
+  const [base, setBase] = useState(getDraft<Base>(form, "base") ?? { acl: before, version });
   const [entries, setDraft] = useDraft<readonly AclEntry[]>(form, "entries", base.acl.map(readAclText));
   const [note, setNote] = useState("");
   const setEntries = (next: readonly AclEntry[]) => {
@@ -100,7 +100,7 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
                   <input
                     type="checkbox"
                     checked={perms.includes(letter)}
-                    onChange={() => edit(at, { perms: toggled(perms, letter) })}
+                    onChange={() => edit(at, { perms: togglePermission(perms, letter) })}
                   />
                   {name}
                 </label>
@@ -122,7 +122,7 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
   );
 }
 
-function toggled(perms: string, letter: string): string {
+function togglePermission(perms: string, letter: string): string {
   return permissions.map(([each]) => each)
     .filter((each) => perms.includes(each) !== (each === letter)).join("");
 }

@@ -53,6 +53,6 @@ export interface ReadyChange {
   readonly onWritten?: () => void;
 }
 
-export function childOf(parent: string, name: string): string {
+export function joinPath(parent: string, name: string): string {
   return `${parent === "/" ? "" : parent}/${name.replace(/^\/+/, "")}`;
 }

@@ -3,10 +3,10 @@
  * unpacked.
  */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { isReadable, textOf } from "../data_view.ts";
+import { decodeUtf8, isReadable } from "../data_view.ts";
 import { pack, unpack } from "../gzip.ts";
 import { useDraft } from "./drafts.ts";
-import { bytesOfCounter, bytesOfHex, counterText, hexText } from "./hex_text.ts";
+import { counterText, hexText, parseCounter, parseHex } from "./hex_text.ts";
 
 /** Longer data cannot be edited in hexadecimal. */
 const hexBytesMax = 64 * 1024;
@@ -47,7 +47,7 @@ export function DataField({ form: owner, before, onChange }: {
   useEffect(() => {
     void unpack(before).then(({ bytes, packing, isCut }) => {
       const isPacked = packing !== null && !isCut;
-      setStart(draftOf(isPacked ? bytes : before, isPacked));
+      setStart(toDraft(isPacked ? bytes : before, isPacked));
     });
     if (typed !== null) void take(typed);
   }, []);
@@ -55,7 +55,7 @@ export function DataField({ form: owner, before, onChange }: {
   const take = async (next: Draft) => {
     setTyped(next.form === start?.form && next.text === start.text ? null : next);
     try {
-      const bytes = bytesOf(next);
+      const bytes = encodeDraft(next);
       setProblem("");
       onChange(next.isPacked ? await pack(bytes) : bytes);
     } catch (error) {
@@ -66,8 +66,12 @@ export function DataField({ form: owner, before, onChange }: {
   if (draft === null) return null;
   const change = (form: Form) => {
     try {
-      const bytes = bytesOf(draft);
-      const text = form === "hex" ? hexText(bytes) : form === "number" ? counterText(bytes) : textOf(bytes);
+      const bytes = encodeDraft(draft);
+      const text = form === "hex"
+        ? hexText(bytes)
+        : form === "number"
+        ? counterText(bytes)
+        : decodeUtf8(bytes);
       if (text === null) return setProblem("These bytes are not text.");
       if (form === "hex" && bytes.length > hexBytesMax) return setProblem("That is too long to edit in hex.");
       setProblem("");
@@ -123,22 +127,22 @@ export function DataField({ form: owner, before, onChange }: {
 }
 
 /** @returns The data in the form that is easiest to edit. */
-function draftOf(bytes: Uint8Array, isPacked: boolean): Draft {
-  const text = textOf(bytes);
+function toDraft(bytes: Uint8Array, isPacked: boolean): Draft {
+  const text = decodeUtf8(bytes);
   if (text !== null && isReadable(text)) return { form: "text", text, isPacked, counterBytes: 0 };
   const counter = counterText(bytes);
   if (counter !== null) return { form: "number", text: counter, isPacked, counterBytes: bytes.length };
   return { form: "hex", text: hexText(bytes), isPacked, counterBytes: 0 };
 }
 
-function bytesOf({ form, text, counterBytes }: Draft): Uint8Array<ArrayBuffer> {
+function encodeDraft({ form, text, counterBytes }: Draft): Uint8Array<ArrayBuffer> {
   switch (form) {
     case "text":
       return new TextEncoder().encode(text);
     case "number":
-      return bytesOfCounter(text, counterBytes);
+      return parseCounter(text, counterBytes);
     case "hex":
-      return bytesOfHex(text);
+      return parseHex(text);
   }
 }
 

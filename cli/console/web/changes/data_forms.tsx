@@ -1,15 +1,15 @@
 /** Creates a znode, changes its data, or puts an old version back. */
 import { useEffect, useState } from "preact/hooks";
-import { base64Of, readData } from "../data_view.ts";
+import { encodeBase64, readData } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
 import { Path } from "../path.tsx";
 import { size } from "../text.ts";
-import { childOf, type FormProps } from "./change.ts";
+import { type FormProps, joinPath } from "./change.ts";
 import { dataDraft, DataField, type Draft } from "./data_field.tsx";
-import { draftOf, forgetDrafts, isTyped, keepDraft, useDraft } from "./drafts.ts";
+import { forgetDrafts, getDraft, isTyped, keepDraft, useDraft } from "./drafts.ts";
 import { mergeDraft } from "./merge_draft.ts";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../../lib/kit/text/quantities.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 const nothing: Bytes = new Uint8Array();
@@ -22,7 +22,7 @@ interface Version {
 export function EditForm({ change: { path, before, version }, now, onDone, onRefused }: FormProps<"set">) {
   const form = `set ${path}`;
   /** The data and version that the edit started from. */
-  const [base, setBase] = useState(draftOf<Version>(form, "base") ?? { data: before, version });
+  const [base, setBase] = useState(getDraft<Version>(form, "base") ?? { data: before, version });
   const [data, setData] = useState<Bytes | null>(base.data);
   const [note, setNote] = useState("");
   const isNew = now !== null && (now.version !== base.version || !isSame(now.data, base.data));
@@ -35,10 +35,10 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
     setNote(text);
   };
   const merge = async (next: Version) => {
-    const draft = draftOf<Draft>(form, dataDraft);
+    const draft = getDraft<Draft>(form, dataDraft);
     const merged = draft === undefined ? null : await mergeDraft(draft, base.data, next.data);
     if (merged !== null) keepDraft(form, dataDraft, merged.draft);
-    startFrom(next, noteOf(merged?.clashes ?? null));
+    startFrom(next, describeMerge(merged?.clashes ?? null));
   };
   useEffect(() => {
     if (isNew && !isTyped(form)) startFrom(now, "");
@@ -77,7 +77,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
         : note !== "" && <p class="notice" role="status">{note}</p>}
       ready={isChanged && !isForeign && now !== null
         ? {
-          request: { op: "set", path, data: base64Of(data), version: base.version },
+          request: { op: "set", path, data: encodeBase64(data), version: base.version },
           verb: "Write",
           then: null,
         }
@@ -96,7 +96,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
         before={base.data}
         onChange={(next) => {
           setData(next);
-          if (draftOf(form, dataDraft) === undefined) forgetDrafts(form);
+          if (getDraft(form, dataDraft) === undefined) forgetDrafts(form);
           else keepDraft(form, "base", base);
         }}
       />
@@ -105,25 +105,25 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
 }
 
 /** @param clashes Null if the data is no text that can be merged. */
-function noteOf(clashes: number | null): string {
+function describeMerge(clashes: number | null): string {
   if (clashes === 0) return "The text has both changes.";
   const mine = "The next step shows which of their changes you would overwrite.";
   return clashes === null
     ? `This data cannot be merged, so yours is in the field. ${mine}`
     : `Both of you changed the same or neighbouring lines in ${
-      counted(clashes, "place")
+      formatCount(clashes, "place")
     }. Yours are in the text. ${mine}`;
 }
 
 function isSame(one: Bytes, other: Bytes): boolean {
-  return base64Of(one) === base64Of(other);
+  return encodeBase64(one) === encodeBase64(other);
 }
 
 export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<"create">) {
   const form = `create ${parent}`;
   const [name, setName] = useDraft(form, "name", "");
   const [data, setData] = useState<Bytes | null>(nothing);
-  const path = childOf(parent, name);
+  const path = joinPath(parent, name);
   const isReady = name !== "" && data !== null;
   return (
     <Steps
@@ -134,7 +134,7 @@ export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<
         </>
       }
       ready={isReady
-        ? { request: { op: "create", path, data: base64Of(data) }, verb: "Create", then: path }
+        ? { request: { op: "create", path, data: encodeBase64(data) }, verb: "Create", then: path }
         : null}
       review={
         <>
@@ -167,7 +167,7 @@ export function PutBackForm({ change: { path, data }, now, onDone, onRefused }: 
     <Steps
       title="Put an old version back"
       ready={now === null ? null : {
-        request: { op: "set", path, data: base64Of(data), version: now.version },
+        request: { op: "set", path, data: encodeBase64(data), version: now.version },
         verb: "Write",
         then: null,
       }}

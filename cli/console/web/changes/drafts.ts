@@ -20,7 +20,7 @@ export function isTyped(form: string): boolean {
   return drafts.has(form);
 }
 
-export function draftOf<T>(form: string, field: string): T | undefined {
+export function getDraft<T>(form: string, field: string): T | undefined {
   return drafts.get(form)?.[field] as T | undefined;
 }
 
@@ -38,7 +38,7 @@ export function forgetDrafts(form: string): void {
 /** Like `useState` for a field of a form. The start value itself is no draft. */
 export function useDraft<T>(form: string, field: string, start: T): readonly [T, (next: T) => void] {
   const [first] = useState(start);
-  const [value, setValue] = useState(draftOf<T>(form, field) ?? start);
+  const [value, setValue] = useState(getDraft<T>(form, field) ?? start);
   return [value, (next) => {
     setValue(next);
     keepDraft(form, field, next === first ? undefined : next);

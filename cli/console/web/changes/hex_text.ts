@@ -10,7 +10,7 @@ export function hexText(bytes: Uint8Array): string {
 }
 
 /** Reads bytes with or without blanks between them. @throws {Error} Says where it is wrong. */
-export function bytesOfHex(text: string): Uint8Array<ArrayBuffer> {
+export function parseHex(text: string): Uint8Array<ArrayBuffer> {
   const digits = text.replace(/\s+/g, "");
   const wrong = /[^\da-f]/i.exec(digits);
   if (wrong !== null) throw new Error(`“${wrong[0]}” is not a hexadecimal digit`);
@@ -29,7 +29,7 @@ export function counterText(bytes: Uint8Array): string | null {
 }
 
 /** @param length 4 or 8. @throws {Error} Says what is wrong. */
-export function bytesOfCounter(text: string, length: number): Uint8Array<ArrayBuffer> {
+export function parseCounter(text: string, length: number): Uint8Array<ArrayBuffer> {
   if (!/^\s*-?\d+\s*$/.test(text)) throw new Error("That is not a whole number");
   const value = BigInt(text);
   if (BigInt.asIntN(8 * length, value) !== value) throw new Error(`That does not fit into ${length} bytes`);

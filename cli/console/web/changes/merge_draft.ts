@@ -1,4 +1,4 @@
-import { isReadable, textOf } from "../data_view.ts";
+import { decodeUtf8, isReadable } from "../data_view.ts";
 import { unpack } from "../gzip.ts";
 import type { Draft } from "./data_field.tsx";
 import { mergeLines } from "./merge_lines.ts";
@@ -17,7 +17,7 @@ export async function mergeDraft(
 ): Promise<{ readonly draft: Draft; readonly clashes: number } | null> {
   const [old, now] = await Promise.all([before, theirs].map(async (data) => {
     const { bytes, isCut } = await unpack(data);
-    const text = isCut ? null : textOf(bytes);
+    const text = isCut ? null : decodeUtf8(bytes);
     return text !== null && isReadable(text) ? text.split("\n") : null;
   }));
   if (draft.form !== "text" || old === null || now === null) return null;

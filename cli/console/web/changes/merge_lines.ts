@@ -23,7 +23,7 @@ export function mergeLines(
   let clashes = 0;
   const lines = diff3Merge(mine, before, theirs).flatMap(({ ok, conflict }) => {
     if (conflict === undefined) return ok;
-    const joined = rowByRow(conflict.o, conflict.a, conflict.b);
+    const joined = mergeRowByRow(conflict.o, conflict.a, conflict.b);
     if (joined === null) clashes++;
     return joined ?? conflict.a;
   });
@@ -36,7 +36,7 @@ export function mergeLines(
  *
  * @returns Null if somebody added or removed a line here, or both changed one in different ways.
  */
-function rowByRow(before: string[], mine: string[], theirs: string[]): string[] | null {
+function mergeRowByRow(before: string[], mine: string[], theirs: string[]): string[] | null {
   if (mine.length !== before.length || theirs.length !== before.length) return null;
   if (before.some((line, row) => new Set([line, mine[row], theirs[row]]).size === 3)) return null;
   return mine.map((line, row) => line === before[row] ? theirs[row] : line);

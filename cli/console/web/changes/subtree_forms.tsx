@@ -9,7 +9,7 @@ import type { FormProps } from "./change.ts";
 import { useDraft } from "./drafts.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../../lib/kit/text/quantities.ts";
 
 const listed = 12;
 
@@ -52,7 +52,7 @@ export function DeleteForm(
               {below > 0
                 ? (
                   <>
-                    <b>{counted(below, "znode")} below</b> {paths.length === 1 ? "it" : "them"}{" "}
+                    <b>{formatCount(below, "znode")} below</b> {paths.length === 1 ? "it" : "them"}{" "}
                     will be deleted, too.
                   </>
                 )
@@ -85,7 +85,7 @@ export function CopyForm({ change: { op, path }, onDone, onRefused }: FormProps<
       review={
         <>
           <p>
-            {verb} {counted(znodes ?? 0, "znode")} with data and ACLs from <Path path={path} /> to{" "}
+            {verb} {formatCount(znodes ?? 0, "znode")} with data and ACLs from <Path path={path} /> to{" "}
             <Path path={to} />.
           </p>
           <p class="quiet">

@@ -6,7 +6,7 @@ import { amount } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../../lib/kit/text/quantities.ts";
+import { formatCount } from "../../../lib/kit/text/quantities.ts";
 
 export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<"undelete">) {
   const [refusals, setRefusals] = useState(0);
@@ -24,7 +24,7 @@ export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<
       title="Put back what was deleted"
       ready={plan === null || plan.znodes === 0 ? null : {
         request: { op: "undelete", path, znodes: plan.znodes },
-        verb: `Create ${counted(plan.znodes, "znode")}`,
+        verb: `Create ${formatCount(plan.znodes, "znode")}`,
         then: path,
       }}
       review={

@@ -2,12 +2,12 @@
 import { LineError } from "../../../../src/base/text.ts";
 import type { SaslMechanism, SaslOptions } from "../../../../mod.ts";
 import {
+  findKerberosSection,
+  findLoginUser,
   jaasPath,
   type JavaProperties,
-  kerberosOf,
   type LoginModule,
   parseJaas,
-  userOf,
 } from "../../../../src/config/jaas.ts";
 import { kerberosInitiator } from "../../../../src/io/gssapi.ts";
 import { GssapiClient } from "../../../../src/protocol/sasl/gssapi.ts";
@@ -41,7 +41,7 @@ export function readJaasUser(
   const namedPath = jaasPath(named.value, propertyOf);
   // JVMFLAGS may be meant for a server, whose JAAS file may lack a client section or be unreadable.
   try {
-    if (named.where === "JVMFLAGS" && modulesOf(namedPath, section, propertyOf) === undefined) {
+    if (named.where === "JVMFLAGS" && readLoginModules(namedPath, section, propertyOf) === undefined) {
       return undefined;
     }
   } catch (error) {
@@ -53,7 +53,7 @@ export function readJaasUser(
 }
 
 /** @returns undefined if there is no such section. @throws {CliError} */
-function modulesOf(
+function readLoginModules(
   path: string,
   section: string,
   propertyOf: JavaProperties,
@@ -73,8 +73,8 @@ function loginIn(
   propertyOf: JavaProperties,
   principal?: string,
 ): SaslOptions | SaslMechanism {
-  const modules = modulesOf(path, section, propertyOf);
-  const kerberos = modules && kerberosOf(modules);
+  const modules = readLoginModules(path, section, propertyOf);
+  const kerberos = modules && findKerberosSection(modules);
   if (kerberos !== undefined) {
     // Read for its error message: the Kerberos library would only say that there are no credentials.
     if (kerberos.keyTab !== undefined) readNamedFile(kerberos.keyTab);
@@ -83,7 +83,7 @@ function loginIn(
       return new GssapiClient(kerberosInitiator(target, kerberos), target);
     };
   }
-  const user = modules === undefined ? { problem: "does not exist" } : userOf(modules);
+  const user = modules === undefined ? { problem: "does not exist" } : findLoginUser(modules);
   if ("problem" in user) throw wrongUsage(`${path}: section ${section} ${user.problem}`);
   return user;
 }

@@ -10,7 +10,7 @@ import { chooseTarget, type Target } from "./target.ts";
 let defaultTarget: Promise<Target> | undefined;
 
 /** The servers that flags name, or the ones a command uses by default. */
-export async function serversOf({ server }: Pick<ClientFlags, "server">): Promise<string> {
+export async function resolveServers({ server }: Pick<ClientFlags, "server">): Promise<string> {
   return server ?? (await (defaultTarget ??= chooseTarget({}))).servers;
 }
 
@@ -21,12 +21,12 @@ export async function serversOf({ server }: Pick<ClientFlags, "server">): Promis
  * @throws {CliError} There is none in time; says why.
  */
 export async function openFlagged(flags: ClientFlags, wait?: SessionWait): Promise<ZooKeeper> {
-  return await openSession(await serversOf(flags), clientOptions(flags), wait);
+  return await openSession(await resolveServers(flags), clientOptions(flags), wait);
 }
 
 /** Opens a new session after the first has expired, and waits for a server without a time limit. */
 export async function reopenFlagged(flags: ClientFlags): Promise<ZooKeeper> {
-  const client = openClient(await serversOf(flags), clientOptions(flags));
+  const client = openClient(await resolveServers(flags), clientOptions(flags));
   await client.connected();
   return client;
 }

@@ -6,7 +6,7 @@ import { isIP } from "node:net";
 import type { TlsOptions } from "../../../../mod.ts";
 import { secretText } from "../../../../src/base/text.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
-import { dnsNamesOf, Usage } from "../../../../src/io/tls/certificate_names.ts";
+import { listDnsNames, Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
 import { tlsErrorText } from "../../../../src/tls/library_error.ts";
@@ -38,29 +38,31 @@ export function clientTls(): TlsOptions | undefined {
 export function connectAsServer(config: TlsConfig, { isAlone }: { isAlone: boolean }): void {
   const { keyStore, trustStore } = config.dialStores ?? config;
   const own = clientKeyIn(keyStore);
-  const { cert } = serverTls(config.keyStore.path, passwordOf(config.keyStore));
-  const trusted = trustStore === undefined ? [] : open(trustStore.path, passwordOf(trustStore)).trusted;
-  const [name] = dnsNamesOf(new (process.getBuiltinModule("node:crypto").X509Certificate)(cert));
+  const { cert } = serverTls(config.keyStore.path, readStorePassword(config.keyStore));
+  const trusted = trustStore === undefined
+    ? []
+    : open(trustStore.path, readStorePassword(trustStore)).trusted;
+  const [name] = listDnsNames(new (process.getBuiltinModule("node:crypto").X509Certificate)(cert));
   const serverName = isAlone ? name?.replace("*", "any") : undefined;
   known = { options: { ...own, ca: [...trusted, cert], serverName } };
 }
 
 /** Reads the key with which to connect from a key store of zoo.cfg. @throws {CliError} */
 export function clientKeyIn(store: StoreFile): KeyAndCertificate {
-  return ownKey(store.path, undefined, passwordOf(store));
+  return ownKey(store.path, undefined, readStorePassword(store));
 }
 
-function passwordOf({ password, passwordPath }: Pick<StoreFile, "password" | "passwordPath">): string {
+function readStorePassword({ password, passwordPath }: Pick<StoreFile, "password" | "passwordPath">): string {
   return passwordPath === undefined ? password : secretText(readNamedFile(passwordPath));
 }
 
 /** Reads the files that the environment names. They may be PEM, PKCS12 or JKS. @throws {CliError} */
 export function tlsOptions(environment: Environment): TlsOptions | undefined {
-  const files = filesOf(environment);
+  const files = findTlsFiles(environment);
   if (files === undefined) return undefined;
   const { ca, cert, key, caPassword, keyPassword } = files;
   const trusted = ca === undefined ? undefined : open(ca, caPassword).trusted;
-  if (trusted?.length === 0) throw wrongUsage(`${nameOf(ca!)} has no certificate of an authority`);
+  if (trusted?.length === 0) throw wrongUsage(`${describeKeySource(ca!)} has no certificate of an authority`);
   return {
     ...(trusted === undefined ? {} : { ca: trusted }),
     ...(cert === undefined && key === undefined ? {} : ownKey(cert ?? key!, key, keyPassword)),
@@ -70,24 +72,26 @@ export function tlsOptions(environment: Environment): TlsOptions | undefined {
 /** @param keyFile A separate file that holds the private key. */
 function ownKey(file: string, keyFile: string | undefined, password: string): KeyAndCertificate {
   const { keys, trusted } = open(file, password);
-  if (keys.length > 0) return best(file, keys, Usage.clientAuth);
-  if (keyFile === undefined) throw wrongUsage(`${nameOf(file)} has no private key: name it by --key`);
+  if (keys.length > 0) return chooseBestKey(file, keys, Usage.clientAuth);
+  if (keyFile === undefined) {
+    throw wrongUsage(`${describeKeySource(file)} has no private key: name it by --key`);
+  }
   const separate = open(keyFile, password).keys;
-  if (separate.length === 0) throw wrongUsage(`${nameOf(keyFile)} has no private key`);
+  if (separate.length === 0) throw wrongUsage(`${describeKeySource(keyFile)} has no private key`);
   const withChain = separate.map((each) => each.chain.length > 0 ? each : { ...each, chain: trusted });
-  return best(keyFile, withChain, Usage.clientAuth);
+  return chooseBestKey(keyFile, withChain, Usage.clientAuth);
 }
 
 /**
  * @returns Of several keys or certificates, those that are valid and for this usage, as in Java.
  * @throws {CliError}
  */
-function best(file: string, keys: readonly StoredKey[], usage: string): KeyAndCertificate {
+function chooseBestKey(file: string, keys: readonly StoredKey[], usage: string): KeyAndCertificate {
   try {
     const { stored: { key, passphrase }, own, others } = chooseKey(keys, Date.now(), usage);
     return { key, passphrase, cert: [own, ...others].join("") };
   } catch (error) {
-    throw wrongUsage(`${nameOf(file)} cannot be used: ${tlsErrorText(error)}`);
+    throw wrongUsage(`${describeKeySource(file)} cannot be used: ${tlsErrorText(error)}`);
   }
 }
 
@@ -103,8 +107,10 @@ export interface KeyAndCertificate {
  */
 export function serverTls(file: string, password = process.env[passwordVariable] ?? ""): KeyAndCertificate {
   const { keys } = open(file, password);
-  if (keys.length === 0) throw wrongUsage(`${nameOf(file)} must have a private key and its certificate`);
-  return best(file, keys, Usage.serverAuth);
+  if (keys.length === 0) {
+    throw wrongUsage(`${describeKeySource(file)} must have a private key and its certificate`);
+  }
+  return chooseBestKey(file, keys, Usage.serverAuth);
 }
 
 interface Files {
@@ -116,7 +122,7 @@ interface Files {
 }
 
 /** @returns undefined if nothing asks for TLS. */
-function filesOf(environment: Environment): Files | undefined {
+function findTlsFiles(environment: Environment): Files | undefined {
   const value = (name: keyof typeof tlsVariables) => environment[tlsVariables[name]] || undefined;
   const password = environment[passwordVariable] ?? "";
   const [ca, cert, key] = [value("ca"), value("cert"), value("key")];
@@ -124,7 +130,7 @@ function filesOf(environment: Environment): Files | undefined {
     ca === undefined && cert === undefined && key === undefined &&
     !/^(?:true|1|yes)$/i.test(value("tls") ?? "")
   ) {
-    return filesOfApache(apacheClientSettings(environment));
+    return findApacheTlsFiles(apacheClientSettings(environment));
   }
   return { ca, cert, key, caPassword: password, keyPassword: password };
 }
@@ -141,7 +147,7 @@ const missingChecks = {
 };
 
 /** Reads the settings of Apache's client: `client.secure=true` and the stores. */
-function filesOfApache(settings: ClientSettings): Files | undefined {
+function findApacheTlsFiles(settings: ClientSettings): Files | undefined {
   const value = (name: string) => settings(name)?.value;
   const secure = settings("client.secure");
   if (secure === undefined || /^false$/i.test(secure.value)) return undefined;
@@ -159,7 +165,10 @@ function filesOfApache(settings: ClientSettings): Files | undefined {
     );
   }
   const passwordFor = (store: string) =>
-    passwordOf({ password: value(`${store}.password`) ?? "", passwordPath: value(`${store}.passwordPath`) });
+    readStorePassword({
+      password: value(`${store}.password`) ?? "",
+      passwordPath: value(`${store}.passwordPath`),
+    });
   // From 3.10 on a client prefers the store that is for clients.
   const keyStore = value("ssl.client.keyStore.location") ? "ssl.client.keyStore" : "ssl.keyStore";
   return {
@@ -176,7 +185,7 @@ export function isPem(path: string): boolean {
 }
 
 /** No message may repeat a key. */
-function nameOf(path: string): string {
+function describeKeySource(path: string): string {
   return isPem(path) ? "the PEM text in the variable" : path;
 }
 
@@ -188,7 +197,7 @@ function open(path: string, password: string): Store {
     for (const pem of store.trusted) new (process.getBuiltinModule("node:crypto").X509Certificate)(pem);
     return store;
   } catch (error) {
-    throw wrongUsage(`cannot read ${nameOf(path)}: ${tlsErrorText(error)}`);
+    throw wrongUsage(`cannot read ${describeKeySource(path)}: ${tlsErrorText(error)}`);
   }
 }
 

@@ -31,7 +31,7 @@ export function readCredentials(
   }
   return {
     auth: all.filter(({ scheme }) => scheme !== "sasl"),
-    sasl: logins.length === 1 ? saslOf(logins[0].auth) : readJaasUser(jaas, environment),
+    sasl: logins.length === 1 ? parseSasl(logins[0].auth) : readJaasUser(jaas, environment),
   };
 }
 
@@ -42,7 +42,7 @@ export function ownCredentials(): ReturnType<typeof readCredentials> {
   return known ??= readCredentials({});
 }
 
-function saslOf(text: string): SaslOptions {
+function parseSasl(text: string): SaslOptions {
   const colon = text.indexOf(":");
   if (colon <= 0) throw wrongUsage("credentials of scheme sasl are sasl:user:password");
   return { username: text.slice(0, colon), password: text.slice(colon + 1) };

@@ -30,7 +30,7 @@ export function installedAddresses(zooCfg: string, wantsTls: boolean): Installed
   const keys = keysIn(zooCfg);
   const lines = [...keys, ...keysIn(keys.get("dynamicConfigFile"))].map(([key, value]) => ({ key, value }));
   const { servers, groups } = parseMemberLines(lines, { version: 0, multiAddress: true }).membership;
-  const id = Number(textOf(`${keys.get("dataDir")}/myid`).trim() || NaN);
+  const id = Number(readTextOrEmpty(`${keys.get("dataDir")}/myid`).trim() || NaN);
   const self = servers.length === 1 ? servers[0] : servers.find((each) => each.id === id);
 
   const addressOf = (kind: "client" | "secureClient", member?: EnsembleMember): ClientAddress | undefined => {
@@ -65,10 +65,10 @@ export function installedAddresses(zooCfg: string, wantsTls: boolean): Installed
 
 /** Ignores errors in the file: the server and `zoon doctor` report them. */
 function keysIn(path: string | undefined): Map<string, string> {
-  return lenientProperties(textOf(path));
+  return lenientProperties(readTextOrEmpty(path));
 }
 
-function textOf(path: string | undefined): string {
+function readTextOrEmpty(path: string | undefined): string {
   try {
     return path === undefined ? "" : plainText(readFileSync(path));
   } catch {

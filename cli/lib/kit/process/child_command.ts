@@ -95,7 +95,7 @@ export class ChildCommand implements Disposable {
     this.#groups = this.#job ?? new ProcessGroups(this.#process.pid);
     this.ended = terminal === null
       ? this.#process.exited.then(() => this.#exitCode)
-      : this.#untilEndedAt(terminal);
+      : this.#waitForExitOnTerminal(terminal);
   }
 
   [Symbol.dispose](): void {
@@ -133,7 +133,7 @@ export class ChildCommand implements Disposable {
     return signalCode === null ? exitCode! : exitCodeOf(signalCode as NodeJS.Signals);
   }
 
-  async #untilEndedAt(terminal: TerminalControl): Promise<number> {
+  async #waitForExitOnTerminal(terminal: TerminalControl): Promise<number> {
     const timer = setInterval(() => {
       if (terminal.hasStopped(this.#process.pid)) this.#onStopped(terminal);
     }, stopCheckMs);

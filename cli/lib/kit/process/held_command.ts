@@ -15,7 +15,7 @@ import type { Lock, LockLostError, WaitOptions } from "../../../../src/recipes/m
 import { parentPath } from "../../../../src/protocol/path.ts";
 import { asksToEnd, ChildCommand, type CommandSignal, exitCodeOf, SignalListener } from "./child_command.ts";
 import type { ClientFlags } from "../connect/client_flags.ts";
-import { clientOptions, serversOf } from "../connect/client_session.ts";
+import { clientOptions, resolveServers } from "../connect/client_session.ts";
 import { CliError, ExitCode, wrongUsage } from "../errors.ts";
 import { connectTimeoutMs, waitLong } from "../connect/session.ts";
 import { formatTimeout } from "../text/timeouts.ts";
@@ -85,7 +85,7 @@ export class HeldRun implements AsyncDisposable {
   async #session(): Promise<ZooKeeper> {
     const isFirst = this.#client === null;
     if (this.#client !== null && this.#client.state !== "expired") return this.#client;
-    const servers = await serversOf(this.#flags);
+    const servers = await resolveServers(this.#flags);
     try {
       const client = this.#client = openClient(servers, clientOptions(this.#flags));
       const waiting = this.#untilServed(client, servers, isFirst ? this.#waitMs : Infinity);
@@ -136,7 +136,7 @@ export class HeldRun implements AsyncDisposable {
       if (words.length === 0) {
         const asked = new Promise<null>((done) => this.signal.addEventListener("abort", () => done(null)));
         const error = await Promise.race([lost.promise, this.signal.aborted ? null : asked]);
-        return error === null ? { exitCode: ExitCode.done, lost: null } : lostEnd(error);
+        return error === null ? { exitCode: ExitCode.done, lost: null } : lostLockResult(error);
       }
       const held = [...heldLocks(), lock.path].join("\n");
       using child = this.#child = new ChildCommand(
@@ -153,7 +153,7 @@ export class HeldRun implements AsyncDisposable {
       }
       // For any other reason another client may have the lock already, so the command is killed at once.
       await child.stop(end.why === "disconnected" ? graceMs : 0);
-      return lostEnd(end);
+      return lostLockResult(end);
     } finally {
       this.#child = null;
       lock.signal.removeEventListener("abort", onLost);
@@ -201,7 +201,7 @@ function heldLocks(): string[] {
   return (process.env[heldVariable] ?? "").split("\n").filter((node) => node !== "");
 }
 
-function lostEnd({ reason }: LockLostError): HeldEnd {
+function lostLockResult({ reason }: LockLostError): HeldEnd {
   return { exitCode: ExitCode.lost, lost: reason };
 }
 
@@ -210,7 +210,7 @@ function lostEnd({ reason }: LockLostError): HeldEnd {
  *   longest that is safe).
  * @throws {CliError} If `--grace` is longer.
  */
-export function graceOf(zk: ZooKeeper, graceMs: number | undefined): number {
+export function chooseGraceMs(zk: ZooKeeper, graceMs: number | undefined): number {
   const graceMsMax = Math.floor(zk.sessionTimeoutMs / 5);
   if (graceMs === undefined || graceMs <= graceMsMax) return graceMs ?? graceMsMax;
   const [grace, needed, granted] = [graceMs, 5 * graceMs, zk.sessionTimeoutMs].map(formatTimeout);

@@ -24,7 +24,7 @@ export async function refuseOtherKind(
   lock: Lock,
 ): Promise<void> {
   const [other, parent] = kind === "lock" ? [kinds.semaphore, childPath(path, "leases")] : [kinds.lock, path];
-  if (!(await childrenOf(zk, parent, lock)).some((name) => other.children.test(name))) return;
+  if (!(await listChildrenWithRetry(zk, parent, lock)).some((name) => other.children.test(name))) return;
   throw new CliError(
     ExitCode.zoonFailed,
     `${path} is in use by ${other.name}, which would not wait for this command: choose another path`,
@@ -32,7 +32,7 @@ export async function refuseOtherKind(
 }
 
 /** Tries again after a connection loss, as long as the lock is held. */
-async function childrenOf(zk: ZooKeeper, path: string, lock: Lock): Promise<readonly string[]> {
+async function listChildrenWithRetry(zk: ZooKeeper, path: string, lock: Lock): Promise<readonly string[]> {
   for (;;) {
     try {
       return (await zk.getChildren(path)).children;

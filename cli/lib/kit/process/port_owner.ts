@@ -21,10 +21,10 @@ const listening = "0A";
  */
 export function findPortOwner(port: number, procDirectory = "/proc"): PortOwner | undefined {
   if (!existsSync(`${procDirectory}/net/tcp`)) return askSystem(port);
-  const { listeners, connections } = socketsOf(port, procDirectory);
-  const listener = processWith(listeners, procDirectory);
+  const { listeners, connections } = findSocketInodes(port, procDirectory);
+  const listener = findSocketOwner(listeners, procDirectory);
   if (listener !== undefined || listeners.size > 0) return listener;
-  const other = processWith(connections, procDirectory);
+  const other = findSocketOwner(connections, procDirectory);
   return other === undefined ? undefined : { ...other, outgoing: true };
 }
 
@@ -55,11 +55,11 @@ function askSystem(port: number): PortOwner | undefined {
   return pid === undefined ? undefined : { pid: Number(pid), name };
 }
 
-function processWith(inodes: ReadonlySet<string>, procDirectory: string): PortOwner | undefined {
+function findSocketOwner(inodes: ReadonlySet<string>, procDirectory: string): PortOwner | undefined {
   if (inodes.size === 0) return undefined;
-  for (const pid of entriesOf(procDirectory).filter((name) => /^[0-9]+$/.test(name))) {
-    for (const descriptor of entriesOf(`${procDirectory}/${pid}/fd`)) {
-      const target = linkOf(`${procDirectory}/${pid}/fd/${descriptor}`);
+  for (const pid of listProcEntries(procDirectory).filter((name) => /^[0-9]+$/.test(name))) {
+    for (const descriptor of listProcEntries(`${procDirectory}/${pid}/fd`)) {
+      const target = readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`);
       const [, inode] = /^socket:\[([0-9]+)\]$/.exec(target) ?? [];
       if (inode !== undefined && inodes.has(inode)) {
         return { pid: Number(pid), name: systemFile(`${procDirectory}/${pid}/comm`).trim() };
@@ -70,7 +70,7 @@ function processWith(inodes: ReadonlySet<string>, procDirectory: string): PortOw
 }
 
 /** Inodes of the sockets on a port, over IPv4 or IPv6. */
-function socketsOf(
+function findSocketInodes(
   port: number,
   procDirectory: string,
 ): { listeners: Set<string>; connections: Set<string> } {
@@ -87,7 +87,7 @@ function socketsOf(
 }
 
 /** @returns Names in a directory of /proc; none if it cannot be read. */
-export function entriesOf(directory: string): string[] {
+export function listProcEntries(directory: string): string[] {
   try {
     return readdirSync(directory);
   } catch {
@@ -96,7 +96,7 @@ export function entriesOf(directory: string): string[] {
 }
 
 /** @returns Where a link of /proc leads; "" if it cannot be read. */
-export function linkOf(path: string): string {
+export function readProcLink(path: string): string {
   try {
     return readlinkSync(path);
   } catch {

@@ -1,5 +1,5 @@
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
-import { entriesOf } from "./port_owner.ts";
+import { listProcEntries } from "./port_owner.ts";
 
 /**
  * The process groups of a command. It starts in a group of its own, and most of its processes stay there.
@@ -46,7 +46,7 @@ export class ProcessGroups {
 
 function listProcesses() {
   if (process.platform !== "linux") return [];
-  return entriesOf("/proc").filter((name) => /^\d+$/.test(name)).map(Number).flatMap((pid) => {
+  return listProcEntries("/proc").filter((name) => /^\d+$/.test(name)).map(Number).flatMap((pid) => {
     const [, parent, group, session] = readProcessStat(pid).map(Number);
     return parent === undefined ? [] : { pid, parent, group, session };
   });

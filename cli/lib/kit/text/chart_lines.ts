@@ -17,7 +17,7 @@ const spanMs = { min: 30_000, max: 180_000 };
 const pauseMs = 10_000;
 
 /** @returns The last three minutes, or less if there is less to see, but at least half a minute. */
-export function timeSpanOf(timesMs: readonly number[]): TimeSpan {
+export function chooseTimeSpan(timesMs: readonly number[]): TimeSpan {
   const times = timesMs.toSorted((one, other) => one - other);
   const endMs = times.at(-1) ?? 0;
   const firstMs = times.findLast((atMs, i) => i === 0 || atMs - times[i - 1] > pauseMs) ?? endMs;
@@ -25,7 +25,7 @@ export function timeSpanOf(timesMs: readonly number[]): TimeSpan {
 }
 
 /** @returns The position of a time in the range, from 0 (left) to 1. */
-export function placeIn({ startMs, endMs }: TimeSpan, atMs: number): number {
+export function positionInSpan({ startMs, endMs }: TimeSpan, atMs: number): number {
   return (atMs - startMs) / (endMs - startMs);
 }
 
@@ -51,7 +51,7 @@ export function linePath(
   return known.map(({ atMs, value }, i) => {
     const isFirst = i === 0 || atMs - known[i - 1].atMs > gapMs;
     const isLast = i === known.length - 1 || known[i + 1].atMs - atMs > gapMs;
-    const x = placeIn(span, atMs) * width;
+    const x = positionInSpan(span, atMs) * width;
     const y = height - 1 - Math.min(1, (value ?? 0) / max) * (height - 2);
     // A dot would hardly be seen.
     if (isFirst && isLast) return `M${(x - dash / 2).toFixed(1)} ${y.toFixed(1)}h${dash}`;

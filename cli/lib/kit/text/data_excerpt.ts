@@ -1,4 +1,4 @@
-import { counted } from "./quantities.ts";
+import { formatCount } from "./quantities.ts";
 import { showData } from "./show.ts";
 
 /** Data is cut after this many characters. */
@@ -12,7 +12,7 @@ const shownCharacters = 60;
  */
 export function describeData(data: Uint8Array | null | undefined, isShown: boolean): string {
   if (!data?.length) return "";
-  return isShown ? dataExcerpt(data) : `(protected: ${counted(data.length, "byte")})`;
+  return isShown ? dataExcerpt(data) : `(protected: ${formatCount(data.length, "byte")})`;
 }
 
 /** @returns Data for one line of text, cut if it is long. */

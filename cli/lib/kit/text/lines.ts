@@ -1,4 +1,4 @@
-import { encodingOf } from "../../../../src/base/text.ts";
+import { detectEncoding } from "../../../../src/base/text.ts";
 import { wrongUsage } from "../errors.ts";
 
 /**
@@ -7,7 +7,7 @@ import { wrongUsage } from "../errors.ts";
  * @param isLenient Bytes that are no text become U+FFFD, as in Java.
  * @throws {CliError} If it is neither UTF-8 nor UTF-16: its data would be stored with other characters.
  */
-export async function* linesOf(
+export async function* decodeLines(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   { isLenient = false } = {},
 ): AsyncGenerator<string> {
@@ -21,8 +21,8 @@ export async function* linesOf(
       throw wrongUsage(`the script is not UTF-8, at line ${number} or below: save it as UTF-8`);
     }
   };
-  for await (const chunk of withWholeStart(bytes)) {
-    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: !isLenient });
+  for await (const chunk of joinFirstChunks(bytes)) {
+    decoder ??= new TextDecoder(detectEncoding(chunk), { fatal: !isLenient });
     const lines = decode(chunk).split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
@@ -42,7 +42,7 @@ function plainLine(line: string): string {
 }
 
 /** Makes the first chunk at least two bytes long, since those tell the encoding. */
-async function* withWholeStart(
+async function* joinFirstChunks(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   let start: Uint8Array | null = new Uint8Array();

@@ -24,7 +24,7 @@ export function durationText(ms: number): string {
 }
 
 /** @returns `12,345`. */
-export function grouped(count: number): string {
+export function groupDigits(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
 }
 
@@ -34,6 +34,6 @@ export function nounFor(count: number, one: string, many = `${one}s`): string {
 }
 
 /** @returns `1 child`, `1,200 children`. */
-export function counted(count: number, one: string, many?: string): string {
-  return `${grouped(count)} ${nounFor(count, one, many)}`;
+export function formatCount(count: number, one: string, many?: string): string {
+  return `${groupDigits(count)} ${nounFor(count, one, many)}`;
 }

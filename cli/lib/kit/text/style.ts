@@ -17,6 +17,6 @@ export function isScreen(): boolean {
 }
 
 /** @returns Colours if stdout is a terminal and NO_COLOR is not set. */
-export function paintOf(screen: boolean): Paint {
+export function choosePaint(screen: boolean): Paint {
   return screen && !process.env.NO_COLOR ? colored : plain;
 }

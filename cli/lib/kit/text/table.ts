@@ -40,7 +40,7 @@ export function tableLines(
     shown.forEach((column, place) => {
       const before = place === 0 ? "" : gap;
       const cellWidth = Math.max(0, Math.min(widths[column], room - before.length));
-      const text = cut(textOf(row[column]), cellWidth);
+      const text = cut(cellText(row[column]), cellWidth);
       const blanks = " ".repeat(cellWidth - Bun.stringWidth(text));
       const styled = styledText(row[column], text, paint);
       const last = place === shown.length - 1;
@@ -76,12 +76,12 @@ function fittingColumns(columns: readonly Column[], widths: readonly number[], w
   return shown;
 }
 
-function textOf(cell: Cell): string {
+function cellText(cell: Cell): string {
   return typeof cell === "string" ? cell : cell.text;
 }
 
 function widthOf(cell: Cell): number {
-  return Bun.stringWidth(textOf(cell));
+  return Bun.stringWidth(cellText(cell));
 }
 
 function styledText(cell: Cell, text: string, paint: Paint): string {

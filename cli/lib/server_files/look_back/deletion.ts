@@ -1,6 +1,6 @@
 import type { SessionId } from "../../../../src/protocol/session_id.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
-import { changesOf, type HistorySearch } from "./history.ts";
+import { type HistorySearch, readChanges } from "./history.ts";
 
 /** How a znode and its descendants were deleted. */
 export interface Deletion {
@@ -24,11 +24,11 @@ const pauseMaxMs = 10_000;
  *
  * @returns Null if the logs have no deletion of it. @throws {CorruptLogError | DiskError}
  */
-export function lastDeletionOf(search: Omit<HistorySearch, "below">): Deletion | null {
+export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion | null {
   const begun = new Map<SessionId, { readonly firstZxid: Zxid; lastMs: number }>();
   let lastOtherZxid: Zxid | null = null;
   let found: Deletion | null = null;
-  for (const { header, kind, path, txn } of changesOf({ ...search, below: true })) {
+  for (const { header, kind, path, txn } of readChanges({ ...search, below: true })) {
     const { clientId: session, zxid, timeMs } = header;
     if (kind !== "delete") {
       begun.delete(session);

@@ -25,7 +25,7 @@ export interface ZnodeChange {
   readonly txn: TxnBody;
 }
 
-/** What {@link changesOf} needs. */
+/** What {@link readChanges} needs. */
 export interface HistorySearch {
   readonly disk: Disk;
   /** The version-2 directory of the logs. It may belong to a running server. */
@@ -48,7 +48,7 @@ const clockSkewMs = 600_000;
  *
  * @throws {CorruptLogError | DiskError}
  */
-export function* changesOf(search: HistorySearch): Generator<ZnodeChange> {
+export function* readChanges(search: HistorySearch): Generator<ZnodeChange> {
   const { disk, directory, path, below, sinceMs = 0 } = search;
   const logs = listDated(disk, directory, "log");
   using reader = new LogFileReader({ disk, logger: silentLogger });

@@ -71,7 +71,7 @@ export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid):
  * @returns Null if there is no complete snapshot.
  * @throws {CorruptLogError | DiskError}
  */
-export function reachOf({ disk, dirs }: PastFiles, tree: DataTree): Reach | null {
+export function findReach({ disk, dirs }: PastFiles, tree: DataTree): Reach | null {
   for (const snapshot of listWhole(disk, dirs.snapshots)) {
     const exactFrom = loadOne(disk, snapshot, tree, null);
     if (exactFrom === null) continue;
@@ -121,7 +121,7 @@ function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boo
     while (reader.next()) {
       if (reader.zxid > zxid) return true;
       tree.apply(reader.bytes, reader.start, reader.end, null, null);
-      if (tree.digestEnabled) tree.digestAudit.look();
+      if (tree.digestEnabled) tree.digestAudit.compareNewest();
     }
     return zxid === Infinity || tree.lastProcessedZxid >= zxid;
   } catch (error) {

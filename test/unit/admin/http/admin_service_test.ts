@@ -1,16 +1,16 @@
 import { describe, expect, test } from "bun:test";
 import { Counter } from "../../../../src/metrics/counter.ts";
-import { type SnapshotAccess, SnapshotCommand } from "../../../../src/admin/http/snapshot_command.ts";
+import { SnapshotCommand, type SnapshotCommandHost } from "../../../../src/admin/http/snapshot_command.ts";
 import {
-  type RestoreAccess,
   RestoreCommand,
+  type RestoreCommandHost,
   RestoreError,
 } from "../../../../src/admin/http/restore_command.ts";
 import { FourLetterSettings } from "../../../../src/admin/four_letter_words.ts";
 import {
   type AdminReply,
   AdminService,
-  type AdminServiceParts,
+  type AdminServiceOptions,
 } from "../../../../src/admin/http/admin_service.ts";
 import type { StatusView } from "../../../../src/admin/status_view.ts";
 import { statusOf } from "../../../kit/status.ts";
@@ -21,13 +21,13 @@ interface Question {
   readonly query?: Record<string, string>;
   readonly headers?: Record<string, string>;
   readonly view?: Partial<StatusView>;
-  readonly snapshots?: SnapshotAccess;
+  readonly snapshots?: SnapshotCommandHost;
 }
 
 const superUser = { authorization: "digest super:secret" };
 
 /** A server that sends `abc` as its snapshot. */
-function snapshotAccess(more: Partial<SnapshotAccess> = {}): SnapshotAccess {
+function snapshotAccess(more: Partial<SnapshotCommandHost> = {}): SnapshotCommandHost {
   return {
     isEnabled: true,
     intervalMs: 300,
@@ -42,13 +42,13 @@ function snapshotAccess(more: Partial<SnapshotAccess> = {}): SnapshotAccess {
   };
 }
 
-function restoreAccess(more: Partial<RestoreAccess> = {}): RestoreAccess {
+function restoreAccess(more: Partial<RestoreCommandHost> = {}): RestoreCommandHost {
   return { ...snapshotAccess(), restore: () => Promise.resolve(9), ...more };
 }
 
 function ask({ path, method = "GET", query = {}, headers = {}, view = {}, snapshots }: Question): AdminReply {
   let resets = 0;
-  const admin: AdminServiceParts = {
+  const admin: AdminServiceOptions = {
     status: (_word, done) => done(statusOf(view)),
     settings: new FourLetterSettings(new Set(), { resetConnectionStats: () => resets++ }),
     snapshots: snapshots ?? snapshotAccess(),
@@ -191,7 +191,8 @@ describe("/commands/snapshot", () => {
 
 describe("/commands/restore", () => {
   const body = new Response("a snapshot").body;
-  const run = (access: RestoreAccess, command = new RestoreCommand()) => command.run(access, superUser, body);
+  const run = (access: RestoreCommandHost, command = new RestoreCommand()) =>
+    command.run(access, superUser, body);
 
   test("gives the snapshot to the server, and says where the new data begin", async () => {
     expect(await run(restoreAccess())).toEqual({ status: 200, zxid: 9 });

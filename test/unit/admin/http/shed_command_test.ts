@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { type ShedAccess, shedConnections } from "../../../../src/admin/http/shed_command.ts";
+import { type ShedCommandHost, shedConnections } from "../../../../src/admin/http/shed_command.ts";
 
 /** A server with 200 clients. */
-const access: ShedAccess = {
+const access: ShedCommandHost = {
   authenticate: (
     _scheme,
     credential,

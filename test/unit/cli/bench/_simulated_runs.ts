@@ -9,7 +9,7 @@ import {
 import { tickMs } from "../../../../cli/bench/load/tick.ts";
 import { buildParameters, buildResult } from "../../../../cli/bench/result.ts";
 import type { SavedResult } from "../../../../cli/bench/saved_run.ts";
-import { inTurn, meanOf } from "../../../../cli/bench/statistics.ts";
+import { meanOf, orderForRound } from "../../../../cli/bench/statistics.ts";
 import { seededRandom } from "../../../../src/base/random.ts";
 import { load, outcomeOf } from "./_outcome.ts";
 
@@ -110,7 +110,7 @@ export class SimulatedRun {
 
   #runRound(ticks: number, warmUpTicks: number): void {
     const { scatter = 0, operations = 1 } = this.#scene;
-    for (const server of inTurn(this.#servers, ++this.rounds)) {
+    for (const server of orderForRound(this.#servers, ++this.rounds)) {
       const speeds = Array.from(
         { length: warmUpTicks + ticks },
         () => server.speedAt(server.ticks++ * tickMs / 1000) * server.luck * this.#tick(),

@@ -18,7 +18,7 @@ import {
   readSavedRun,
   type SavedResult,
 } from "../../../../cli/bench/saved_run.ts";
-import { spreadOf } from "../../../../cli/bench/statistics.ts";
+import { computeSpread } from "../../../../cli/bench/statistics.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { run } from "../_run.ts";
 import { load, outcomeOf, plainRunOf } from "./_outcome.ts";
@@ -82,7 +82,7 @@ describe("compare()", () => {
       ratio: { median: 3, min: 2, max: 4 },
     });
     expect(set.p99Ms!.ratio).toEqual({ median: 1, min: 1, max: 4 });
-    expect(spreadOf([4, 1, 2, 9])).toEqual({ median: 3, min: 1, max: 9 });
+    expect(computeSpread([4, 1, 2, 9])).toEqual({ median: 3, min: 1, max: 9 });
   });
 
   test("leaves out rounds without a partner or without results", () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { mixOfReadRatio, parseMix } from "../../../../cli/bench/load/operations.ts";
+import { buildReadWriteMix, parseMix } from "../../../../cli/bench/load/operations.ts";
 import { count, fault, goal, list, percent, range, vary } from "../../../../cli/bench/flags.ts";
-import { durationMs, whole } from "../../../../cli/lib/kit/flags.ts";
+import { durationMs, wholeNumberParser } from "../../../../cli/lib/kit/flags.ts";
 import type { BenchFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { planRound, readQuestion } from "../../../../cli/bench/question.ts";
@@ -25,8 +25,8 @@ describe("--mix", () => {
   });
 
   test("--read-ratio leaves out operations with a share of 0", () => {
-    expect(mixOfReadRatio(1)).toEqual([{ operation: "get", weight: 1 }]);
-    expect(mixOfReadRatio(0.75)).toEqual([
+    expect(buildReadWriteMix(1)).toEqual([{ operation: "get", weight: 1 }]);
+    expect(buildReadWriteMix(0.75)).toEqual([
       { operation: "get", weight: 0.75 },
       { operation: "set", weight: 0.25 },
     ]);
@@ -106,8 +106,8 @@ describe("values of flags", () => {
   });
 
   test("whole numbers stay in their range", () => {
-    expect(whole(1, 5)("5")).toBe(5);
-    for (const bad of ["0", "6", "1.5", "-1", ""]) expect(() => whole(1, 5)(bad)).toThrow();
+    expect(wholeNumberParser(1, 5)("5")).toBe(5);
+    for (const bad of ["0", "6", "1.5", "-1", ""]) expect(() => wholeNumberParser(1, 5)(bad)).toThrow();
   });
 });
 

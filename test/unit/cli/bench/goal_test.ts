@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { PhaseFigures } from "../../../../cli/bench/fault_phases.ts";
 import { goal } from "../../../../cli/bench/flags.ts";
-import { findRate, inFlightFor, judge } from "../../../../cli/bench/goal.ts";
+import { chooseInFlight, findRate, judge } from "../../../../cli/bench/goal.ts";
 import { Counters } from "../../../../cli/bench/load/tick.ts";
 import { seededRandom } from "../../../../src/base/random.ts";
 import { outcomeOf } from "./_outcome.ts";
@@ -65,8 +65,8 @@ describe("a goal", () => {
   });
 
   test("has enough requests in flight for its limits", () => {
-    expect(inFlightFor({ conditions: goal("p99<5ms") }, 10, 50)).toBe(1);
-    expect(inFlightFor({ conditions: goal("p99<5ms,max<1s") }, 10_000, 50)).toBe(400);
+    expect(chooseInFlight({ conditions: goal("p99<5ms") }, 10, 50)).toBe(1);
+    expect(chooseInFlight({ conditions: goal("p99<5ms,max<1s") }, 10_000, 50)).toBe(400);
   });
 });
 

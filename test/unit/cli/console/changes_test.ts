@@ -1,6 +1,6 @@
 /** How changes are written down before they are sent. */
 import { expect, test } from "bun:test";
-import { withoutBelow } from "../../../../cli/console/znode_history.ts";
+import { groupBySubtree } from "../../../../cli/console/znode_history.ts";
 import { withoutNested, writeRequest } from "../../../../cli/console/write_requests.ts";
 import {
   aclText,
@@ -9,30 +9,30 @@ import {
   readAclText,
 } from "../../../../cli/console/web/changes/acl_entries.ts";
 import {
-  bytesOfCounter,
-  bytesOfHex,
   counterText,
   hexText,
+  parseCounter,
+  parseHex,
 } from "../../../../cli/console/web/changes/hex_text.ts";
 import { pack, unpack } from "../../../../cli/console/web/gzip.ts";
 
 test("bytes can be edited as hex, with or without blanks", () => {
   const bytes = Uint8Array.from({ length: 20 }, (_, i) => i * 13 % 256);
   expect(hexText(bytes).split("\n")).toHaveLength(2);
-  expect(bytesOfHex(hexText(bytes))).toEqual(bytes);
-  expect(bytesOfHex("00FF 1\n2")).toEqual(Uint8Array.of(0, 255, 0x12));
-  expect(() => bytesOfHex("0g")).toThrow("“g” is not a hexadecimal digit");
-  expect(() => bytesOfHex("012")).toThrow("one digit is missing");
+  expect(parseHex(hexText(bytes))).toEqual(bytes);
+  expect(parseHex("00FF 1\n2")).toEqual(Uint8Array.of(0, 255, 0x12));
+  expect(() => parseHex("0g")).toThrow("“g” is not a hexadecimal digit");
+  expect(() => parseHex("012")).toThrow("one digit is missing");
 });
 
 test("counters keep their length", () => {
   for (const [text, length] of [["42", 4], ["-1", 8]] as const) {
-    expect(counterText(bytesOfCounter(text, length))).toBe(text);
-    expect(bytesOfCounter(text, length)).toHaveLength(length);
+    expect(counterText(parseCounter(text, length))).toBe(text);
+    expect(parseCounter(text, length)).toHaveLength(length);
   }
   expect(counterText(Uint8Array.of(1, 2, 3))).toBe(null);
-  expect(() => bytesOfCounter("2147483648", 4)).toThrow("does not fit into 4 bytes");
-  expect(() => bytesOfCounter("1.5", 4)).toThrow("not a whole number");
+  expect(() => parseCounter("2147483648", 4)).toThrow("does not fit into 4 bytes");
+  expect(() => parseCounter("1.5", 4)).toThrow("not a whole number");
 });
 
 test("data that was unpacked for editing is packed again", async () => {
@@ -73,7 +73,7 @@ test("a deleted subtree is listed once", () => {
   const gone = new Map(
     ["/a/b/c", "/a/b", "/x", "/a/b/d"].map((path, atMs) => [path, { path, atMs, below: 0 }]),
   );
-  expect(withoutBelow(gone)).toEqual([{ path: "/a/b", atMs: 1, below: 2 }, {
+  expect(groupBySubtree(gone)).toEqual([{ path: "/a/b", atMs: 1, below: 2 }, {
     path: "/x",
     atMs: 2,
     below: 0,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { base64Of, bytesOf, readData } from "../../../../cli/console/web/data_view.ts";
+import { decodeBase64, encodeBase64, readData } from "../../../../cli/console/web/data_view.ts";
 
 const read = (data: string | number[]) =>
   readData(typeof data === "string" ? new TextEncoder().encode(data) : Uint8Array.from(data));
@@ -49,5 +49,5 @@ describe("data is shown in its most readable form", () => {
 
 test("text survives base64", () => {
   const text = "ünï\0 \u{1f600}";
-  expect(new TextDecoder().decode(bytesOf(base64Of(new TextEncoder().encode(text))))).toBe(text);
+  expect(new TextDecoder().decode(decodeBase64(encodeBase64(new TextEncoder().encode(text))))).toBe(text);
 });

@@ -1,16 +1,16 @@
 /** What the page makes of the servers' figures. */
 import { describe, expect, test } from "bun:test";
 import type { Probe, Sample, ServerView } from "../../../../cli/console/ensemble_messages.ts";
-import { linePath, niceMax, timeSpanOf, valueAt } from "../../../../cli/lib/kit/text/chart_lines.ts";
-import { longestOf, pausesOf } from "../../../../cli/console/web/client_pauses.ts";
-import { runsOf } from "../../../../cli/console/web/runs.ts";
+import { chooseTimeSpan, linePath, niceMax, valueAt } from "../../../../cli/lib/kit/text/chart_lines.ts";
+import { findLongestPause, findPauses } from "../../../../cli/console/web/client_pauses.ts";
+import { mergeRuns } from "../../../../cli/console/web/runs.ts";
 import {
-  actionsOf,
-  leadershipsOf,
+  applyUpdate,
+  findEpochStarts,
+  listActions,
   nothingKnown,
   quorumText,
-  summaryOf,
-  withNews,
+  summarizeEnsemble,
 } from "../../../../cli/console/web/ensemble_state.ts";
 
 const server = (node: number, state: string, more: Partial<ServerView> = {}) =>
@@ -26,14 +26,14 @@ const sample = (atMs: number) => ({ atMs, state: "leader" }) as ServerView["samp
 
 describe("charts", () => {
   test("show at least half a minute and at most three", () => {
-    expect(timeSpanOf([100_000, 101_000])).toEqual({ startMs: 71_000, endMs: 101_000 });
+    expect(chooseTimeSpan([100_000, 101_000])).toEqual({ startMs: 71_000, endMs: 101_000 });
     const seconds = Array.from({ length: 901 }, (_, second) => second * 1000);
-    expect(timeSpanOf(seconds)).toEqual({ startMs: 720_000, endMs: 900_000 });
+    expect(chooseTimeSpan(seconds)).toEqual({ startMs: 720_000, endMs: 900_000 });
   });
 
   test("begin where somebody looked again", () => {
     const seconds = Array.from({ length: 41 }, (_, second) => 500_000 + second * 1000);
-    expect(timeSpanOf([400_000, ...seconds])).toEqual({ startMs: 500_000, endMs: 540_000 });
+    expect(chooseTimeSpan([400_000, ...seconds])).toEqual({ startMs: 500_000, endMs: 540_000 });
   });
 
   test("have round scales", () => {
@@ -61,7 +61,7 @@ test("the quorum is explained for each state", () => {
   expect(text(["leader", "follower", "follower"])).toEndWith("3 take part: one more may fail.");
   expect(text(["leader", "down", "follower"])).toEndWith("2 take part: no more may fail.");
   expect(text(["looking", "down", "down"])).toEndWith("There is none, so nobody is served.");
-  const summary = (...servers: ServerView[]) => summaryOf({ ...nothingKnown, servers });
+  const summary = (...servers: ServerView[]) => summarizeEnsemble({ ...nothingKnown, servers });
   expect(summary(server(1, "leader"), server(2, "down"))).toEqual({
     text: "Server 1 leads · 1 of 2 serve",
     tone: "warn",
@@ -81,8 +81,8 @@ test("a quorum that serves is not denied because the page does not see all of it
   expect(quorumText({ ...ensemble, servers: listed })).toEndWith("3 take part: one more may fail.");
   const alone = { ...ensemble, servers: [server(1, "follower")] };
   expect(quorumText(alone)).toContain("There is one, but");
-  expect(summaryOf(alone)).toEqual({ text: "Leader unknown · 1 of 1 serve", tone: "warn" });
-  expect(summaryOf({ ...alone, probes: [] }).text).toBe("No leader · 1 of 1 serve");
+  expect(summarizeEnsemble(alone)).toEqual({ text: "Leader unknown · 1 of 1 serve", tone: "warn" });
+  expect(summarizeEnsemble({ ...alone, probes: [] }).text).toBe("No leader · 1 of 1 serve");
 });
 
 test("news are added to what the page has, and a request that waited is replaced by its end", () => {
@@ -94,7 +94,7 @@ test("news are added to what the page has, and a request that waited is replaced
       { atMs: 2, tookMs: 300, result: "waiting" },
     ],
   } as const;
-  const after = withNews(before, {
+  const after = applyUpdate(before, {
     ...nothingKnown,
     servers: [server(1, "leader", { samples: [sample(2), sample(3)] })],
     probes: [{ atMs: 2, tookMs: 400, result: "answered" }],
@@ -117,14 +117,14 @@ test("a client's waits reach from the first request without an answer to the nex
     probe(1000, 300),
     probe(1300, 2),
   ];
-  expect(pausesOf(probes)).toEqual([{ atMs: 250, ms: 380 }, { atMs: 1000, ms: 300 }]);
-  expect(longestOf(pausesOf(probes))).toEqual({ atMs: 250, ms: 380 });
-  expect(pausesOf([probe(0, 500, "failed"), probe(500, 900, "waiting")])).toEqual([{ atMs: 0, ms: 1400 }]);
+  expect(findPauses(probes)).toEqual([{ atMs: 250, ms: 380 }, { atMs: 1000, ms: 300 }]);
+  expect(findLongestPause(findPauses(probes))).toEqual({ atMs: 250, ms: 380 });
+  expect(findPauses([probe(0, 500, "failed"), probe(500, 900, "waiting")])).toEqual([{ atMs: 0, ms: 1400 }]);
 });
 
 test("equal parts of a strip are joined, unless there is a gap", () => {
   const part = (tone: string, startMs: number) => ({ tone, startMs, endMs: startMs + 1000 });
-  expect(runsOf([part("good", 0), part("good", 1000), part("bad", 2000), part("bad", 9000)])).toEqual([
+  expect(mergeRuns([part("good", 0), part("good", 1000), part("bad", 2000), part("bad", 9000)])).toEqual([
     { tone: "good", startMs: 0, endMs: 2000 },
     part("bad", 2000),
     part("bad", 9000),
@@ -132,14 +132,14 @@ test("equal parts of a strip are joined, unless there is a gap", () => {
 });
 
 test("a server can be connected again only if it is cut off", () => {
-  expect(actionsOf(server(1, "leader", { isCut: false }))).toEqual(["kill", "pause", "cut"]);
-  expect(actionsOf(server(1, "looking", { isCut: true }))).toEqual(["kill", "pause", "heal"]);
-  expect(actionsOf(server(1, "down"))).toEqual(["start"]);
+  expect(listActions(server(1, "leader", { isCut: false }))).toEqual(["kill", "pause", "cut"]);
+  expect(listActions(server(1, "looking", { isCut: true }))).toEqual(["kill", "pause", "heal"]);
+  expect(listActions(server(1, "down"))).toEqual(["start"]);
 });
 
 test("an election is drawn where the epoch grows, not where a leader stood still", () => {
   const marksOf = (...servers: string[]) =>
-    leadershipsOf(servers.map((text) => ({
+    findEpochStarts(servers.map((text) => ({
       samples: text.split(" ").map((word, atMs) => {
         const [state, epoch] = word.split(":");
         return { atMs, state, epoch: epoch === undefined ? null : Number(epoch) } as Sample;

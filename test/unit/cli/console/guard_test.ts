@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { type GuardSettings, isLoopback, refusalOf } from "../../../../cli/console/guard.ts";
+import { findRefusal, type GuardSettings, isLoopback } from "../../../../cli/console/guard.ts";
 
 const settings: GuardSettings = { hostNames: ["zk.example"], token: "secret", password: null };
 const statusOf = (method: string, headers: Record<string, string>, more: Partial<GuardSettings> = {}) =>
-  refusalOf({ method, headers: new Headers(headers) }, { ...settings, ...more })?.status ?? null;
+  findRefusal({ method, headers: new Headers(headers) }, { ...settings, ...more })?.status ?? null;
 
 describe("the console answers", () => {
   test("to names of loopback and those that were configured, with any port", () => {

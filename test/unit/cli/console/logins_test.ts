@@ -15,13 +15,13 @@ test("each login sees a site of its own, and is checked once for all requests of
     ({ user }) => ({ user, close: () => Promise.resolve(void closed.push(user)) }) as unknown as ConsoleSite,
   );
   const ann = { user: "ann", password: "right" };
-  const [one, other] = await Promise.all([logins.siteOf(ann), logins.siteOf(ann)]);
+  const [one, other] = await Promise.all([logins.findSite(ann), logins.findSite(ann)]);
   expect(one).not.toBe(null);
   expect(other).toBe(one);
-  expect(await logins.siteOf(ann)).toBe(one);
+  expect(await logins.findSite(ann)).toBe(one);
   expect(checks).toBe(2);
-  expect(await logins.siteOf({ user: "ann", password: "wrong" })).toBe(null);
-  expect(await logins.siteOf({ user: "bob", password: "right" })).not.toBe(one);
+  expect(await logins.findSite({ user: "ann", password: "wrong" })).toBe(null);
+  expect(await logins.findSite({ user: "bob", password: "right" })).not.toBe(one);
   await logins.close();
   expect(closed).toEqual(["ann", "bob"]);
 });
@@ -31,9 +31,9 @@ test("a login is checked again while its page is open, and closed once it is ref
   let checks = 0;
   const site = { isOpen: true, close: () => Promise.resolve(closed.resolve()) } as unknown as ConsoleSite;
   const logins = new Logins(() => Promise.resolve(++checks < 3), () => site, 1);
-  expect(await logins.siteOf({ user: "ann", password: "" })).toBe(site);
+  expect(await logins.findSite({ user: "ann", password: "" })).toBe(site);
   await closed.promise;
-  expect(await logins.siteOf({ user: "ann", password: "" })).toBe(null);
+  expect(await logins.findSite({ user: "ann", password: "" })).toBe(null);
   await logins.close();
 });
 
@@ -41,7 +41,7 @@ test("no more than eight logins are checked at once", async () => {
   const check = Promise.withResolvers<boolean>();
   const site = { close: () => Promise.resolve() } as unknown as ConsoleSite;
   const logins = new Logins(() => check.promise, () => site);
-  const tries = Array.from({ length: 9 }, (_, i) => logins.siteOf({ user: String(i), password: "" }));
+  const tries = Array.from({ length: 9 }, (_, i) => logins.findSite({ user: String(i), password: "" }));
   expect(await tries[8]).toBe(null);
   check.resolve(true);
   expect(await tries[7]).toBe(site);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { membersOf } from "../../../../cli/console/members.ts";
+import { resolveMembers } from "../../../../cli/console/members.ts";
 
 const resolve = (host: string) => Promise.resolve(host === "zk1" ? ["10.0.0.1"] : []);
 const config = `server.1=10.0.0.1:2888:3888:participant;0.0.0.0:2181
@@ -10,7 +10,7 @@ version=100000000`;
 
 test("members are found by one of them, under whatever name", async () => {
   const named = [{ host: "zk1", port: 2181 }];
-  const { members, quorum } = await membersOf(config, named, resolve);
+  const { members, quorum } = await resolveMembers(config, named, resolve);
   expect(members.map(({ address: { host, port }, part }) => `${host}:${port} ${part}`)).toEqual([
     "zk1:2181 voter",
     "10.0.0.2:2182 voter",
@@ -22,11 +22,14 @@ test("members are found by one of them, under whatever name", async () => {
 
 test("a named server stays, whether it is a member or not", async () => {
   const named = [{ host: "10.9.9.9", port: 2181 }];
-  expect((await membersOf("", named, resolve)).members).toEqual([{ address: named[0], part: null }]);
-  expect((await membersOf(config, named, resolve)).members[0]).toEqual({ address: named[0], part: null });
+  expect((await resolveMembers("", named, resolve)).members).toEqual([{ address: named[0], part: null }]);
+  expect((await resolveMembers(config, named, resolve)).members[0]).toEqual({
+    address: named[0],
+    part: null,
+  });
 });
 
 test("with weights no number of voters tells the quorum", async () => {
   const weighted = config.replace("version", "group.1=1:2:3\nweight.1=2\nversion");
-  expect((await membersOf(weighted, [{ host: "zk1", port: 2181 }], resolve)).quorum).toBe(null);
+  expect((await resolveMembers(weighted, [{ host: "zk1", port: 2181 }], resolve)).quorum).toBe(null);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { recipeOf, semaphoreOf } from "../../../../cli/console/recipe_layouts.ts";
+import { recognizeRecipe, recognizeSemaphore } from "../../../../cli/console/recipe_layouts.ts";
 
 const uuid = "47a90b44-dac5-449b-aaef-b162168c91dd";
 const kazoo = "64846f3d854b49b98ebe60d67e998108";
 const states = (names: readonly string[]) => {
-  const line = recipeOf(names, "/locks/a");
+  const line = recognizeRecipe(names, "/locks/a");
   return line && [line.kind, ...line.members.map(({ name, state }) => `${name.slice(-2)} ${state}`)];
 };
 
@@ -33,11 +33,11 @@ describe("recipes are recognised by the names of their znodes", () => {
 
   test("an election whose znodes are named like a lock's is known by its path, or may be either", () => {
     const names = [`_c_${uuid}-lock-0000000001`];
-    expect(recipeOf(names, "/app/election/web")?.kind).toBe("election");
-    expect(recipeOf(names, "/report-leader")?.kind).toBe("election");
-    expect(recipeOf(names, "/app/jobs-lock")?.kind).toBe("lock");
+    expect(recognizeRecipe(names, "/app/election/web")?.kind).toBe("election");
+    expect(recognizeRecipe(names, "/report-leader")?.kind).toBe("election");
+    expect(recognizeRecipe(names, "/app/jobs-lock")?.kind).toBe("lock");
     for (const path of ["/selection/electric", "/clocks/blocked", "/jobs"]) {
-      expect(recipeOf(names, path)?.kind).toBe("lock or election");
+      expect(recognizeRecipe(names, path)?.kind).toBe("lock or election");
     }
   });
 
@@ -45,10 +45,10 @@ describe("recipes are recognised by the names of their znodes", () => {
     const leases = [1, 2, 3].map((i) => `_c_${uuid}-lease-000000000${i}`);
     const queue = [7, 8].map((i) => `_c_${uuid}-lock-000000000${i}`);
     const members = (places: string[], waiting: string[]) =>
-      semaphoreOf(places, waiting)?.members.map(({ name, state }) => `${name.slice(-2)} ${state}`);
+      recognizeSemaphore(places, waiting)?.members.map(({ name, state }) => `${name.slice(-2)} ${state}`);
     expect(members(leases, [])).toEqual(["01 holds", "02 holds", "03 holds"]);
     expect(members(leases, queue)).toEqual(["01 holds", "02 holds", "07 waits", "08 waits"]);
-    expect(semaphoreOf([], queue)).toBe(null);
+    expect(recognizeSemaphore([], queue)).toBe(null);
   });
 
   test("groups have members", () => {
@@ -56,7 +56,7 @@ describe("recipes are recognised by the names of their znodes", () => {
   });
 
   test("other znodes are no recipe", () => {
-    expect(recipeOf(["config", "queue-0000000001", "clock-12", "lock-"])).toBe(null);
-    expect(recipeOf([])).toBe(null);
+    expect(recognizeRecipe(["config", "queue-0000000001", "clock-12", "lock-"])).toBe(null);
+    expect(recognizeRecipe([])).toBe(null);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { refusalText } from "../../../../cli/console/refusal_text.ts";
 import { ErrorCode, type ZooKeeper } from "../../../../mod.ts";
-import { errorOf, MultiError } from "../../../../src/client/errors.ts";
+import { createZkError, MultiError } from "../../../../src/client/errors.ts";
 
 /** Only /app has a quota. */
 const client = {
@@ -9,7 +9,7 @@ const client = {
   exists: (path: string) => Promise.resolve(path === "/zookeeper/quota/app/zookeeper_limits" ? {} : null),
 } as unknown as ZooKeeper;
 const textOf = (code: number, op: string, user: string | null = null) =>
-  refusalText(errorOf(code, { op, path: "/app/a" }), user, client);
+  refusalText(createZkError(code, { op, path: "/app/a" }), user, client);
 
 test("a refusal is explained as in the shell, with remedies for the page", async () => {
   expect(await textOf(ErrorCode.quotaExceeded, "setData")).toStartWith(

@@ -1,5 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { connectionOf, lifeOf, readWatchers, watchersOf } from "../../../../cli/console/sessions.ts";
+import {
+  parseConnection,
+  parseSessionDump,
+  parseWatchers,
+  readWatchers,
+} from "../../../../cli/console/sessions.ts";
 
 test("the reply to cons tells the client of a session, and its timeout", () => {
   const reply =
@@ -7,9 +12,9 @@ test("the reply to cons tells the client of a session, and its timeout", () => {
  /[0:0:0:0:0:0:0:1]:5001[1](queued=0,recved=1,sent=1,sid=0x10000ab,lop=GETD)
  /127.0.0.1:5002[0](queued=0,recved=1,sent=0)
 `;
-  expect(connectionOf(reply, "0x10000a")).toEqual({ client: "127.0.0.1:5000", timeoutMs: 30_000 });
-  expect(connectionOf(reply, "0x10000ab")).toEqual({ client: "[0:0:0:0:0:0:0:1]:5001", timeoutMs: null });
-  expect(connectionOf(reply, "0x10000")).toBe(null);
+  expect(parseConnection(reply, "0x10000a")).toEqual({ client: "127.0.0.1:5000", timeoutMs: 30_000 });
+  expect(parseConnection(reply, "0x10000ab")).toEqual({ client: "[0:0:0:0:0:0:0:1]:5001", timeoutMs: null });
+  expect(parseConnection(reply, "0x10000")).toBe(null);
 });
 
 describe("the reply to dump tells how long a session lives", () => {
@@ -34,23 +39,29 @@ Connections Sets (1)/(1):
 
   test("in whatever zone the server writes its times", () => {
     for (const [zone, hour] of [["UTC", "10"], ["CET", "11"], ["GMT-03:00", "07"]]) {
-      expect(lifeOf(reply(zone, hour), "0x10000a", nowMs)).toEqual({ expiresInMs: 7_000, ephemerals: 0 });
-      expect(lifeOf(reply(zone, hour), "0x10000ab", nowMs)).toEqual({ expiresInMs: 30_000, ephemerals: 2 });
+      expect(parseSessionDump(reply(zone, hour), "0x10000a", nowMs)).toEqual({
+        expiresInMs: 7_000,
+        ephemerals: 0,
+      });
+      expect(parseSessionDump(reply(zone, hour), "0x10000ab", nowMs)).toEqual({
+        expiresInMs: 30_000,
+        ephemerals: 2,
+      });
     }
   });
 
   test("but a follower does not know it", () => {
     const follower = "SessionTracker dump:\nGlobal Sessions(1):\n0x10000a\t30000ms\nephemeral nodes dump:\n";
-    expect(lifeOf(follower, "0x10000a", nowMs)).toEqual({ expiresInMs: null, ephemerals: 0 });
+    expect(parseSessionDump(follower, "0x10000a", nowMs)).toEqual({ expiresInMs: null, ephemerals: 0 });
   });
 });
 
 test("the reply to wchp tells who watches a path, not one that begins alike", () => {
   const reply = "/app\n\t0x1\n\t0x2\n/app/config\n\t0x3\n\n";
-  expect(watchersOf(reply, "/app")).toEqual(["0x1", "0x2"]);
-  expect(watchersOf(reply, "/app/config")).toEqual(["0x3"]);
-  expect(watchersOf(reply, "/config")).toEqual([]);
-  expect(watchersOf("\n", "/")).toEqual([]);
+  expect(parseWatchers(reply, "/app")).toEqual(["0x1", "0x2"]);
+  expect(parseWatchers(reply, "/app/config")).toEqual(["0x3"]);
+  expect(parseWatchers(reply, "/config")).toEqual([]);
+  expect(parseWatchers("\n", "/")).toEqual([]);
 });
 
 test("watches of data and children are joined by session, and refused words are named", async () => {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import {
+  findLineNumber,
+  findSortedIndex,
   type Line,
-  lineOf,
   linesBelow,
-  linesOf,
+  listVisibleLines,
   type OpenZnode,
-  placeOf,
 } from "../../../../cli/console/visible_rows.ts";
 
 const leaf = (...names: string[]): OpenZnode => ({ names, open: [] });
@@ -19,7 +19,7 @@ const paths = (lines: readonly Line[]) => lines.map(({ path }) => path);
 
 describe("the lines of a tree", () => {
   test("stand below their parents", () => {
-    const lines = linesOf(root, 0, 100);
+    const lines = listVisibleLines(root, 0, 100);
     expect(paths(lines)).toEqual(all);
     expect(lines.map(({ depth }) => depth)).toEqual([0, 1, 1, 2, 2, 3, 3, 2, 1, 1]);
     expect(lines.filter(({ isOpen }) => isOpen).map(({ path }) => path)).toEqual(["/", "/b", "/b/y", "/c"]);
@@ -29,14 +29,14 @@ describe("the lines of a tree", () => {
   test("are the same in every window", () => {
     for (let from = 0; from <= all.length; from++) {
       for (let count = 0; count <= all.length; count++) {
-        expect(paths(linesOf(root, from, count))).toEqual(all.slice(from, from + count));
+        expect(paths(listVisibleLines(root, from, count))).toEqual(all.slice(from, from + count));
       }
     }
   });
 
   test("are found by path", () => {
-    expect(all.map((path) => lineOf(root, path))).toEqual(all.map((_, line) => line));
-    expect(["/e", "/a/x", "/b/y/3", "/c/x"].map((path) => lineOf(root, path))).toEqual([
+    expect(all.map((path) => findLineNumber(root, path))).toEqual(all.map((_, line) => line));
+    expect(["/e", "/a/x", "/b/y/3", "/c/x"].map((path) => findLineNumber(root, path))).toEqual([
       null,
       null,
       null,
@@ -47,5 +47,5 @@ describe("the lines of a tree", () => {
 
 test("a name's place is where it is or belongs", () => {
   const names = ["a", "c", "e"];
-  expect(["a", "b", "c", "f"].map((name) => placeOf(names, name))).toEqual([0, 1, 1, 3]);
+  expect(["a", "b", "c", "f"].map((name) => findSortedIndex(names, name))).toEqual([0, 1, 1, 3]);
 });

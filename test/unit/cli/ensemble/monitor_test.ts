@@ -63,12 +63,12 @@ class World implements MonitorHost {
 
   start(id: number): void {
     this.processes[id - 1].pid = 100 + id;
-    this.monitor.look(id);
+    this.monitor.checkNow(id);
   }
 
   end(id: number, reason: string): void {
     this.processes[id - 1].pid = undefined;
-    this.monitor.ended(id, reason);
+    this.monitor.onProcessEnd(id, reason);
   }
 
   /** Lets time pass, and answers arrive. */
@@ -149,13 +149,13 @@ describe("a node", () => {
     world.start(1);
     await world.pass(100);
     world.processes[0].isPaused = true;
-    world.monitor.look(1);
+    world.monitor.checkNow(1);
     const asked = world.askedAt.length;
     await world.pass(10_000);
     expect(world.askedAt).toHaveLength(asked);
     world.processes[0].isPaused = false;
     world.answers[0] = serving("follower");
-    world.monitor.look(1);
+    world.monitor.checkNow(1);
     await world.pass(10);
     expect(world.states).toEqual(["1 starting", "1 leader", "1 paused", "1 follower"]);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { planLayout } from "../../../../cli/lib/servers/layout.ts";
-import { checkSettings, settingsOf } from "../../../../cli/ensemble/settings.ts";
+import { checkSettings, parseSettings } from "../../../../cli/ensemble/settings.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 
 const directory = makeTempDir();
@@ -8,8 +8,8 @@ const layout = planLayout({ voters: 3, observers: 0, basePort: 2181 });
 
 describe("settingsOf()", () => {
   test("reads --tick-time and each --set", () => {
-    expect(settingsOf({})).toEqual([]);
-    expect(settingsOf({ tickTime: 100, set: ["snapCount = 5", "x.y=a=b"] })).toEqual([
+    expect(parseSettings({})).toEqual([]);
+    expect(parseSettings({ tickTime: 100, set: ["snapCount = 5", "x.y=a=b"] })).toEqual([
       ["tickTime", "100"],
       ["snapCount", "5"],
       ["x.y", "a=b"],
@@ -18,10 +18,10 @@ describe("settingsOf()", () => {
 
   test("refuses malformed settings, and keys that the launcher sets", () => {
     for (const text of ["snapCount", "=5", "a b=1"]) {
-      expect(() => settingsOf({ set: [text] })).toThrow(`--set ${text} must be a key and a value`);
+      expect(() => parseSettings({ set: [text] })).toThrow(`--set ${text} must be a key and a value`);
     }
     for (const text of ["dataDir=/x", "server.1=a:1:2", "clientPort=1"]) {
-      expect(() => settingsOf({ set: [text] })).toThrow('"zoon ensemble" sets');
+      expect(() => parseSettings({ set: [text] })).toThrow('"zoon ensemble" sets');
     }
   });
 });

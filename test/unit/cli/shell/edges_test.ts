@@ -3,7 +3,7 @@ import { closeSync, openSync, readFileSync, statSync, writeFileSync } from "node
 import { join } from "node:path";
 import { isWrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
-import { linesOf } from "../../../../cli/lib/kit/text/lines.ts";
+import { decodeLines } from "../../../../cli/lib/kit/text/lines.ts";
 import { Output } from "../../../../cli/shell/output.ts";
 import { checkPath } from "../../../../cli/lib/kit/path_check.ts";
 import { Progress } from "../../../../cli/lib/kit/text/progress.ts";
@@ -102,7 +102,7 @@ describe("linesOf()", () => {
     async function* bytes() {
       for (const chunk of chunks) yield await Promise.resolve(new TextEncoder().encode(chunk));
     }
-    return await Array.fromAsync(linesOf(bytes()));
+    return await Array.fromAsync(decodeLines(bytes()));
   }
 
   test("joins lines over chunks, drops CR, and takes a last line without an end", async () => {
@@ -117,7 +117,7 @@ describe("linesOf()", () => {
       yield await Promise.resolve(euro.subarray(0, 1));
       yield euro.subarray(1);
     }
-    expect(await Array.fromAsync(linesOf(bytes()))).toEqual(["€"]);
+    expect(await Array.fromAsync(decodeLines(bytes()))).toEqual(["€"]);
   });
 });
 

@@ -13,7 +13,7 @@ import {
   ZkError,
   type ZooKeeper,
 } from "../../../../mod.ts";
-import { membersOf, reconfigProblem } from "../../../../cli/shell/config_text.ts";
+import { extractMemberLines, reconfigProblem } from "../../../../cli/shell/config_text.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
 
@@ -180,10 +180,11 @@ describe("reconfig", () => {
 });
 
 test("the members of a file are checked and put in order", () => {
-  expect(membersOf("# c\ntickTime=1\nserver.2 = b:1:2;3\nserver.1=a:1:2\ngroup.1=1:2\nversion=5")).toBe(
-    "server.1=a:1:2:participant\nserver.2=b:1:2:participant;0.0.0.0:3\ngroup.1=1:2\nweight.1=1\nweight.2=1",
-  );
-  expect(() => membersOf("tickTime=1")).toThrow("no servers are listed");
+  expect(extractMemberLines("# c\ntickTime=1\nserver.2 = b:1:2;3\nserver.1=a:1:2\ngroup.1=1:2\nversion=5"))
+    .toBe(
+      "server.1=a:1:2:participant\nserver.2=b:1:2:participant;0.0.0.0:3\ngroup.1=1:2\nweight.1=1\nweight.2=1",
+    );
+  expect(() => extractMemberLines("tickTime=1")).toThrow("no servers are listed");
 });
 
 test("a problem is found only in a config that is one", () => {

@@ -4,7 +4,7 @@ import { ExitCode } from "../../../../cli/lib/kit/errors.ts";
 import { findCommand, unknownCommand } from "../../../../cli/shell/find_command.ts";
 import { commandHelp } from "../../../../cli/shell/help_text.ts";
 import { nearest } from "../../../../src/base/nearest.ts";
-import { flagNames, flagOf, flagsIn, parseCall, usageLine } from "../../../../cli/shell/parse_call.ts";
+import { findFlag, flagNames, flagsIn, parseCall, usageLine } from "../../../../cli/shell/parse_call.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
 
 function parse(line: string) {
@@ -150,7 +150,7 @@ describe("the table", () => {
 
   test("has usage lines that name each flag of their command, and no other", () => {
     for (const command of commandTable) {
-      const named = new Set(flagsIn(usageLine(command)).map((word) => flagOf(command, word)));
+      const named = new Set(flagsIn(usageLine(command)).map((word) => findFlag(command, word)));
       expect([command.name, named]).toEqual([command.name, new Set(Object.values(command.flags))]);
     }
   });

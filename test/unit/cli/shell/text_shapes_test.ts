@@ -4,7 +4,7 @@ import { clientConfigText } from "../../../../cli/shell/config_text.ts";
 import { javaDate } from "../../../../cli/lib/kit/text/java_date.ts";
 import { statJson, statText } from "../../../../cli/shell/stat_text.ts";
 import { watchJson, watchText } from "../../../../cli/shell/watch_text.ts";
-import { grouped } from "../../../../cli/lib/kit/text/quantities.ts";
+import { groupDigits } from "../../../../cli/lib/kit/text/quantities.ts";
 import { runProcessSync } from "../../../kit/process.ts";
 
 const stat = {
@@ -146,5 +146,5 @@ describe("watch events", () => {
 });
 
 test("grouped() separates thousands", () => {
-  expect([0, 999, 1000, 1234567].map(grouped)).toEqual(["0", "999", "1,000", "1,234,567"]);
+  expect([0, 999, 1000, 1234567].map(groupDigits)).toEqual(["0", "999", "1,000", "1,234,567"]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { type AddressInfo, createServer } from "node:net";
-import { lookFor } from "../../../../../cli/data/recover_quorum/other_member.ts";
+import { probeMember } from "../../../../../cli/data/recover_quorum/other_member.ts";
 
 test("a member may be alive if one of its three ports answers, and tells its newest txn if it can", async () => {
   const answers: Record<string, string> = {
@@ -13,7 +13,7 @@ test("a member may be alive if one of its three ports answers, and tells its new
   await new Promise<void>((done) => listener.listen(0, "127.0.0.1", done));
   const { port } = listener.address() as AddressInfo;
   const look = (quorumPort: number, electionPort: number, clientPort: number) =>
-    lookFor(
+    probeMember(
       {
         id: 2,
         addresses: [{ host: "127.0.0.1", quorumPort, electionPort }],

@@ -14,7 +14,7 @@ import {
   type ZooKeeper,
 } from "../../../../../mod.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
-import { explainRefusal, isServersOwn } from "../../../../../cli/lib/kit/explain_refusal.ts";
+import { explainRefusal, isReservedPath } from "../../../../../cli/lib/kit/explain_refusal.ts";
 import { FakeTree, fakeZooKeeper } from "../../shell/fake_zookeeper.ts";
 
 async function explained(error: ZkError, client: ZooKeeper | null = null): Promise<CliError> {
@@ -101,8 +101,8 @@ describe("explainRefusal()", () => {
 });
 
 test("znodes that the server makes up for itself or for ClickHouse are its own: copies of a tree leave them out", () => {
-  expect(["/zookeeper/config", "/keeper/feature_flags"].map(isServersOwn)).toEqual([true, true]);
-  expect(["/", "/zookeepers", "/keeper", "/keeper/config"].map(isServersOwn)).toEqual([
+  expect(["/zookeeper/config", "/keeper/feature_flags"].map(isReservedPath)).toEqual([true, true]);
+  expect(["/", "/zookeepers", "/keeper", "/keeper/config"].map(isReservedPath)).toEqual([
     false,
     false,
     false,

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
-import { linesOf } from "../../../../../cli/lib/kit/text/lines.ts";
+import { decodeLines } from "../../../../../cli/lib/kit/text/lines.ts";
 
 async function* inPieces(bytes: Uint8Array, size: number) {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
-const read = (bytes: Uint8Array, size = 3) => Array.fromAsync(linesOf(inPieces(bytes, size)));
+const read = (bytes: Uint8Array, size = 3) => Array.fromAsync(decodeLines(inPieces(bytes, size)));
 
 describe("a script for the shell", () => {
   const text = "create /a zo\u00eb\r\n\r\nls /";

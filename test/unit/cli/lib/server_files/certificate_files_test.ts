@@ -4,7 +4,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CertificateFiles, checkNames } from "../../../../../cli/lib/server_files/certificate_files.ts";
-import { serverOf } from "../../../../../cli/setup/certificates/run.ts";
+import { parseServerNames } from "../../../../../cli/setup/certificates/run.ts";
 import { passwordVariable } from "../../../../../cli/lib/kit/connect/tls_flags.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
@@ -29,7 +29,7 @@ const modeOf = (name: string) => statSync(join(directory, name)).mode & 0o777;
 describe("the certificates of a directory", () => {
   test("are signed by its authority for the names of their owners, and only their keys are secret", async () => {
     const files = await CertificateFiles.open(directory, terms);
-    await files.ensure(serverOf("ZK1.example,10.0.0.1,2001:db8::0001"), terms);
+    await files.ensure(parseServerNames("ZK1.example,10.0.0.1,2001:db8::0001"), terms);
     await files.ensure({ name: "client" }, terms);
     const { publicKey } = certificateIn("ca.pem");
     const server = certificateIn("zk1.example.pem");
@@ -54,13 +54,13 @@ describe("the certificates of a directory", () => {
 
   test("stay until they are renewed, and then keep their names", async () => {
     const first = await CertificateFiles.open(directory, terms);
-    await first.ensure(serverOf("zk1.example"), terms);
+    await first.ensure(parseServerNames("zk1.example"), terms);
     const { serialNumber } = certificateIn("zk1.example.pem");
     const again = await CertificateFiles.open(directory, terms);
-    expect((await again.ensure(serverOf("zk1.example"), terms)).state).toBe("kept");
-    await expectFailure(again.ensure(serverOf("zk1.example,zk1"), terms), "lacks the name zk1");
+    expect((await again.ensure(parseServerNames("zk1.example"), terms)).state).toBe("kept");
+    await expectFailure(again.ensure(parseServerNames("zk1.example,zk1"), terms), "lacks the name zk1");
     expect(certificateIn("zk1.example.pem").serialNumber).toBe(serialNumber);
-    expect(await again.ensure(serverOf("zk1.example,zk1"), renewal)).toMatchObject({
+    expect(await again.ensure(parseServerNames("zk1.example,zk1"), renewal)).toMatchObject({
       state: "renewed",
       owner: { name: "zk1.example", hosts: ["zk1.example", "localhost", "127.0.0.1", "::1", "zk1"] },
     });
@@ -137,7 +137,7 @@ describe("the authority", () => {
 });
 
 test.each(["zk1:2181", "", "a b", "../zk1", "zk1/x", "-x"])("%p is no host", (text) => {
-  expect(() => serverOf(text)).toThrow("not a host name or address");
+  expect(() => parseServerNames(text)).toThrow("not a host name or address");
 });
 
 test("a name has one file", () => {

@@ -3,14 +3,14 @@ import { expect, test } from "bun:test";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findDataUser } from "../../../../../cli/lib/server_files/data_user.ts";
-import { storageOf } from "../../../../../cli/lib/server_files/server_storage.ts";
+import { findStorage } from "../../../../../cli/lib/server_files/server_storage.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const scratch = makeTempDir();
 
 const dataDir = join(scratch, "data");
 mkdirSync(join(dataDir, "version-2"), { recursive: true });
-const storage = storageOf(dataDir);
+const storage = findStorage(dataDir);
 
 /** A /proc with one process. */
 function procWith(name: string, files: { readonly open?: string; readonly cmdline?: string }): string {
@@ -37,5 +37,5 @@ test.each([
   const proc = procWith(words[0], { cmdline: `java\0${words.join("\0")}\0` });
   symlinkSync(dataDir, join(proc, "4711", "cwd"));
   expect(findDataUser(storage, proc)).toBe("process 4711 is an Apache ZooKeeper server of this directory");
-  expect(findDataUser(storageOf(scratch + "-2"), proc)).toBeUndefined();
+  expect(findDataUser(findStorage(scratch + "-2"), proc)).toBeUndefined();
 });

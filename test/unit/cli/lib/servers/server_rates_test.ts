@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
 import { examineServer, type ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
-import { lagTxnsOf, ratesBetween } from "../../../../../cli/lib/servers/server_rates.ts";
+import { countLagTxns, ratesBetween } from "../../../../../cli/lib/servers/server_rates.ts";
 
 test("a follower lags by the txns between two zxids of one epoch", () => {
-  expect(lagTxnsOf("0x100000005", "0x100000009")).toBe(4);
+  expect(countLagTxns("0x100000005", "0x100000009")).toBe(4);
   // It was asked later than the leader.
-  expect(lagTxnsOf("0x100000009", "0x100000005")).toBe(0);
-  expect(lagTxnsOf("0x1ffffffff", "0x200000001")).toBeUndefined();
-  expect(lagTxnsOf(undefined, "0x1")).toBeUndefined();
+  expect(countLagTxns("0x100000009", "0x100000005")).toBe(0);
+  expect(countLagTxns("0x1ffffffff", "0x200000001")).toBeUndefined();
+  expect(countLagTxns(undefined, "0x1")).toBeUndefined();
 });
 
 test("rates are for the time between two readings, and unknown after a restart", () => {

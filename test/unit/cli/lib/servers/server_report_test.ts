@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { createServer, type Socket } from "node:net";
 import { askWord } from "../../../../../cli/lib/kit/connect/four_letter_word.ts";
-import { figuresOf, readMntr, readSrvr } from "../../../../../cli/lib/servers/server_report.ts";
+import { parseMntrFigures, readMntr, readSrvr } from "../../../../../cli/lib/servers/server_report.ts";
 
 const apache =
   `Zookeeper version: 3.9.5-e9ad4b6bcda4f0e4aee9e1c6fb8e4f9b5a6c7d8e, built on 2026-02-12 20:59 UTC
@@ -78,7 +78,7 @@ describe("readMntr()", () => {
   test("reads the values that are there", () => {
     const text =
       "zk_version\t3.8\nzk_server_state\tleader\nzk_uptime\t61000\nzk_synced_followers\t2\nzk_learners\t3\n";
-    expect(readMntr(figuresOf(text))).toEqual({
+    expect(readMntr(parseMntrFigures(text))).toEqual({
       uptimeMs: 61000,
       syncedFollowers: 2,
       syncedNonVotingFollowers: undefined,
@@ -92,7 +92,8 @@ describe("readMntr()", () => {
   });
 
   test("is null for a server that may not answer", () => {
-    expect(readMntr(figuresOf("mntr is not executed because it is not in the whitelist.\n"))).toBeNull();
+    expect(readMntr(parseMntrFigures("mntr is not executed because it is not in the whitelist.\n")))
+      .toBeNull();
   });
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { sequenceOf } from "../../../../../cli/lib/subtrees/sequence_counters.ts";
+import { nextSequenceNumber } from "../../../../../cli/lib/subtrees/sequence_counters.ts";
 import { readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { ImportServer, inflateWrites, type Znodes } from "./imports.ts";
@@ -41,7 +41,7 @@ test("a signal during a move does not cost the sequence counter, which only the 
     0,
     expect.stringContaining("counter advanced  /new\n"),
   ]);
-  expect(sequenceOf((await shell.client.exists("/new"))!)).toBe(2);
+  expect(nextSequenceNumber((await shell.client.exists("/new"))!)).toBe(2);
 });
 
 test("a counter that cannot be advanced is named", async () => {
