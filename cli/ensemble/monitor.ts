@@ -169,8 +169,8 @@ export class Monitor {
     const found = stateOfFinding(finding);
     // If nothing listens on the port any more, the node is not starting again.
     const state = found === "starting" && before !== "starting" ? "silent" : found;
-    // Only the second failure counts: a process that has just ended does not answer either, and `onProcessEnd` will
-    // tell.
+    // Only the second failure counts: a process that has just ended does not answer either, and
+    // `onProcessEnd` will report it.
     const missedPoll = state === "silent" && before !== "silent" && !node.missedPoll;
     node.missedPoll = missedPoll;
     if (missedPoll) return;

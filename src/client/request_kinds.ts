@@ -186,8 +186,8 @@ function text(reader: JuteReader): string {
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
- * Longest list that {@link decodeNamesAtOnce} reads, in bytes. Each name may keep the text of the whole list in
- * memory.
+ * Longest list that {@link decodeNamesAtOnce} reads, in bytes. Each name may keep the text of the whole list
+ * in memory.
  */
 const namesBytesMax = 16_384;
 

@@ -4,8 +4,8 @@
  * - {@link compare} is ZAB's order: the later current epoch, then the higher zxid. Elections use it.
  * - {@link hasMoreThan} overrides that order if one server has all txns of the other, and more committed ones
  *   (`eligibility.ts`, rule 5a).
- * - {@link chooseBestData} picks the data that an operator should go on with, which may be damaged. The advice to
- *   operators (`advice.ts`) and `zoon recover-quorum` both use it, so they agree.
+ * - {@link chooseBestData} picks the data that an operator should go on with, which may be damaged. The
+ *   advice to operators (`advice.ts`) and `zoon recover-quorum` both use it, so they agree.
  */
 import type { DataSummary } from "../protocol/data_summary.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";

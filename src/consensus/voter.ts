@@ -33,8 +33,8 @@ export interface VoterTimes extends ElectionTimes {
 
 /**
  * Connects a member's {@link Election} to the rules of `eligibility.ts`. It is a pure state machine, and has
- * no rules of its own. After each input it calls {@link decideEligibility}, and passes the votes that may count
- * on to the election.
+ * no rules of its own. After each input it calls {@link decideEligibility}, and passes the votes that may
+ * count on to the election.
  */
 export class Voter {
   /** Why this server won its election. Set until that leadership ends. */

@@ -46,7 +46,8 @@ export class MovedFiles {
   /** New directories, by the directory from which the files come. */
   readonly #directories = new Map<string, string>();
   /**
-   * All new directories with files, including those that {@link #abandonDirectory} removed from {@link #directories}.
+   * All new directories with files, including those that {@link #abandonDirectory} removed from
+   * {@link #directories}.
    */
   readonly #used = new Set<string>();
 

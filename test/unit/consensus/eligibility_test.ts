@@ -1,6 +1,6 @@
 /**
- * The table of `decideEligibility`. Server 1 of three hears the others; each row is one second after the last of
- * them.
+ * The table of `decideEligibility`. Server 1 of three hears the others; each row is one second after the
+ * last of them.
  */
 import { expect, test } from "bun:test";
 import { decideEligibility, noProgress, type Progress } from "../../../src/consensus/eligibility.ts";
