@@ -1,6 +1,7 @@
 /** Follows which files a `bun test` is running, and ends those that hang. */
 import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { onCleanUp } from "./clean_up.ts";
 import { makeTempDir } from "./temporary.ts";
 
 /**
@@ -19,6 +20,8 @@ export class Progress implements Disposable {
 
   constructor(fileTimeoutMs: number) {
     this.#fileTimeoutMs = fileTimeoutMs;
+    // Ctrl-C does not reach the workers, and a worker that is killed cannot stop its servers.
+    onCleanUp(() => readdirSync(this.directory).map(Number).forEach(killWorker));
   }
 
   #look(): void {
@@ -28,12 +31,16 @@ export class Progress implements Disposable {
       try {
         const file = readFileSync(path, "utf8");
         const hangs = Date.now() - statSync(path).mtimeMs > this.#fileTimeoutMs;
-        process.kill(Number(pid), hangs ? "SIGKILL" : 0);
+        process.kill(Number(pid), 0);
         (hangs ? this.hung : this.running).push(file);
-        if (hangs) rmSync(path);
+        if (!hangs) continue;
+        killWorker(Number(pid));
+        rmSync(path);
       } catch (error) {
         // Another process may get the pid of one that has died.
-        if ((error as NodeJS.ErrnoException).code !== "ENOENT") rmSync(path, { force: true });
+        if ((error as NodeJS.ErrnoException).code === "ENOENT") continue;
+        killWorker(Number(pid));
+        rmSync(path, { force: true });
       }
     }
   }
@@ -41,4 +48,11 @@ export class Progress implements Disposable {
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
   }
+}
+
+/** Each worker of `bun test` leads a process group, which has the servers that its tests have started. */
+function killWorker(pid: number): void {
+  try {
+    process.kill(process.platform === "win32" ? pid : -pid, "SIGKILL");
+  } catch { /* No process of the group is left. */ }
 }
