@@ -46,7 +46,9 @@ function runOutOfTime(command: string, ...args: string[]): Promise<Finished> {
   let timeoutMs = 100;
   return until(`the server to answer zoon ${command} in time`, async () => {
     const ended = await run(command, "--timeout", `${timeoutMs *= 2}ms`, ...args);
-    return ended.code !== ExitCode.zoonFailed &&
+    // After its timeout, a command waits only briefly for the name of the holder.
+    const lacksHolder = /is locked, |another candidate leads/.test(ended.err);
+    return ended.code !== ExitCode.zoonFailed && !lacksHolder &&
       { ...ended, err: ended.err.replace(formatTimeout(timeoutMs), "TIME") };
   });
 }
