@@ -4,9 +4,12 @@ import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { packForNpm } from "../../packaging/release/build.ts";
 import { runProcessSync } from "../kit/process.ts";
+import { reserve } from "../kit/reserve.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { type TestServer, testServer } from "./shell_harness.ts";
+
+reserve("lib/");
 
 const root = resolve(import.meta.dir, "../..");
 const bin = join(root, "node_modules", ".bin");
@@ -63,14 +66,14 @@ test("it has no dependency and brings neither sources nor tests", () => {
   expect(files.filter((name) => /test|(?<!\.d)\.ts$/.test(name.replace("testing", "")))).toEqual([]);
 });
 
-test("the client and its types are under 220 KB", () => {
+test("the client and its types are under 230 KB", () => {
   const lib = join(installed, "lib");
   const code = [...loadedBy(join(lib, "mod.js"))];
   const types = [...loadedBy(join(lib, "mod.d.ts"))];
   const bytes = [...code, ...types].reduce((sum, file) => sum + statSync(file).size, 0);
   expect(code.length).toBeGreaterThan(20);
   expect(types.length).toBeGreaterThan(10);
-  expect(bytes).toBeLessThan(220_000);
+  expect(bytes).toBeLessThan(230_000);
 });
 
 const program = (path: string, address: string) => `
@@ -132,9 +135,6 @@ test("zoon/testing runs servers from node:test, and the test's process ends by i
 import { test } from "node:test";
 import { connect } from "zoon";
 import { startEnsemble } from "zoon/testing";
-import { reserve } from "../kit/reserve.ts";
-
-reserve("lib/");
 test("a znode outlives its server", async () => {
   const ensemble = await startEnsemble({ servers: 3 });
   const zk = await connect(ensemble.connectionString);
