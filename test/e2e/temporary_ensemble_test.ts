@@ -87,8 +87,8 @@ test("each value of --vary gets its servers, and each round its fault", async ()
     "tickTime=700",
     2,
   ]]);
-  for (const { lostConnections, faults, goal } of results) {
-    expect(lostConnections).toBeGreaterThanOrEqual(2);
+  for (const { faults, goal } of results) {
+    expect(faults!.events).toMatchObject([{ action: "kill", node: 1 }]);
     expect([faults!.writes.missing, goal!.lines.at(-1)!.text]).toEqual([0, "No session was lost"]);
   }
   expect(code).toBe(results.every(({ goal, problem }) => goal!.passed && problem === null) ? 0 : 1);
