@@ -8,6 +8,7 @@ import type { Flavor } from "../kit/server.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
 import { isLooking, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { until } from "../kit/wait.ts";
 import { target } from "./target.ts";
 import { caughtUp } from "./ensemble_checks.ts";
 
@@ -63,6 +64,11 @@ async function answersOf(flavors: Flavor[]): Promise<{ member: Member; answers: 
     for (const member of members) {
       const answers: Record<string, string> = {};
       for (const word of [...words, "mntr"]) answers[word] = await member.word(word);
+      // Apache's dump misses a session that a ping moves to a later expiry time while the dump is written.
+      answers.dump = await until("a dump that lists a session", async () => {
+        const dump = await member.word("dump");
+        return (!dump.includes("Session Sets") || /^\t0x/m.test(dump)) && dump;
+      });
       all.push({ member, answers });
     }
     return all;
