@@ -174,7 +174,7 @@ describe.each([["Zoon", () => zoon], ["Apache", () => apache]])("Zoon's client a
       return `${code} ${out}${err}`;
     };
     const whoAmI = (address: string, ...flags: string[]) => ["shell", "-s", address, ...flags, "whoami"];
-    const bench = ["--duration", "200ms", "--warmup", "1ms", "--connections", "3", "--json"];
+    const bench = ["--ops", "30", "--warmup", "1ms", "--connections", "3", "--json"];
     const [byKerberos, byFlag, byJaas, byBench, anonymous] = await Promise.all([
       output(whoAmI(kerberos, "--jaas", files.kerberosJaas)),
       output(whoAmI(passwords, "--auth", "sasl:bob:bob secret")),
