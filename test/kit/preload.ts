@@ -7,14 +7,13 @@ import { afterAll, setDefaultTimeout } from "bun:test";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { root } from "../../packaging/repository.ts";
-import { isLong } from "../interop/long.ts";
 import { cleanUp } from "./clean_up.ts";
 import { builtVariable, progressVariable, quickVariable } from "./run_variables.ts";
 import { readTestCommand } from "./test_command.ts";
 
 /** The limits of a test or hook. They are long, so that only what hangs fails on a slow machine. */
 const timeoutMs = 180_000;
-const serversTimeoutMs = isLong ? 1_200_000 : 600_000;
+const serversTimeoutMs = 1_200_000;
 const needsExecutable = /^test\/(conformance|e2e|interop)\//;
 
 const command = readTestCommand();

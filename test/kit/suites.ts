@@ -44,7 +44,7 @@ export interface RunOptions {
   readonly print?: (line: string) => void;
 }
 
-const defaultTimeoutMs = 1_200_000;
+const defaultTimeoutMs = 2_400_000;
 /** The summary has this many failures of a suite, each with this many lines of this length at most. */
 const excerpt = { failures: 10, lines: 20, columns: 300 };
 
