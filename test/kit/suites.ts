@@ -172,6 +172,8 @@ class Run {
         "test",
         ...["--reporter=junit", `--reporter-outfile=${report}`],
         ...[`--timings=${this.#getFile(suite, "timings.json")}`, "--update-timings"],
+        // A new clone has no timings of its own. With these, its longest files still start first.
+        `--timings=${join(root, "test", "timings.json")}`,
         ...suite.flags ?? [],
         ...suite.paths.map((path) => `./${path}`),
       ],
