@@ -52,7 +52,11 @@ const excerpt = { failures: 10, lines: 20, columns: 300 };
 export const buildSuite: Suite = makeScriptSuite("build", "packaging/executable/build.ts");
 
 /** Flags for test files with real servers. They mostly wait, so more of them run than there are cores. */
-export const serverFlags: readonly string[] = [`--parallel=${Math.min(availableParallelism() + 2, 8)}`];
+export const serverFlags: readonly string[] = [
+  `--parallel=${Math.min(availableParallelism() + 2, 8)}`,
+  // A new clone has no timings of its own. With these, its longest files still start first.
+  `--timings=${join(root, "test", "timings.json")}`,
+];
 
 /** @param words A script of this repository and its arguments, with spaces between them. */
 export function makeScriptSuite(name: string, words: string, timeoutMs?: number): ProgramSuite {
@@ -172,8 +176,6 @@ class Run {
         "test",
         ...["--reporter=junit", `--reporter-outfile=${report}`],
         ...[`--timings=${this.#getFile(suite, "timings.json")}`, "--update-timings"],
-        // A new clone has no timings of its own. With these, its longest files still start first.
-        `--timings=${join(root, "test", "timings.json")}`,
         ...suite.flags ?? [],
         ...suite.paths.map((path) => `./${path}`),
       ],
