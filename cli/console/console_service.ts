@@ -67,10 +67,10 @@ class RequestError extends Error {
 
 /** Expects requests that the guard has let through. */
 export class ConsoleService {
-  readonly #parts: ConsoleServiceOptions;
+  readonly #options: ConsoleServiceOptions;
 
-  constructor(parts: ConsoleServiceOptions) {
-    this.#parts = parts;
+  constructor(options: ConsoleServiceOptions) {
+    this.#options = options;
   }
 
   async answer(request: Request): Promise<Response> {
@@ -89,7 +89,7 @@ export class ConsoleService {
   }
 
   async #route(request: Request, route: string, query: URLSearchParams): Promise<Response> {
-    const { session, ensemble, ask } = this.#parts;
+    const { session, ensemble, ask } = this.#options;
     switch (route) {
       case "GET /api/events":
         return this.#openStream();
@@ -146,7 +146,7 @@ export class ConsoleService {
   }
 
   #openStream(): Response {
-    const { hello, session, ensembleView, streams } = this.#parts;
+    const { hello, session, ensembleView, streams } = this.#options;
     session.use();
     const stream = streams.open(() => [
       eventText("hello", hello),
@@ -157,8 +157,8 @@ export class ConsoleService {
   }
 
   async #znode(path: string): Promise<Response> {
-    const { session, streams } = this.#parts;
-    const { hello: { user } } = this.#parts;
+    const { session, streams } = this.#options;
+    const { hello: { user } } = this.#options;
     const details = await readDetails(session.use().client, path, user, () => {
       streams.send("znode", () => ({ path }), `znode ${path}`);
     });
@@ -170,7 +170,7 @@ export class ConsoleService {
    * Sessions that watch a znode. The znode is read first, so that only a client that may read it gets them.
    */
   async #watchers(path: string): Promise<WatchersReply> {
-    const { session, ensemble, ask, target } = this.#parts;
+    const { session, ensemble, ask, target } = this.#options;
     const { client } = session.use();
     await client.getData(path);
     return await readWatchers(
@@ -183,7 +183,7 @@ export class ConsoleService {
   }
 
   async #logs(): Promise<LogPlace> {
-    const { target: { chroot }, findFiles, session, client } = this.#parts;
+    const { target: { chroot }, findFiles, session, client } = this.#options;
     const files = await findFiles();
     if (files !== null) return { files, chroot, mayRead: await readPastRights(session.use().client, client) };
     throw new RequestError(409, "The console was not given any txn logs. Name them with --log-dir.");
@@ -192,7 +192,7 @@ export class ConsoleService {
   #search(query: URLSearchParams, signal: AbortSignal): Response {
     const text = z.string().min(1).max(1_000).parse(query.get("text"));
     const from = path.parse(query.get("from"));
-    const { client } = this.#parts.session.use();
+    const { client } = this.#options.session.use();
     const textOf = (error: ZkError) => this.#describeError(error);
     const cancelled = new AbortController();
     const encoder = new TextEncoder();
@@ -216,18 +216,18 @@ export class ConsoleService {
   }
 
   #describeError(error: ZkError): Promise<string> {
-    const { hello: { user }, session } = this.#parts;
+    const { hello: { user }, session } = this.#options;
     return refusalText(error, user, session.use().client);
   }
 
   #checkWrite(): void {
-    if (this.#parts.hello.mayWrite) return;
+    if (this.#options.hello.mayWrite) return;
     throw new RequestError(403, "This console only reads. Start it with --write to change something.");
   }
 
   /** @returns What was done, in words. */
   async #control({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
-    const { ensembleDir, ensemble } = this.#parts;
+    const { ensembleDir, ensemble } = this.#options;
     if (ensembleDir === null) throw new RequestError(409, "These servers are not part of a local ensemble.");
     ensemble.watchClosely();
     ensemble.tell("You", `asked to ${action} server ${node}`, Stage.order);

@@ -45,13 +45,13 @@ export interface SaslLoginHost {
 }
 
 export class SaslLogin {
-  readonly #owner: SaslLoginHost;
+  readonly #host: SaslLoginHost;
   #exchange: LoginExchange | null = null;
   #xid = 0;
   #awaitsReply = false;
 
-  constructor(owner: SaslLoginHost) {
-    this.#owner = owner;
+  constructor(host: SaslLoginHost) {
+    this.#host = host;
   }
 
   /** @param host Name of the server. */
@@ -70,13 +70,13 @@ export class SaslLogin {
       const reader = new JuteReader(bytes, start, end);
       const xid = reader.int();
       if (exchange === null || !this.#awaitsReply || xid !== this.#xid) {
-        return this.#owner.onBrokenLogin(`a reply came with xid ${xid} during the login`);
+        return this.#host.onBrokenLogin(`a reply came with xid ${xid} during the login`);
       }
       this.#awaitsReply = false;
       reader.longNumber();
       const code = reader.int();
       if (code !== ErrorCode.ok) {
-        return this.#owner.onLoginRefused(
+        return this.#host.onLoginRefused(
           `refused the login (${exchange.description}; ${errorName(code)}): check name and password; ` +
             "the server's log says why",
         );
@@ -84,19 +84,19 @@ export class SaslLogin {
       token = reader.buffer()?.slice() ?? null;
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
-      return this.#owner.onBrokenLogin(`the reply to the login cannot be decoded: ${error.message}`);
+      return this.#host.onBrokenLogin(`the reply to the login cannot be decoded: ${error.message}`);
     }
     this.#await(() => exchange.next(token), (step) => {
       if (step.kind === "send") this.#send(step.token);
-      else if (step.kind === "done") this.#owner.onLoggedIn();
-      else this.#owner.onLoginRefused(`${step.reason} (${exchange.description})`);
+      else if (step.kind === "done") this.#host.onLoggedIn();
+      else this.#host.onLoginRefused(`${step.reason} (${exchange.description})`);
     });
   }
 
   /** Continues with the result of `work`, at once if it is no promise. */
   #await<T extends object>(work: () => T | Promise<T>, goOn: (value: T) => void): void {
     const fail = (error: unknown) =>
-      this.#owner.onNoToken(`needs a login: ${error instanceof Error ? error.message : error}`);
+      this.#host.onNoToken(`needs a login: ${error instanceof Error ? error.message : error}`);
     let value: T | Promise<T>;
     try {
       value = work();
@@ -115,7 +115,7 @@ export class SaslLogin {
     writer.int(OpCode.sasl);
     writer.buffer(token);
     writer.intAt(0, writer.length - 4);
-    this.#owner.send(writer.copy());
+    this.#host.send(writer.copy());
   }
 }
 

@@ -20,7 +20,7 @@ export interface SrvServersOptions {
  * runs at a time.
  */
 export class SrvServers {
-  readonly #parts: SrvServersOptions;
+  readonly #options: SrvServersOptions;
   readonly #stopped = new AbortController();
   /** Null during a lookup. */
   #timer: Timer | null = null;
@@ -28,8 +28,8 @@ export class SrvServers {
   #intervalMs = retryMs;
 
   /** Begins the first lookup. */
-  constructor(parts: SrvServersOptions) {
-    this.#parts = parts;
+  constructor(options: SrvServersOptions) {
+    this.#options = options;
     this.#lookUp();
   }
 
@@ -46,14 +46,14 @@ export class SrvServers {
   }
 
   #schedule(): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#options;
     this.#timer?.cancel();
     const delayMs = Math.max(0, this.#lookedUpMs + this.#intervalMs - clock.monotonicMs());
     this.#timer = clock.setTimer(Math.ceil(delayMs), () => this.#lookUp());
   }
 
   #lookUp(): void {
-    const { clock, lookUp, onFound, onFailed } = this.#parts;
+    const { clock, lookUp, onFound, onFailed } = this.#options;
     const { signal } = this.#stopped;
     this.#timer = null;
     const end = (report: () => void) => {

@@ -1,13 +1,13 @@
 import { digestBytes } from "../base/digest_algorithms.ts";
 import { isSubject } from "../base/subject.ts";
 import { commaList } from "../base/text.ts";
-import { type ConfigParts, findEntry, notice } from "./config_parts.ts";
+import { type ConfigInput, findEntry, notice } from "./config_input.ts";
 import type { SaslConfig } from "./sasl.ts";
 import type { TlsConfig } from "./tls_config.ts";
 
 /** Authentication and permissions. */
-export function buildAuth(parts: ConfigParts, sasl: SaslConfig | undefined, tls: TlsConfig | undefined) {
-  const { values } = parts;
+export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls: TlsConfig | undefined) {
+  const { values } = input;
   const digestEnabled = values["DigestAuthenticationProvider.enabled"];
   const digestAlgorithm = values["DigestAuthenticationProvider.digestAlg"];
   // Schemes with a provider (ProviderRegistry); `ip` holds for every connection.
@@ -17,8 +17,8 @@ export function buildAuth(parts: ConfigParts, sasl: SaslConfig | undefined, tls:
     ...(sasl === undefined ? [] : ["sasl"]),
     ...(tls === undefined || tls.clientAuth === "none" ? [] : ["x509"]),
   ];
-  const enforced = values["enforce.auth.enabled"] ? enforcedSchemes(parts, available) : undefined;
-  checkSuperUsers(parts, sasl, digestAlgorithm);
+  const enforced = values["enforce.auth.enabled"] ? enforcedSchemes(input, available) : undefined;
+  checkSuperUsers(input, sasl, digestAlgorithm);
   return {
     /** Everybody has all permissions. */
     skipAcl: values.skipACL,
@@ -48,22 +48,22 @@ const schemeRemedies: Readonly<Record<string, string | undefined>> = {
   x509: "set secureClientPort and its stores, or ",
 };
 
-function enforcedSchemes(parts: ConfigParts, available: readonly string[]): readonly string[] {
-  const schemes = commaList(parts.values["enforce.auth.schemes"] ?? "");
+function enforcedSchemes(input: ConfigInput, available: readonly string[]): readonly string[] {
+  const schemes = commaList(input.values["enforce.auth.schemes"] ?? "");
   const missing = schemes.find((scheme) => !available.includes(scheme));
   if (missing !== undefined || schemes.length === 0) {
     const rule = missing === undefined
       ? "needs enforce.auth.schemes, such as digest"
       : `asks for scheme ${missing}, which is not available: ${schemeRemedies[missing] ?? ""}` +
         `take one of ${available.join(", ")}`;
-    parts.problems.push({ ...findEntry(parts, "enforce.auth.schemes", "enforce.auth.enabled"), rule });
+    input.problems.push({ ...findEntry(input, "enforce.auth.schemes", "enforce.auth.enabled"), rule });
   }
   return schemes;
 }
 
 /** Warns of super users that no client can log in as. Otherwise that would show only when one is needed. */
 function checkSuperUsers(
-  { values, notices }: ConfigParts,
+  { values, notices }: ConfigInput,
   sasl: SaslConfig | undefined,
   algorithm: string,
 ): void {

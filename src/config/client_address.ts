@@ -1,5 +1,5 @@
 import { type ClientAddress, comparableHost, type Membership } from "../quorum/membership.ts";
-import { type ConfigParts, refuse } from "./config_parts.ts";
+import { type ConfigInput, refuse } from "./config_input.ts";
 import { ownMember } from "./ensemble_config.ts";
 
 /**
@@ -8,25 +8,25 @@ import { ownMember } from "./ensemble_config.ts";
  *   are set, they must agree (QuorumPeerConfig.setupClientPort).
  */
 export function clientAddress(
-  parts: ConfigParts,
+  input: ConfigInput,
   membership: Membership,
   kind: "client" | "secureClient",
 ): ClientAddress | undefined {
-  const { values, serverId } = parts;
+  const { values, serverId } = input;
   const keys = { port: `${kind}Port`, host: `${kind}PortAddress` } as const;
   const port = values[keys.port];
   const fromKeys = port === undefined ? undefined : { host: values[keys.host] ?? "", port };
   // The only line must be this server's, even without a myid.
   const own = serverId === undefined && membership.servers.length === 1
     ? membership.servers[0]
-    : ownMember(parts, membership);
+    : ownMember(input, membership);
   const fromList = own?.[kind];
   if (fromList === undefined || fromKeys === undefined) return fromList ?? fromKeys;
-  if (parts.whereOf.get(keys.port)?.override) return fromKeys;
+  if (input.whereOf.get(keys.port)?.override) return fromKeys;
   if (fromKeys.port !== fromList.port || areDifferentHosts(fromKeys.host, fromList.host)) {
     const { host, port } = fromList;
     const rule = `disagrees with the client address of server.${own!.id}, which is ${host}:${port}`;
-    refuse(parts, fromKeys.port === port ? keys.host : keys.port, rule);
+    refuse(input, fromKeys.port === port ? keys.host : keys.port, rule);
   }
   return fromList;
 }

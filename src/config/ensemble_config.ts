@@ -1,6 +1,6 @@
 import { timeouts } from "../base/timeouts.ts";
 import { type EnsembleMember, type Membership, votersOf } from "../quorum/membership.ts";
-import { type ConfigParts, missing, notice, refuse } from "./config_parts.ts";
+import { type ConfigInput, missing, notice, refuse } from "./config_input.ts";
 import { readQuorumSasl } from "./quorum_sasl.ts";
 import { buildQuorumTls } from "./tls_config.ts";
 
@@ -18,23 +18,23 @@ const silentLeaderMsMin = 50;
 
 /** Builds the settings of a member of an ensemble. @returns undefined for a standalone server. */
 export function buildEnsemble(
-  parts: ConfigParts,
+  input: ConfigInput,
   membership: Membership,
   tickMs: number,
 ): EnsembleConfig | undefined {
-  const { values, notices, problems } = parts;
+  const { values, notices, problems } = input;
   const standaloneEnabled = values.standaloneEnabled;
   const voters = votersOf(membership).length;
   const hasObservers = membership.servers.length > voters;
   if (voters === 0) {
     if (!standaloneEnabled) {
-      refuse(parts, "standaloneEnabled", "needs at least one server.N line of a participant");
-    } else if (hasObservers) refuseList(parts, "observers need participants: add server.N lines");
+      refuse(input, "standaloneEnabled", "needs at least one server.N line of a participant");
+    } else if (hasObservers) refuseList(input, "observers need participants: add server.N lines");
     return undefined;
   }
   if (voters === 1 && standaloneEnabled) {
     if (hasObservers) {
-      refuseList(parts, "observers need a quorum: add participants, or standaloneEnabled=false");
+      refuseList(input, "observers need a quorum: add participants, or standaloneEnabled=false");
     }
     notices.push(
       notice("Only one server is listed: running standalone", { server: membership.servers[0].id }),
@@ -46,13 +46,13 @@ export function buildEnsemble(
   else if (voters > 2 && voters % 2 === 0) {
     notices.push(notice("An even number of servers tolerates no more failures than one server fewer"));
   }
-  if ((values.initLimit ?? 0) === 0) problems.push(missing(parts, "initLimit", "10"));
-  if ((values.syncLimit ?? 0) === 0) problems.push(missing(parts, "syncLimit", "5"));
-  checkServerId(parts, membership);
+  if ((values.initLimit ?? 0) === 0) problems.push(missing(input, "initLimit", "10"));
+  if ((values.syncLimit ?? 0) === 0) problems.push(missing(input, "syncLimit", "5"));
+  checkServerId(input, membership);
 
   const { preferredLeaders = [], silentLeaderMs } = values;
   if (silentLeaderMs > 0 && silentLeaderMs < silentLeaderMsMin) {
-    refuse(parts, "silentLeaderMs", `must be 0, or at least ${silentLeaderMsMin}`);
+    refuse(input, "silentLeaderMs", `must be 0, or at least ${silentLeaderMsMin}`);
   }
   const unknown = preferredLeaders.filter((id) =>
     !membership.servers.some((one) => one.id === id && !one.observer)
@@ -60,11 +60,11 @@ export function buildEnsemble(
   if (unknown.length > 0) {
     notices.push(notice("preferredLeaders names servers that do not vote", { servers: unknown.join(", ") }));
   }
-  return memberSettings(parts, membership, tickMs);
+  return memberSettings(input, membership, tickMs);
 }
 
-function memberSettings(parts: ConfigParts, membership: Membership, tickMs: number) {
-  const { values } = parts;
+function memberSettings(input: ConfigInput, membership: Membership, tickMs: number) {
+  const { values } = input;
   const { initLimit = 0, syncLimit = 0, quorumCnxnTimeoutMs = -1 } = values;
   const epochWaitMs = values["leader.maxTimeToWaitForEpoch"];
   return {
@@ -75,14 +75,14 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
      * undefined if there is none. Until the server knows whether it was committed, quorums of both are
      * needed.
      */
-    lastSeen: newerLastSeen(parts, membership),
+    lastSeen: newerLastSeen(input, membership),
     /** Dynamic file that holds the membership. */
     dynamicFile: values.dynamicConfigFile,
     /**
      * Absolute path of the zoo.cfg beside which a changed membership is written. Undefined if flags list the
      * servers: then changes are in memory only.
      */
-    keptBeside: parts.keptBeside,
+    keptBeside: input.keptBeside,
     /** The membership can be changed by `reconfig`, and is written to dynamic files. */
     reconfigEnabled: values.reconfigEnabled,
     /** If true, a reconfiguration must leave at least two voters. */
@@ -111,9 +111,9 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
     /** A leader that is not among these hands its leadership over to one that is. */
     preferredLeaders: values.preferredLeaders ?? [],
     /** Settings of TLS between servers; undefined if it is off. */
-    tls: buildQuorumTls(parts),
+    tls: buildQuorumTls(input),
     /** Settings of SASL logins between servers; undefined if they are off. */
-    sasl: readQuorumSasl(parts),
+    sasl: readQuorumSasl(input),
     /** Time to open an election connection. */
     electionConnectMs: values.cnxTimeout,
     /** A server that connects to the election port must introduce itself in this time. */
@@ -149,7 +149,7 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
 }
 
 /** @returns The proposed membership, if it is newer and reconfigurations are enabled. */
-function newerLastSeen({ lastSeen, values }: ConfigParts, membership: Membership): Membership | undefined {
+function newerLastSeen({ lastSeen, values }: ConfigInput, membership: Membership): Membership | undefined {
   if (lastSeen === undefined || values.reconfigEnabled !== true) return undefined;
   return lastSeen.version > membership.version ? lastSeen : undefined;
 }
@@ -158,36 +158,36 @@ function newerLastSeen({ lastSeen, values }: ConfigParts, membership: Membership
  * @returns This server, as the server list describes it. A server that is being added may be in the proposed
  *   membership only; the quorum that commits the change may need it.
  */
-export function ownMember(parts: ConfigParts, membership: Membership): EnsembleMember | undefined {
-  const lists = (server: EnsembleMember) => server.id === parts.serverId;
-  return membership.servers.find(lists) ?? newerLastSeen(parts, membership)?.servers.find(lists);
+export function ownMember(input: ConfigInput, membership: Membership): EnsembleMember | undefined {
+  const lists = (server: EnsembleMember) => server.id === input.serverId;
+  return membership.servers.find(lists) ?? newerLastSeen(input, membership)?.servers.find(lists);
 }
 
-function checkServerId(parts: ConfigParts, membership: Membership): void {
-  const { serverId, values } = parts;
+function checkServerId(input: ConfigInput, membership: Membership): void {
+  const { serverId, values } = input;
   const ids = membership.servers.map((server) => server.id).join(", ");
   if (serverId === undefined) {
     const rule = `is missing: write this server's id (${ids}) into it, or give --id`;
-    parts.problems.push({ where: `${values.dataDir}/myid`, rule });
+    input.problems.push({ where: `${values.dataDir}/myid`, rule });
     return;
   }
-  const own = ownMember(parts, membership);
+  const own = ownMember(input, membership);
   if (own === undefined) {
     const wrong = `my id ${serverId} is not among the servers ${ids}`;
     const right = membership.version > 0
       // A list with a version was written by a reconfiguration.
       ? `to bring a removed server back, add its server.${serverId} line here, start it, and "reconfig -add" it`
       : `add its server.${serverId} line, or give it another id`;
-    refuseList(parts, `${wrong}: ${right}`);
+    refuseList(input, `${wrong}: ${right}`);
   } else if (values.peerType !== undefined && (values.peerType === "observer") !== own.observer) {
     const role = own.observer ? "observer" : "participant";
-    parts.notices.push(
+    input.notices.push(
       notice("The server list decides, and peerType does not match it", { id: serverId, role }),
     );
   }
 }
 
 /** Notes that the server list as a whole breaks a rule. */
-function refuseList({ values, file, problems }: ConfigParts, rule: string): void {
+function refuseList({ values, file, problems }: ConfigInput, rule: string): void {
   problems.push({ where: values.dynamicConfigFile ?? file ?? "flags", rule });
 }

@@ -1,4 +1,4 @@
-import { type ConfigParts, notice, refuse } from "./config_parts.ts";
+import { type ConfigInput, notice, refuse } from "./config_input.ts";
 import { prometheusProvider } from "./key_rows/monitoring.ts";
 import { anyAddress, buildHttpTls, type HttpTlsConfig } from "./tls_config.ts";
 
@@ -16,11 +16,11 @@ export interface HttpPort {
  * Builds the settings of the HTTP ports. Apache's AdminServer is on by default up to 3.9. Here a port is
  * opened only if a key asks for it, since port 8080 is often in use.
  */
-export function buildHttp(parts: ConfigParts) {
-  const { values } = parts;
-  const admin = adminPort(parts);
+export function buildHttp(input: ConfigInput) {
+  const { values } = input;
+  const admin = adminPort(input);
   const path = values["admin.commandURL"];
-  const { plain, secure } = metricsPorts(parts);
+  const { plain, secure } = metricsPorts(input);
   return {
     /** `/commands`, `/metrics`, `/health` and `/ready`. */
     admin,
@@ -45,19 +45,19 @@ function isSamePlainPort(admin: HttpPort, metrics: HttpPort | undefined): boolea
 }
 
 /** With TLS, the admin port uses the same stores as TLS between servers (JettyAdminServer). */
-function adminPort(parts: ConfigParts): HttpPort | undefined {
-  const { values } = parts;
+function adminPort(input: ConfigInput): HttpPort | undefined {
+  const { values } = input;
   const port = values["admin.serverPort"], host = values["admin.serverAddress"];
   const onlyTls = values["admin.forceHttps"];
   const hasTls = onlyTls || values["admin.portUnification"];
   const needsCertificate = values["admin.needClientAuth"];
-  const isAsked = parts.whereOf.has("admin.serverPort") || host !== undefined || hasTls || needsCertificate;
+  const isAsked = input.whereOf.has("admin.serverPort") || host !== undefined || hasTls || needsCertificate;
   if (!(values["admin.enableServer"] ?? isAsked)) return undefined;
-  const plain = { host: chooseHost(host, parts), port };
+  const plain = { host: chooseHost(host, input), port };
   if (!hasTls) {
     if (needsCertificate) {
       refuse(
-        parts,
+        input,
         "admin.needClientAuth",
         "asks for certificates, which need TLS: add admin.forceHttps=true",
       );
@@ -67,17 +67,17 @@ function adminPort(parts: ConfigParts): HttpPort | undefined {
   if (needsCertificate && !onlyTls) {
     const message =
       "Clients of the HTTP port need no certificate if they connect without TLS. Set admin.forceHttps=true to require TLS";
-    parts.notices.push(notice(message, { key: "admin.needClientAuth" }));
+    input.notices.push(notice(message, { key: "admin.needClientAuth" }));
   }
   const use = { takesPlain: !onlyTls, clientAuth: needsCertificate ? "need" : "none" } as const;
   const key = onlyTls ? "admin.forceHttps" : "admin.portUnification";
-  return { ...plain, tls: buildHttpTls(parts, key, "ssl.quorum.", use) };
+  return { ...plain, tls: buildHttpTls(input, key, "ssl.quorum.", use) };
 }
 
-function metricsPorts(parts: ConfigParts): { plain?: HttpPort; secure?: HttpPort } {
-  const { values } = parts;
+function metricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: HttpPort } {
+  const { values } = input;
   if (values["metricsProvider.className"] !== prometheusProvider) return {};
-  const host = chooseHost(values["metricsProvider.httpHost"], parts);
+  const host = chooseHost(values["metricsProvider.httpHost"], input);
   const port = values["metricsProvider.httpPort"], securePort = values["metricsProvider.httpsPort"];
   if (securePort === undefined) return { plain: { host, port } };
   const clientAuth = values["metricsProvider.ssl.need.client.auth"]
@@ -85,10 +85,10 @@ function metricsPorts(parts: ConfigParts): { plain?: HttpPort; secure?: HttpPort
     : values["metricsProvider.ssl.want.client.auth"]
     ? "want"
     : "none";
-  const hasPlain = parts.whereOf.has("metricsProvider.httpPort");
+  const hasPlain = input.whereOf.has("metricsProvider.httpPort");
   // As in Apache 3.10, a port that both keys name takes connections with and without TLS.
   const takesPlain = hasPlain && port === securePort && port !== 0;
-  const tls = buildHttpTls(parts, "metricsProvider.httpsPort", "metricsProvider.ssl.", {
+  const tls = buildHttpTls(input, "metricsProvider.httpsPort", "metricsProvider.ssl.", {
     takesPlain,
     clientAuth,
   });
@@ -97,6 +97,6 @@ function metricsPorts(parts: ConfigParts): { plain?: HttpPort; secure?: HttpPort
 }
 
 /** Without a zoo.cfg, clients on other machines are served only if a flag says so. */
-function chooseHost(configured: string | undefined, { file, values }: ConfigParts): string {
+function chooseHost(configured: string | undefined, { file, values }: ConfigInput): string {
   return anyAddress(configured ?? (file === undefined ? values.clientPortAddress : undefined));
 }

@@ -1,7 +1,7 @@
 /** What logins of clients and logins between servers both take from the JAAS file. */
 import { LineError } from "../base/text.ts";
 import { ConfigError } from "./config_error.ts";
-import { type ConfigParts, findEntry } from "./config_parts.ts";
+import { type ConfigInput, findEntry } from "./config_input.ts";
 import { type JaasConfig, type LoginModule, parseJaas } from "./jaas.ts";
 import type { KnownKey } from "./keys.ts";
 
@@ -10,21 +10,21 @@ export const jaasKey = "java.security.auth.login.config";
 /** Options of a section that carry a user's password: `user_bob="secret"`. */
 const userPrefix = "user_";
 
-export function keyError(parts: ConfigParts, key: KnownKey, rule: string): ConfigError {
-  return new ConfigError([{ ...findEntry(parts, key), rule }]);
+export function keyError(input: ConfigInput, key: KnownKey, rule: string): ConfigError {
+  return new ConfigError([{ ...findEntry(input, key), rule }]);
 }
 
 /**
  * @returns The sections of the JAAS file; undefined if no key names one.
  * @throws {ConfigError} It is missing or cannot be parsed.
  */
-export function readJaasFile(parts: ConfigParts): JaasConfig | undefined {
-  const file = parts.values[jaasKey];
+export function readJaasFile(input: ConfigInput): JaasConfig | undefined {
+  const file = input.values[jaasKey];
   if (file === undefined) return undefined;
-  const text = parts.readText(file);
-  if (text === undefined) throw keyError(parts, jaasKey, "does not exist");
+  const text = input.readText(file);
+  if (text === undefined) throw keyError(input, jaasKey, "does not exist");
   try {
-    return parseJaas(text, parts.propertyOf);
+    return parseJaas(text, input.propertyOf);
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     throw new ConfigError([{ where: `${file}:${error.line}`, rule: error.message }]);
@@ -32,12 +32,12 @@ export function readJaasFile(parts: ConfigParts): JaasConfig | undefined {
 }
 
 /** @returns The error for a key that needs a section, if there is no JAAS file or it lacks the section. */
-export function noSection(parts: ConfigParts, key: KnownKey, section: string): ConfigError {
-  const file = parts.values[jaasKey];
+export function noSection(input: ConfigInput, key: KnownKey, section: string): ConfigError {
+  const file = input.values[jaasKey];
   const rule = file === undefined
     ? `needs users and passwords: set ${jaasKey} to the path of a JAAS file`
     : `needs a section ${section} in ${file}, which has none`;
-  return keyError(parts, key, rule);
+  return keyError(input, key, rule);
 }
 
 /**
@@ -46,11 +46,11 @@ export function noSection(parts: ConfigParts, key: KnownKey, section: string): C
  *
  * @throws {ConfigError}
  */
-export function refuseUnderFips(parts: ConfigParts): void {
-  if (parts.values["fips-mode"] !== true) return;
+export function refuseUnderFips(input: ConfigInput): void {
+  if (input.values["fips-mode"] !== true) return;
   const rule =
     "forbids logins by SASL with passwords, which use MD5: remove one of them, or use certificates";
-  throw keyError(parts, "fips-mode", rule);
+  throw keyError(input, "fips-mode", rule);
 }
 
 /** @returns The passwords of a section that lists users who may log in, by user. */

@@ -1,6 +1,6 @@
 import { type ConfigFiles, readText } from "./config_file.ts";
 import type { ConfigProblem } from "./config_error.ts";
-import { type ConfigNotice, notice } from "./config_parts.ts";
+import { type ConfigNotice, notice } from "./config_input.ts";
 import type { ConfigEntry } from "./entries.ts";
 import { directoryOf, type EnvFiles, envFilesVariable, type Environment, readEnvFiles } from "./env_files.ts";
 import { prometheusProvider } from "./key_rows/monitoring.ts";

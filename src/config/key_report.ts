@@ -1,7 +1,7 @@
 import { nearest } from "../base/nearest.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { ConfigProblem } from "./config_error.ts";
-import { type ConfigNotice, notice } from "./config_parts.ts";
+import { type ConfigNotice, notice } from "./config_input.ts";
 import type { ConfigEntry } from "./entries.ts";
 import { isSuperUserKey } from "./sasl.ts";
 import type { KeyRow, Refusal } from "./key_row.ts";

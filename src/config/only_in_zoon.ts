@@ -4,7 +4,7 @@
  * replaces it. This file finds such lines.
  */
 import { shownValue } from "./config_error.ts";
-import { type ConfigNotice, notice } from "./config_parts.ts";
+import { type ConfigNotice, notice } from "./config_input.ts";
 import { type ConfigEntry, isReadByApache } from "./entries.ts";
 import type { KeyRow } from "./key_row.ts";
 import { findKnownKey, isJavaOnly, knownKeys, withoutPrefix } from "./keys.ts";

@@ -1,6 +1,6 @@
 /** SASL between servers: the keys `quorum.auth.*`, and two sections of the JAAS file (QuorumAuth). */
 import { ConfigError } from "./config_error.ts";
-import type { ConfigParts } from "./config_parts.ts";
+import type { ConfigInput } from "./config_input.ts";
 import { findKerberosSection, findLoginUser, type KerberosSection, type LoginModule } from "./jaas.ts";
 import { jaasKey, keyError, noSection, readJaasFile, readPasswords, refuseUnderFips } from "./jaas_file.ts";
 import type { KnownKey } from "./keys.ts";
@@ -36,23 +36,23 @@ const serverKey = "quorum.auth.serverRequireSasl";
  * @returns undefined without `quorum.auth.enableSasl=true`.
  * @throws {ConfigError} If a key lacks another one, the JAAS file, or a section of it.
  */
-export function readQuorumSasl(parts: ConfigParts): QuorumSaslConfig | undefined {
-  const { values } = parts;
+export function readQuorumSasl(input: ConfigInput): QuorumSaslConfig | undefined {
+  const { values } = input;
   const expectKey = (key: KnownKey, needed: KnownKey) => {
-    if (values[key] === true && values[needed] !== true) throw keyError(parts, key, `needs ${needed}=true`);
+    if (values[key] === true && values[needed] !== true) throw keyError(input, key, `needs ${needed}=true`);
   };
   expectKey(learnerKey, enableKey);
   // A server that demands a login must log in itself, or it could not join the others, which demand it, too.
   expectKey(serverKey, learnerKey);
   if (!values[enableKey]) return undefined;
 
-  const sections = readJaasFile(parts);
+  const sections = readJaasFile(input);
   const sectionOf = (side: "learner" | "server") => {
     const key = `quorum.auth.${side}.saslLoginContext` as const;
     const name = values[key];
     const modules = sections?.get(name);
     if (modules !== undefined) return { name, modules };
-    throw noSection(parts, sections !== undefined && parts.whereOf.has(key) ? key : enableKey, name);
+    throw noSection(input, sections !== undefined && input.whereOf.has(key) ? key : enableKey, name);
   };
   const learner = sectionOf("learner");
   const server = sectionOf("server");
@@ -64,7 +64,7 @@ export function readQuorumSasl(parts: ConfigParts): QuorumSaslConfig | undefined
   if ("problem" in user) throw sectionError(learner.name, user.problem);
   const accepted = readAcceptedLogins(server.modules);
   if ("problem" in accepted) throw sectionError(server.name, accepted.problem);
-  if (ticket === undefined || accepted.kerberos === undefined) refuseUnderFips(parts);
+  if (ticket === undefined || accepted.kerberos === undefined) refuseUnderFips(input);
   return { logsIn: values[learnerKey], user, demandsLogin: values[serverKey], ...accepted };
 }
 

@@ -1,5 +1,5 @@
 import type { PrincipalRule } from "./auth_to_local.ts";
-import type { ConfigParts } from "./config_parts.ts";
+import type { ConfigInput } from "./config_input.ts";
 import { findKerberosSection } from "./jaas.ts";
 import { jaasKey, keyError, noSection, readJaasFile, readPasswords, refuseUnderFips } from "./jaas_file.ts";
 
@@ -46,13 +46,13 @@ export function isSuperUserKey(key: string): boolean {
  *   one.
  * @throws {ConfigError} If the file is missing or cannot be parsed, or lacks what another key demands.
  */
-export function readSasl(parts: ConfigParts): SaslConfig | undefined {
-  const { entries, values } = parts;
+export function readSasl(input: ConfigInput): SaslConfig | undefined {
+  const { entries, values } = input;
   const section = values["sasl.serverconfig"];
-  const modules = readJaasFile(parts)?.get(section);
+  const modules = readJaasFile(input)?.get(section);
   if (modules === undefined) {
-    if (values.sessionRequireClientSASLAuth) throw noSection(parts, "sessionRequireClientSASLAuth", section);
-    if (parts.whereOf.has("sasl.serverconfig")) throw noSection(parts, "sasl.serverconfig", section);
+    if (values.sessionRequireClientSASLAuth) throw noSection(input, "sessionRequireClientSASLAuth", section);
+    if (input.whereOf.has("sasl.serverconfig")) throw noSection(input, "sasl.serverconfig", section);
     return undefined;
   }
   const shared = {
@@ -63,7 +63,7 @@ export function readSasl(parts: ConfigParts): SaslConfig | undefined {
   const kerberos = findKerberosSection(modules);
   if (kerberos !== undefined) {
     const { principal, keyTab } = kerberos;
-    if (principal === undefined) throw keyError(parts, jaasKey, `has no principal="…" in section ${section}`);
+    if (principal === undefined) throw keyError(input, jaasKey, `has no principal="…" in section ${section}`);
     const removesHost = values["kerberos.removeHostFromPrincipal"];
     const removesRealm = values["kerberos.removeRealmFromPrincipal"];
     const rules = values["security.auth_to_local"];
@@ -73,8 +73,8 @@ export function readSasl(parts: ConfigParts): SaslConfig | undefined {
   const superPassword = values["SASLAuthenticationProvider.superPassword"];
   if (superPassword !== undefined) passwords.super = superPassword;
   if (Object.keys(passwords).length === 0) {
-    throw keyError(parts, jaasKey, `has no user in section ${section}: write one as user_NAME="password"`);
+    throw keyError(input, jaasKey, `has no user in section ${section}: write one as user_NAME="password"`);
   }
-  refuseUnderFips(parts);
+  refuseUnderFips(input);
   return { ...shared, passwords, kerberos: undefined };
 }

@@ -6,7 +6,7 @@ import { findPlaintextMembers, plainPortWarning } from "../quorum/membership.ts"
 import { buildAuth } from "./auth_config.ts";
 import { clientAddress } from "./client_address.ts";
 import { ConfigError, shownValue } from "./config_error.ts";
-import { type ConfigParts, findEntry, missing, noteUnused, notice, refuse } from "./config_parts.ts";
+import { type ConfigInput, findEntry, missing, noteUnused, notice, refuse } from "./config_input.ts";
 import { buildEnsemble } from "./ensemble_config.ts";
 import { isReadByApache } from "./entries.ts";
 import { buildHttp } from "./http_config.ts";
@@ -41,29 +41,29 @@ export const noClients = "No client can connect to this server";
  *
  * @throws {ConfigError} With all mistakes.
  */
-export function buildServerConfig(parts: ConfigParts) {
-  const { values, notices, problems } = parts;
-  const sasl = readSasl(parts);
-  checkNeededKeys(parts);
-  const membership = readServerList(parts);
-  if (problems.length > 0) throw makeConfigError(parts);
+export function buildServerConfig(input: ConfigInput) {
+  const { values, notices, problems } = input;
+  const sasl = readSasl(input);
+  checkNeededKeys(input);
+  const membership = readServerList(input);
+  if (problems.length > 0) throw makeConfigError(input);
 
   const tickMs = values.tickTime;
-  const ensemble = buildEnsemble(parts, membership, tickMs);
-  const http = buildHttp(parts);
+  const ensemble = buildEnsemble(input, membership, tickMs);
+  const http = buildHttp(input);
   if (ensemble?.tls === undefined && http.admin?.tls === undefined) {
     const message = "This server does not use TLS with other servers, so these keys have no effect";
-    noteUnused(parts, (key) => key.startsWith("ssl.quorum."), message);
+    noteUnused(input, (key) => key.startsWith("ssl.quorum."), message);
   }
-  const client = clientAddress(parts, membership, "client");
-  const tls = buildTls(parts, clientAddress(parts, membership, "secureClient"));
+  const client = clientAddress(input, membership, "client");
+  const tls = buildTls(input, clientAddress(input, membership, "secureClient"));
   if (tls?.port !== undefined && values.clientPort === undefined) {
     for (const member of findPlaintextMembers(membership)) {
       notices.push(notice("A port is open to everybody", { reason: plainPortWarning(member) }));
     }
   }
   if (client === undefined && tls?.port === undefined) {
-    const { where, key, rule } = missing(parts, "clientPort", "2181");
+    const { where, key, rule } = missing(input, "clientPort", "2181");
     notices.push(notice(noClients, { cause: `${where}: ${key} ${rule}` }));
   }
   const minSessionTimeoutMs = timeoutOrDefault(values.minSessionTimeout, 2 * tickMs);
@@ -71,17 +71,17 @@ export function buildServerConfig(parts: ConfigParts) {
   if (minSessionTimeoutMs > maxSessionTimeoutMs) {
     const rule =
       `makes the shortest session timeout (${minSessionTimeoutMs} ms) longer than the longest (${maxSessionTimeoutMs} ms)`;
-    problems.push({ ...findEntry(parts, "minSessionTimeout", "maxSessionTimeout", "tickTime"), rule });
+    problems.push({ ...findEntry(input, "minSessionTimeout", "maxSessionTimeout", "tickTime"), rule });
   }
-  const auth = buildAuth(parts, sasl, tls);
-  const storage = buildStorage(parts);
-  if (problems.length > 0) throw makeConfigError(parts);
+  const auth = buildAuth(input, sasl, tls);
+  const storage = buildStorage(input);
+  if (problems.length > 0) throw makeConfigError(input);
 
   return {
     /** Path of the zoo.cfg; undefined without one. */
-    configFile: parts.file,
+    configFile: input.file,
     /** This server's id, from `myid` or `--id`. Only an ensemble needs one. */
-    serverId: parts.serverId,
+    serverId: input.serverId,
     /**
      * The client port (`clientPort`, `clientPortAddress`, or the server's own line). Undefined if there is
      * none.
@@ -92,7 +92,7 @@ export function buildServerConfig(parts: ConfigParts) {
     /** This value is only displayed: the runtime always uses the system's default. */
     listenBacklog: values.clientPortListenBacklog ?? -1,
     clientTcpKeepAlive: values.clientTcpKeepAlive,
-    ipVersions: readIpVersions(parts),
+    ipVersions: readIpVersions(input),
     /** Unit of all timeouts. */
     tickMs,
     minSessionTimeoutMs,
@@ -110,16 +110,16 @@ export function buildServerConfig(parts: ConfigParts) {
     },
     /** Memory for all processes of this server. Undefined or 0: all of the container or machine. */
     memoryBytesMax: values.maxMemoryBytes,
-    limits: buildLimits(parts),
+    limits: buildLimits(input),
     auth,
-    tree: buildTree(parts, ensemble !== undefined),
+    tree: buildTree(input, ensemble !== undefined),
     /** The whitelist as it is written in the configuration. */
     fourLetterWhitelist: values["4lw.commands.whitelist"],
     http,
     /** Log who changed what. */
     audit: values["audit.enable"],
     /** Every key that is set, with its value as written, to show to operators. Secrets are masked. */
-    settings: shownSettings(parts),
+    settings: shownSettings(input),
     /** Where this server runs, for ClickHouse servers that prefer a near one. Not reported if undefined. */
     availabilityZone: values.availabilityZone,
     /** Features that ClickHouse is not told of. */
@@ -136,7 +136,7 @@ export function buildServerConfig(parts: ConfigParts) {
 }
 
 /** If a problem asks for a key, and a line has that key misspelt, the message names the line. */
-function makeConfigError({ problems, misspelt }: ConfigParts): ConfigError {
+function makeConfigError({ problems, misspelt }: ConfigInput): ConfigError {
   return new ConfigError(problems.map((problem) => {
     const [key, line] = [...misspelt].find(([meant]) => problem.rule.includes(` ${meant}=`)) ?? [];
     if (line === undefined) return problem;
@@ -144,12 +144,12 @@ function makeConfigError({ problems, misspelt }: ConfigParts): ConfigError {
   }));
 }
 
-function checkNeededKeys(parts: ConfigParts): void {
-  const { values, problems } = parts;
-  if (values.dataDir === undefined) problems.push(missing(parts, "dataDir", "/var/lib/zookeeper"));
+function checkNeededKeys(input: ConfigInput): void {
+  const { values, problems } = input;
+  if (values.dataDir === undefined) problems.push(missing(input, "dataDir", "/var/lib/zookeeper"));
   for (const port of ["clientPort", "secureClientPort"] as const) {
     if (values[`${port}Address`] !== undefined && values[port] === undefined) {
-      refuse(parts, `${port}Address`, `is set but ${port} is not set`);
+      refuse(input, `${port}Address`, `is set but ${port} is not set`);
     }
   }
 }
@@ -157,7 +157,7 @@ function checkNeededKeys(parts: ConfigParts): void {
 /** Which addresses of a host name a server uses, and in which order. */
 export type IpVersions = "IPv4 first" | "IPv6 first" | "system's order" | "IPv4 only";
 
-function readIpVersions({ values }: ConfigParts): IpVersions {
+function readIpVersions({ values }: ConfigInput): IpVersions {
   if (values["java.net.preferIPv4Stack"].toLowerCase() === "true") return "IPv4 only";
   const prefersIpv6 = values["java.net.preferIPv6Addresses"].toLowerCase();
   return prefersIpv6 === "true" ? "IPv6 first" : prefersIpv6 === "system" ? "system's order" : "IPv4 first";
@@ -167,7 +167,7 @@ function timeoutOrDefault(given: number | undefined, otherwise: number): number 
   return given === undefined || given === -1 ? otherwise : given;
 }
 
-function shownSettings({ entries }: ConfigParts): Readonly<Record<string, string>> {
+function shownSettings({ entries }: ConfigInput): Readonly<Record<string, string>> {
   // An unknown key may be a misspelt one with a secret; without a value it may be the rest of a secret.
   return Object.fromEntries(
     entries.filter(({ key, value }) => value !== "" || isKnown(key))
@@ -177,7 +177,7 @@ function shownSettings({ entries }: ConfigParts): Readonly<Record<string, string
 
 const defaultFrameBytes = knownKeys["jute.maxbuffer"].default;
 
-function buildLimits({ values, whereOf }: ConfigParts) {
+function buildLimits({ values, whereOf }: ConfigInput) {
   const frameBytesMax = values["jute.maxbuffer"];
   const fieldBytesMax = frameBytesMax + Math.max(1024, values["jute.maxbuffer.extrasize"] ?? frameBytesMax);
   const entry = whereOf.get("jute.maxbuffer");
@@ -216,15 +216,15 @@ function buildLimits({ values, whereOf }: ConfigParts) {
   };
 }
 
-function buildTree(parts: ConfigParts, isEnsemble: boolean) {
-  const { values } = parts;
+function buildTree(input: ConfigInput, isEnsemble: boolean) {
+  const { values } = input;
   return {
     /**
      * TTL znodes expire. Unlike in Apache this is the default, but not in an ensemble, whose members must
      * agree and may be Apache's.
      */
     extendedTypes: values.extendedTypesEnabled ?? !isEnsemble,
-    ttlCreation: chooseTtlCreation(parts, isEnsemble),
+    ttlCreation: chooseTtlCreation(input, isEnsemble),
     /** Read TTLs as 3.5.3 wrote them. */
     emulate353Ttl: values.emulate353TTLNodes,
     /** Refuse writes that exceed a hard quota. */
@@ -257,7 +257,7 @@ function buildTree(parts: ConfigParts, isEnsemble: boolean) {
  */
 export type TtlCreation = "configured" | "without zoo.cfg" | "where some exist" | "never";
 
-function chooseTtlCreation({ values, file }: ConfigParts, isEnsemble: boolean): TtlCreation {
+function chooseTtlCreation({ values, file }: ConfigInput, isEnsemble: boolean): TtlCreation {
   if (values.extendedTypesEnabled === true) return "configured";
   if (values.extendedTypesEnabled === false || isEnsemble) return "never";
   return file === undefined ? "without zoo.cfg" : "where some exist";

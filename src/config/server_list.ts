@@ -1,12 +1,12 @@
 import { parseMemberLines } from "../quorum/member_lines.ts";
 import { comparableHost, type Membership } from "../quorum/membership.ts";
 import type { ConfigProblem } from "./config_error.ts";
-import type { ConfigParts } from "./config_parts.ts";
+import type { ConfigInput } from "./config_input.ts";
 import type { ConfigEntry } from "./entries.ts";
 
 /** Reads the lines server.N, group.N and weight.N. */
 export function readServerList(
-  { serverList: { entries, version }, values, problems }: ConfigParts,
+  { serverList: { entries, version }, values, problems }: ConfigInput,
 ): Membership {
   const read = parseMemberLines(entries, { version, multiAddress: values["multiAddress.enabled"] });
   for (const { line, rule } of read.problems) problems.push({ ...line, rule });

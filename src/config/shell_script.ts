@@ -62,7 +62,7 @@ export class ShellScript {
   readonly exported = new Set<string>();
   /** File and line of the last assignment to each variable. */
   readonly assignedAt = new Map<string, string>();
-  readonly #world: ShellScriptHost;
+  readonly #host: ShellScriptHost;
   readonly #values = new Map<string, Value | undefined>();
   readonly #readOnly = new Set<string>();
   readonly #functions = new Map<string, Statement[]>();
@@ -74,13 +74,13 @@ export class ShellScript {
   #where = "";
   #isCertain = true;
 
-  constructor(world: ShellScriptHost) {
-    this.#world = world;
+  constructor(host: ShellScriptHost) {
+    this.#host = host;
   }
 
   /** @returns False if there is no such file. */
   source(path: string, isCertain = true): boolean {
-    const text = this.#world.readText(path);
+    const text = this.#host.readText(path);
     if (text === undefined) return false;
     try {
       this.#enter(parseShell(text), path, isCertain);
@@ -95,7 +95,7 @@ export class ShellScript {
   /** @returns undefined if the variable is not set. */
   valueOf(name: string): Value | undefined {
     if (!this.#values.has(name)) {
-      const text = this.#world.variable(name);
+      const text = this.#host.variable(name);
       if (text !== undefined) this.#values.set(name, [{ text, where: name }]);
       else if (presetVariable.test(name)) return [this.#piece(`$${name}`, "unknown")];
     }
@@ -254,11 +254,11 @@ export class ShellScript {
     if (texts.length !== 2) return undefined;
     if (first === "-n" || first === "-z") return (second === "") === (first === "-z");
     if (!/^-[defrs]$/.test(first) || this.#resolvePath(second) === undefined) return undefined;
-    if (this.#world.isDirectory(second)) return first !== "-f";
+    if (this.#host.isDirectory(second)) return first !== "-f";
     // Reading a device could block.
     if (second.startsWith("/dev/")) return undefined;
     try {
-      const text = this.#world.readText(second);
+      const text = this.#host.readText(second);
       return first !== "-d" && text !== undefined && (first !== "-s" || text !== "");
     } catch {
       return undefined;

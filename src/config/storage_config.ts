@@ -1,11 +1,11 @@
-import { type ConfigParts, notice } from "./config_parts.ts";
+import { type ConfigInput, notice } from "./config_input.ts";
 import type { KnownKey } from "./keys.ts";
 
 /** Settings of txn log and snapshots. */
 export type StorageConfig = Readonly<ReturnType<typeof buildStorage>>;
 
-export function buildStorage(parts: ConfigParts) {
-  const { values, notices } = parts;
+export function buildStorage(input: ConfigInput) {
+  const { values, notices } = input;
   const dataDir = values.dataDir ?? "";
   const dataLogDir = values.dataLogDir ?? dataDir;
   for (const directory of new Set([dataDir, dataLogDir])) {
@@ -29,7 +29,7 @@ export function buildStorage(parts: ConfigParts) {
     /**
      * Maximum number of txns between two snapshots. The actual number is random, from half of this to all.
      */
-    snapshotEveryTxns: raiseToMinimum(parts, "snapCount", values.snapCount, 2),
+    snapshotEveryTxns: raiseToMinimum(input, "snapCount", values.snapCount, 2),
     /** Maximum log bytes between two snapshots, randomized in the same way; undefined for no limit. */
     snapshotEveryBytes: snapshotEveryKb > 0 ? snapshotEveryKb * 1024 : undefined,
     /** Maximum size of a log file; undefined for no limit. */
@@ -47,21 +47,21 @@ export function buildStorage(parts: ConfigParts) {
     /** Write the last processed zxid into snapshots. */
     serializeLastProcessedZxid: values["serializeLastProcessedZxid.enabled"],
     /** Committed txns in memory for learners that lag. */
-    committedTxnsKept: raiseToMinimum(parts, "commitLogCount", values.commitLogCount, 500),
+    committedTxnsKept: raiseToMinimum(input, "commitLogCount", values.commitLogCount, 500),
     /**
      * A learner that lags gets txns from the log instead of a snapshot, if they have at most this share of
      * its size. Below 0 never.
      */
     snapshotSizeFactor: values.snapshotSizeFactor,
     /** Removal of old files; undefined removes none. */
-    purge: buildPurge(parts),
+    purge: buildPurge(input),
   };
 }
 
 /** Raises a value to its minimum, with a notice, as Apache does. */
-function raiseToMinimum(parts: ConfigParts, key: KnownKey, value: number, minimum: number): number {
+function raiseToMinimum(input: ConfigInput, key: KnownKey, value: number, minimum: number): number {
   if (value >= minimum) return value;
-  parts.notices.push(notice("A value is too small; the minimum is used", { key, value, minimum }));
+  input.notices.push(notice("A value is too small; the minimum is used", { key, value, minimum }));
   return minimum;
 }
 
@@ -90,13 +90,13 @@ export interface PurgeConfig {
 const hourMs = 3_600_000;
 
 /** Unlike Apache, Zoon purges by default. */
-function buildPurge(parts: ConfigParts): PurgeConfig | undefined {
-  const { values } = parts;
+function buildPurge(input: ConfigInput): PurgeConfig | undefined {
+  const { values } = input;
   const everyMs = values["autopurge.purgeInterval"];
   const kept = values["autopurge.snapRetainCount"];
-  const keepSnapshots = raiseToMinimum(parts, "autopurge.snapRetainCount", kept, 3);
+  const keepSnapshots = raiseToMinimum(input, "autopurge.snapRetainCount", kept, 3);
   const keepDays = values["autopurge.snapRetainDays"];
   const keepMs = keepDays === undefined ? undefined : keepDays * 24 * hourMs;
-  const isConfigured = parts.whereOf.has("autopurge.purgeInterval") || undefined;
+  const isConfigured = input.whereOf.has("autopurge.purgeInterval") || undefined;
   return everyMs <= 0 ? undefined : { keepSnapshots, keepMs, everyMs, isConfigured };
 }

@@ -1,5 +1,5 @@
 import type { ClientAddress } from "../quorum/membership.ts";
-import { type ConfigParts, findEntry, noteUnused, refuse } from "./config_parts.ts";
+import { type ConfigInput, findEntry, noteUnused, refuse } from "./config_input.ts";
 import type { TlsVersion } from "./key_rows/tls.ts";
 import type { KnownKey, KnownValues } from "./keys.ts";
 
@@ -99,18 +99,18 @@ type SharedValues = {
  * @param address Of the port for TLS, if there is one.
  * @returns TLS for clients; undefined if no key asks for it, or if something is missing.
  */
-export function buildTls(parts: ConfigParts, address: ClientAddress | undefined): TlsConfig | undefined {
-  const { values } = parts;
+export function buildTls(input: ConfigInput, address: ClientAddress | undefined): TlsConfig | undefined {
+  const { values } = input;
   const onClientPort = values["client.portUnification"];
   if (address === undefined && !onClientPort) {
     const message = "Without secureClientPort or client.portUnification these keys have no effect";
-    noteUnused(parts, (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."), message);
+    noteUnused(input, (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."), message);
     return undefined;
   }
-  const entry = findEntry(parts, "secureClientPort", "client.portUnification");
+  const entry = findEntry(input, "secureClientPort", "client.portUnification");
   const subject = entry.key === undefined ? "the port for TLS in this server's line " : "";
-  const report = (rule: string) => void parts.problems.push({ ...entry, rule: subject + rule });
-  const shared = buildTlsSettings(parts, "ssl.", report);
+  const report = (rule: string) => void input.problems.push({ ...entry, rule: subject + rule });
+  const shared = buildTlsSettings(input, "ssl.", report);
   if (shared === undefined) return undefined;
   const settings = withSingleUsage(values, "ssl.", shared);
   const { trustStore } = settings;
@@ -132,12 +132,12 @@ export function buildTls(parts: ConfigParts, address: ClientAddress | undefined)
 }
 
 /** @returns TLS between servers; undefined if no key asks for it, or if something is missing. */
-export function buildQuorumTls(parts: ConfigParts): QuorumTlsConfig | undefined {
-  const { values } = parts;
+export function buildQuorumTls(input: ConfigInput): QuorumTlsConfig | undefined {
+  const { values } = input;
   const { sslQuorum: dials, portUnification: takesPlain } = values;
   if (!dials && !takesPlain) return undefined;
-  const report = (rule: string) => refuse(parts, dials ? "sslQuorum" : "portUnification", rule);
-  const settings = buildTlsSettings(parts, "ssl.quorum.", report);
+  const report = (rule: string) => refuse(input, dials ? "sslQuorum" : "portUnification", rule);
+  const settings = buildTlsSettings(input, "ssl.quorum.", report);
   if (settings === undefined) return undefined;
   // Servers that connect to this one may need no certificate. Those that it connects to always have one,
   // which it must check.
@@ -165,13 +165,13 @@ export function buildQuorumTls(parts: ConfigParts): QuorumTlsConfig | undefined 
  * @returns TLS on a port for HTTP; undefined if something is missing.
  */
 export function buildHttpTls(
-  parts: ConfigParts,
+  input: ConfigInput,
   key: KnownKey,
   prefix: TlsPrefix,
   use: Pick<HttpTlsConfig, "takesPlain" | "clientAuth">,
 ): HttpTlsConfig | undefined {
-  const report = (rule: string) => refuse(parts, key, rule);
-  const settings = buildTlsSettings(parts, prefix, report);
+  const report = (rule: string) => refuse(input, key, rule);
+  const settings = buildTlsSettings(input, prefix, report);
   if (settings === undefined) return undefined;
   if (settings.trustStore === undefined && use.clientAuth !== "none") {
     return report(
@@ -188,11 +188,11 @@ export function anyAddress(host: string | undefined): string {
 
 /** @param report Called with a message if a setting is missing. */
 function buildTlsSettings(
-  parts: ConfigParts,
+  input: ConfigInput,
   prefix: TlsPrefix,
   report: (rule: string) => undefined,
 ): Omit<TlsSettings, "clientAuth"> | undefined {
-  const values: ConfigParts["values"] & SharedValues = parts.values;
+  const values: ConfigInput["values"] & SharedValues = input.values;
   const keyStore = storeFile(values, `${prefix}keyStore`);
   if (keyStore === undefined) {
     return report(`needs this server's key and certificate: add ${prefix}keyStore.location=FILE`);
@@ -214,7 +214,7 @@ function buildTlsSettings(
     keyStore,
     revokedPath: checksRevoked === false ? undefined : revokedPath,
     trustStore: storeFile(values, `${prefix}trustStore`),
-    versions: (parts.whereOf.has(versionsKey) ? undefined : values[`${prefix}protocol`]) ??
+    versions: (input.whereOf.has(versionsKey) ? undefined : values[`${prefix}protocol`]) ??
       values[versionsKey],
     cipherSuites: values[`${prefix}ciphersuites`],
   };

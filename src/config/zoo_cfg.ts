@@ -10,7 +10,7 @@ import type { Membership } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
 import { lenientProperties } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem, isSecret } from "./config_error.ts";
-import type { ConfigNotice, ConfigParts } from "./config_parts.ts";
+import type { ConfigInput, ConfigNotice } from "./config_input.ts";
 import { type ConfigFiles, readEntries, readText } from "./config_file.ts";
 import { type ConfigEntry, lastOfEachKey } from "./entries.ts";
 import type { Environment } from "./env_files.ts";
@@ -33,7 +33,7 @@ import { buildServerConfig, type ServerConfig } from "./server_config.ts";
 
 export { ConfigError, type ConfigProblem } from "./config_error.ts";
 export { noClients } from "./server_config.ts";
-export type { ConfigNotice } from "./config_parts.ts";
+export type { ConfigNotice } from "./config_input.ts";
 
 export interface ConfigSources extends ConfigFiles {
   /** Path of the zoo.cfg; undefined for {@link entriesWithoutFile}. */
@@ -142,7 +142,7 @@ function compareByPrefix(left: ConfigEntry, right: ConfigEntry): number {
 function checkEntries(
   entries: readonly ConfigEntry[],
   sources: ConfigSources,
-): Pick<ConfigParts, "whereOf" | "problems"> & { values: KnownValues } {
+): Pick<ConfigInput, "whereOf" | "problems"> & { values: KnownValues } {
   const values: Record<string, unknown> = {};
   const whereOf = new Map<KnownKey, ConfigEntry>();
   const problems: ConfigProblem[] = [];

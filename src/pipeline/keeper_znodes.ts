@@ -45,15 +45,15 @@ const folder = textEncoder.encode("/keeper/");
  * see the real ones. Only ClickHouse gets the virtual ones, while it connects.
  */
 export class KeeperZnodes {
-  readonly #parts: KeeperZnodesOptions;
+  readonly #options: KeeperZnodesOptions;
 
-  constructor(parts: KeeperZnodesOptions) {
-    this.#parts = parts;
+  constructor(options: KeeperZnodesOptions) {
+    this.#options = options;
   }
 
   /** @returns Each feature's name, and whether this server has it. */
   features(): [name: string, isOn: boolean][] {
-    return keeperFeatures(this.#parts.abilities());
+    return keeperFeatures(this.#options.abilities());
   }
 
   /**
@@ -64,7 +64,7 @@ export class KeeperZnodes {
   dataAt(bytes: Uint8Array, start: number, length: number, isStored: boolean): Uint8Array | null {
     const name = pathBelowKeeper(bytes, start, length);
     if (name === null || !Object.hasOwn(dataOf, name) || (isStored && !keeperPaths.has(name))) return null;
-    const data = dataOf[name](this.#parts);
+    const data = dataOf[name](this.#options);
     return typeof data === "string" ? textEncoder.encode(data) : data ?? null;
   }
 

@@ -1,5 +1,6 @@
 /** Estimates the size of a read's reply before it is made. It sets no watch and counts no read. */
 import { JuteError, type JuteReader } from "../jute/reader.ts";
+import { childKindBytes, flagBytes, lengthPrefixBytes } from "../protocol/field_sizes.ts";
 import { decodeLimit } from "../protocol/keeper_requests.ts";
 import { readMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
@@ -8,11 +9,6 @@ import { noZnode, type ZnodeRef, type ZnodeStore } from "../tree/znode_store.ts"
 
 /** Typical length of a path in a reply, in bytes. */
 const pathBytes = 100;
-
-// Sizes of fields on the wire.
-const flagBytes = 1;
-const childKindBytes = 1;
-const lengthPrefixBytes = 4;
 
 /**
  * @param body At the body of the request.

@@ -87,11 +87,11 @@ export class SessionLease {
     );
   }
 
-  /** Keeps the session confirmed for `user` from now on. */
-  add(user: SessionLeaseHost): void {
-    this.#users.add(user);
+  /** Keeps the session confirmed for `host` from now on. */
+  add(host: SessionLeaseHost): void {
+    this.#users.add(host);
     if (this.#stopListening === null) this.#listen();
-    this.#arm(Math.min(this.#dueMs(), this.#stopMs(user)));
+    this.#arm(Math.min(this.#dueMs(), this.#stopMs(host)));
   }
 
   /**
@@ -100,9 +100,9 @@ export class SessionLease {
    * @param onLeaseEnd Called if the session ends.
    */
   keep(onLeaseEnd: () => void = () => {}): Disposable {
-    const user: SessionLeaseHost = { graceMs: Infinity, strict: false, onLeaseEnd };
-    this.add(user);
-    return { [Symbol.dispose]: () => this.delete(user) };
+    const host: SessionLeaseHost = { graceMs: Infinity, strict: false, onLeaseEnd };
+    this.add(host);
+    return { [Symbol.dispose]: () => this.delete(host) };
   }
 
   #listen(): void {
@@ -114,8 +114,8 @@ export class SessionLease {
   }
 
   /** Timer and listeners stay until the timer fires, since the next user often comes at once. */
-  delete(user: SessionLeaseHost): void {
-    this.#users.delete(user);
+  delete(host: SessionLeaseHost): void {
+    this.#users.delete(host);
   }
 
   #stop(): void {
@@ -206,19 +206,19 @@ export class SessionLease {
     this.#timer = null;
     this.#timerAtMs = Infinity;
     const nowMs = this.#clock.monotonicMs();
-    this.#tell("disconnected", (user) => this.#stopMs(user) <= nowMs);
+    this.#tell("disconnected", (host) => this.#stopMs(host) <= nowMs);
     if (this.#users.size === 0) return this.#stop();
     if (this.#zk.state === "connected" && this.#dueMs() <= nowMs) this.#confirmSoon();
     let nextMs = this.#dueMs() > nowMs ? this.#dueMs() : nowMs + confirmShare * this.#zk.sessionTimeoutMs;
-    for (const user of this.#users) nextMs = Math.min(nextMs, this.#stopMs(user));
+    for (const host of this.#users) nextMs = Math.min(nextMs, this.#stopMs(host));
     this.#arm(nextMs);
   };
 
-  #tell(why: LossReason, isConcerned: (user: SessionLeaseHost) => boolean): void {
-    for (const user of [...this.#users]) {
-      if (!isConcerned(user)) continue;
-      this.delete(user);
-      user.onLeaseEnd(why);
+  #tell(why: LossReason, isConcerned: (host: SessionLeaseHost) => boolean): void {
+    for (const host of [...this.#users]) {
+      if (!isConcerned(host)) continue;
+      this.delete(host);
+      host.onLeaseEnd(why);
     }
   }
 

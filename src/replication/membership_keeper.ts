@@ -48,7 +48,7 @@ export class MembershipKeeper {
   readonly isChangeable: boolean;
   /** True if this server's line has a wildcard host. It stays true once the server learns its address. */
   readonly listensOnAllAddresses: boolean;
-  readonly #parts: MembershipKeeperOptions;
+  readonly #options: MembershipKeeperOptions;
   readonly #self: ServerId;
   readonly #logger: Logger;
   readonly #files: DynamicConfig | null;
@@ -69,7 +69,7 @@ export class MembershipKeeper {
 
   constructor(options: MembershipKeeperOptions) {
     const { self, config, zooCfg, logger } = options;
-    this.#parts = options;
+    this.#options = options;
     this.#self = self;
     this.#logger = logger;
     this.isChangeable = config.reconfigEnabled;
@@ -166,7 +166,7 @@ export class MembershipKeeper {
     if (isSetByOperator) return void (this.#remembered = membership);
     this.#lastSeen = membership;
     const error = catchDiskError(() =>
-      this.#files && this.#parts.writeAtStart(this.#files.propose(membership))
+      this.#files && this.#options.writeAtStart(this.#files.propose(membership))
     );
     this.#isLastSeenKept = error === null;
     this.#logError(error);
@@ -186,7 +186,7 @@ export class MembershipKeeper {
 
   /** Copies zoo.cfg before a reconfiguration rewrites it. @throws {DiskError} */
   backUp(): void {
-    if (this.#files !== null) this.#parts.writeAtStart(this.#files.backUp());
+    if (this.#files !== null) this.#options.writeAtStart(this.#files.backUp());
   }
 
   /** A newer membership was proposed. It counts from now on, and is durable before the next txn. */
@@ -237,7 +237,7 @@ export class MembershipKeeper {
     if (newer !== null) [this.#lastSeen, this.#isLastSeenKept] = [newer, true];
     if (this.#files === null) return true;
     const work = storeCommitted(this.#files, membership, newer, !this.isChanging);
-    this.#parts.write(work, false, (error) => {
+    this.#options.write(work, false, (error) => {
       if (error !== null && this.#lastSeen === newer) this.#isLastSeenKept = false;
       this.#logError(error);
     });
@@ -299,11 +299,11 @@ export class MembershipKeeper {
   #keepLastSeen(work: DiskWork | undefined): void {
     if (work === undefined) return;
     const membership = this.#lastSeen;
-    this.#parts.write(work, true, (error) => {
+    this.#options.write(work, true, (error) => {
       if (error === null) return;
       if (this.#lastSeen === membership && this.isChanging) this.#isLastSeenKept = false;
       this.#logError(error);
-      this.#parts.onRefused();
+      this.#options.onRefused();
     });
   }
 

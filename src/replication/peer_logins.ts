@@ -25,8 +25,8 @@ import {
 import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
 import { IncomingLogin, type LoginJudge, OutgoingLogin } from "./login_steps.ts";
 
-/** Hands a connection over to its owner. */
-type Owner = (socket: Socket) => SocketEvents;
+/** Hands a connection over to the code that will use it. */
+type TakeSocket = (socket: Socket) => SocketEvents;
 
 export interface PeerLoginHost {
   readonly network: Network;
@@ -56,7 +56,7 @@ export interface PeerLoginOptions {
  */
 export class PeerLogins implements Network {
   readonly resolve?: (host: string) => Promise<readonly string[]>;
-  readonly #world: PeerLoginHost;
+  readonly #host: PeerLoginHost;
   readonly #options: PeerLoginOptions;
   readonly #log: LimitedLog;
   readonly #beginContext: (() => GssContext) | undefined;
@@ -67,24 +67,24 @@ export class PeerLogins implements Network {
   readonly #tolerated = new Set<string>();
 
   /** @throws {GssError} If there is no key for logins by Kerberos. */
-  constructor(world: PeerLoginHost, options: PeerLoginOptions) {
-    this.#world = world;
+  constructor(host: PeerLoginHost, options: PeerLoginOptions) {
+    this.#host = host;
     this.#options = options;
-    this.#log = new LimitedLog(world.log, world.clock);
+    this.#log = new LimitedLog(host.log, host.clock);
     const { sasl: { kerberos } } = options;
-    this.#beginContext = kerberos && world.kerberos!(kerberos);
-    const { network } = world;
-    if (network.resolve !== undefined) this.resolve = (host) => network.resolve!(host);
+    this.#beginContext = kerberos && host.kerberos!(kerberos);
+    const { network } = host;
+    if (network.resolve !== undefined) this.resolve = (name) => network.resolve!(name);
   }
 
   listen(
     host: string,
     port: number,
-    accept: Owner,
+    accept: TakeSocket,
     sharing?: PortSharing,
     tls?: TlsUse,
   ): Promise<Listener> {
-    return this.#world.network.listen(
+    return this.#host.network.listen(
       host,
       port,
       (socket) => this.accept(socket, socket.remoteAddress, accept),
@@ -98,14 +98,14 @@ export class PeerLogins implements Network {
    *
    * @param from Names the other side in the log.
    */
-  accept(socket: Socket, from: string, owner: Owner): SocketEvents {
-    const { clock, log } = this.#world;
+  accept(socket: Socket, from: string, take: TakeSocket): SocketEvents {
+    const { clock, log } = this.#host;
     const { sasl: { demandsLogin }, limitMs } = this.#options;
     const rules = { clock, isRequired: demandsLogin, limitMs };
     const login: IncomingLogin = new IncomingLogin(socket, this.#judge(), rules, {
       done: () => {
         this.#pending.delete(login);
-        return owner(socket);
+        return take(socket);
       },
       failed: (reason) => {
         this.#pending.delete(login);
@@ -140,10 +140,10 @@ export class PeerLogins implements Network {
     host: string,
     port: number,
     timeoutMs: number,
-    open: Owner,
+    open: TakeSocket,
     greet: (socket: Socket) => boolean = () => true,
   ): Promise<Socket> {
-    const { network, clock } = this.#world;
+    const { network, clock } = this.#host;
     const { logsIn } = this.#options.sasl;
     const endMs = clock.monotonicMs() + timeoutMs;
     const login = Promise.withResolvers<void>();
@@ -172,7 +172,7 @@ export class PeerLogins implements Network {
   }
 
   #exchangeWith(host: string): LoginExchange {
-    const { hasher, random, kerberosClient } = this.#world;
+    const { hasher, random, kerberosClient } = this.#host;
     const { user } = this.#options.sasl;
     if ("username" in user) {
       return new DigestClient(hasher, random, quorumRealm, user.username, user.password);
@@ -183,7 +183,7 @@ export class PeerLogins implements Network {
 
   #judge(): LoginJudge {
     if (this.#beginContext !== undefined) return this.#judgeTicket(this.#beginContext());
-    const { hasher, random } = this.#world;
+    const { hasher, random } = this.#host;
     return new DigestServer(hasher, random, quorumRealm, this.#options.sasl.passwords);
   }
 

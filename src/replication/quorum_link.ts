@@ -92,7 +92,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   readonly #trace: Trace | undefined;
   readonly #splitter: PacketSplitter;
   readonly #out = new JuteWriter(4096, chunks);
-  #owner: QuorumLinkEffects | null = null;
+  #effects: QuorumLinkEffects | null = null;
   /** Input that arrived before the link had an owner. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
@@ -148,21 +148,21 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   }
 
   /** Sets the handler of packets. Packets that arrived earlier are handled at once. */
-  setOwner(owner: QuorumLinkEffects): void {
-    this.#owner = owner;
+  setOwner(effects: QuorumLinkEffects): void {
+    this.#effects = effects;
     for (const bytes of this.#early.splice(0)) {
       if (!this.#closed) this.#splitter.push(bytes, this);
     }
-    if (!this.#closed) owner.onInputEnd?.();
+    if (!this.#closed) effects.onInputEnd?.();
   }
 
   onData(bytes: Uint8Array): void {
     this.#host.turn.begin();
-    if (this.#owner !== null) {
+    if (this.#effects !== null) {
       this.#hasPacket = false;
       this.#splitter.push(bytes, this);
       if (this.#closed) return;
-      return this.#hasPacket ? this.#owner.onInputEnd?.() : this.#owner.onPartOfPacket?.();
+      return this.#hasPacket ? this.#effects.onInputEnd?.() : this.#effects.onPartOfPacket?.();
     }
     this.#early.push(bytes.slice());
     this.#earlyBytes += bytes.length;
@@ -185,7 +185,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     if (this.#closed) return;
     this.#hasPacket = true;
     this.#trace?.({ kind: "receive", peer: this.peer, packet: packetName(packet.type), zxid: packet.zxid });
-    this.#owner!.onPacket(packet);
+    this.#effects!.onPacket(packet);
   }
 
   onBadPacket(reason: string): void {
@@ -362,6 +362,6 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     this.#transfer = null;
     this.#early = [];
     this.#host.turn.begin();
-    this.#owner?.onLinkClosed(reason);
+    this.#effects?.onLinkClosed(reason);
   }
 }

@@ -26,12 +26,12 @@ export class ClientPorts {
   address: string | undefined;
   /** Port number of {@link address}. The system chose it if 0 was asked for. */
   port: number | undefined;
-  readonly #parts: ClientPortsOptions;
+  readonly #options: ClientPortsOptions;
   #ordinary: Listener | null = null;
   #secure: Listener | null = null;
 
-  constructor(parts: ClientPortsOptions) {
-    this.#parts = parts;
+  constructor(options: ClientPortsOptions) {
+    this.#options = options;
   }
 
   /**
@@ -45,10 +45,10 @@ export class ClientPorts {
     await this.#listenOnSecurePort();
     if (client === undefined) this.#closeClientPort();
     else await this.#listenOnClientPort(client);
-    const shown = client ?? this.#parts.tls?.port;
+    const shown = client ?? this.#options.tls?.port;
     this.address = shown && (shown.host || "0.0.0.0");
     this.port = (this.#ordinary ?? this.#secure)?.port;
-    await this.#parts.workers?.serveAt(client && { host: client.host, port: this.port! });
+    await this.#options.workers?.serveAt(client && { host: client.host, port: this.port! });
   }
 
   /** Closes the ports. Connections stay, and {@link listen} opens the ports again. */
@@ -64,7 +64,7 @@ export class ClientPorts {
   }
 
   async #listenOnClientPort(client: ClientAddress): Promise<void> {
-    const { network, accept, portSharing, tls, workers } = this.#parts;
+    const { network, accept, portSharing, tls, workers } = this.#options;
     const before = this.#ordinary;
     const keepsPort = before?.port === client.port;
     if (keepsPort) before.close();
@@ -81,7 +81,7 @@ export class ClientPorts {
   }
 
   async #listenOnSecurePort(): Promise<void> {
-    const { network, accept, portSharing, tls, workers } = this.#parts;
+    const { network, accept, portSharing, tls, workers } = this.#options;
     const secure = tls?.port;
     if (secure === undefined || this.#secure !== null) return;
     const sharing = portSharing ?? (workers === undefined ? undefined : "first");

@@ -5,7 +5,7 @@ import type { EnsembleConfig, ServerConfig } from "../config/server_config.ts";
 import { MemberNames } from "../replication/member_names.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
-import { makeAdminParts } from "./admin_parts.ts";
+import { makeAdminOptions } from "./admin_options.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
 import { Member } from "./member/member.ts";
 import { Mirror } from "./member/mirror.ts";
@@ -55,7 +55,7 @@ export class EnsembleServer implements RunningServer {
       onDigestMismatch: () => this.#replica.replaceData(),
       onFatal,
     });
-    this.admin = makeAdminParts(core);
+    this.admin = makeAdminOptions(core);
     // A mirror takes a random negative id: no member has one, and two mirrors hardly ever get the same.
     const self = isMirror ? -1 - randomBelow(world.random, mirrorIdsMax) : config.serverId!;
     const parts = { self, core, ensemble, onServing: this.#serving.resolve, onFatal };

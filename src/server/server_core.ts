@@ -44,7 +44,7 @@ export interface ServerCoreOptions {
   /** Given if other processes of this server listen on the same ports. */
   readonly portSharing?: PortSharing;
   /** Creates the database. Default: a {@link Database} on the environment's disk. */
-  makeDatabase?(parts: DatabaseOptions, user: DatabaseEffects): Database;
+  makeDatabase?(options: DatabaseOptions, effects: DatabaseEffects): Database;
   /** The object that is told which txns are durable. Default: the hub. */
   readonly databaseUser?: DatabaseEffects;
   /** Absent for a standalone server. */
@@ -127,7 +127,7 @@ export class ServerCore {
       onRole: world.onRole,
       onFatal: options.onFatal,
     });
-    const makeDatabase = options.makeDatabase ?? ((parts, user) => new Database(parts, user));
+    const makeDatabase = options.makeDatabase ?? ((options, effects) => new Database(options, effects));
     const { tree, metrics, hub } = this;
     const { packerFor } = world;
     const fsyncs = new FsyncTimer(disk);

@@ -14,7 +14,7 @@ import { movedName } from "../storage/recovery/moved_files.ts";
 import { findOldData, type NewData, replaceDataInSteps } from "../storage/recovery/restore.ts";
 import { CommitTracker } from "../consensus/commit_tracker.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
-import { makeAdminParts } from "./admin_parts.ts";
+import { makeAdminOptions } from "./admin_options.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
 import { readUploaded } from "./restore_online.ts";
 import { ServerCore } from "./server_core.ts";
@@ -50,7 +50,7 @@ export class StandaloneServer implements RunningServer {
 
   get admin(): AdminServiceOptions {
     const canRestore = this.#world.workers === undefined;
-    return makeAdminParts(this.#core, canRestore ? (snapshot) => this.#restore(snapshot) : undefined);
+    return makeAdminOptions(this.#core, canRestore ? (snapshot) => this.#restore(snapshot) : undefined);
   }
 
   get address(): string | undefined {

@@ -36,8 +36,8 @@ const connectionExpiryStepMs = 10_000;
 const dayMs = 86_400_000;
 
 /** @param ensemble Undefined for a standalone server. */
-export function readStatus(parts: StatusOptions, ensemble: EnsembleStatus | undefined): StatusView {
-  const { config, world, dirs, hub, database } = parts;
+export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | undefined): StatusView {
+  const { config, world, dirs, hub, database } = options;
   const { clock } = world;
   const { tree, watches, metrics, clients } = hub;
   const { pending = 0, failed = 0, exceeded = 0 } = world.network.handshakes ?? {};
@@ -52,23 +52,23 @@ export function readStatus(parts: StatusOptions, ensemble: EnsembleStatus | unde
     mode: hub.role?.mode ?? "standalone",
     metrics,
     config,
-    clientPort: parts.ports.port ?? config.client?.port ?? -1,
+    clientPort: options.ports.port ?? config.client?.port ?? -1,
     snapshotDir: world.absolutePath(dirs.snapshots),
     logDir: world.absolutePath(dirs.logs),
     process: world.process,
     ensemble,
-    uptimeMs: clock.monotonicMs() - parts.startedMs,
+    uptimeMs: clock.monotonicMs() - options.startedMs,
     lastZxid: tree.lastProcessedZxid,
     lastSnapshot: database.snapshots.last,
     outstandingRequests: hub.flow.pendingCount,
     diskError: database.diskError ?? undefined,
-    sickness: parts.sickness.status,
+    sickness: options.sickness.status,
     recentFsyncMs: database.log.recentFsyncs.medianMs(clock.monotonicMs()),
     certificateDaysLeft: expiresMs && Math.floor((expiresMs - clock.wallMs()) / dayMs),
     znodeCount: tree.store.size,
     ephemeralCount: tree.ephemerals.count,
     approximateDataBytes: tree.store.approximateBytes,
-    treeSize: parts.treeSize.status,
+    treeSize: options.treeSize.status,
     limits: readLimits(hub, config),
     highestCounter: tree.highestCounter,
     watchCount: watches.watchCount,
@@ -78,7 +78,7 @@ export function readStatus(parts: StatusOptions, ensemble: EnsembleStatus | unde
     *connections() {
       for (const connection of hub.connections.all()) yield readConnectionStatus(connection);
     },
-    connectionExpirySets: () => connectionExpirySets(parts),
+    connectionExpirySets: () => connectionExpirySets(options),
     globalSessions: () => tree.sessions,
     sessionExpirySets: () => sortByWallTime(clients.global.sets(), clock),
     localSessionExpirySets: () =>

@@ -8,7 +8,7 @@ import { sessionIdToHex } from "../protocol/session_id.ts";
 import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 import type { Connection } from "./connection.ts";
 import { foreignProtocol } from "./foreign_protocol.ts";
-import type { ClientHubOptions } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_options.ts";
 import type { ConnectionTable } from "./connection_table.ts";
 import { isLoopback } from "../base/host.ts";
 
@@ -30,7 +30,7 @@ const stalledTexts: Readonly<Record<ClosingUse, string>> = {
 /** Refuses connections and requests that are over a limit or malformed, and logs why. */
 export class Admission {
   isStopping = false;
-  readonly #parts: ClientHubOptions;
+  readonly #options: ClientHubOptions;
   readonly #connections: ConnectionTable;
   readonly #memory: ClientMemory;
   /** A rate-limited log, for warnings that clients can cause at will. */
@@ -42,18 +42,18 @@ export class Admission {
   /** Larger requests count as large (`largeRequestThreshold`). */
   readonly #largeFrom: number;
 
-  constructor(parts: ClientHubOptions, connections: ConnectionTable, memory: ClientMemory) {
-    this.#parts = parts;
+  constructor(options: ClientHubOptions, connections: ConnectionTable, memory: ClientMemory) {
+    this.#options = options;
     this.#connections = connections;
     this.#memory = memory;
-    this.#log = new LimitedLog(parts.logger, parts.clock);
-    this.#enforcedSchemes = parts.config.auth.enforcedSchemes;
-    this.#largeFrom = parts.config.limits.largeRequestBytes ?? Infinity;
+    this.#log = new LimitedLog(options.logger, options.clock);
+    this.#enforcedSchemes = options.config.auth.enforcedSchemes;
+    this.#largeFrom = options.config.limits.largeRequestBytes ?? Infinity;
   }
 
   /** @returns True if a new connection is refused; its socket is closed then. */
   refuses(socket: Socket): boolean {
-    const { metrics } = this.#parts;
+    const { metrics } = this.#options;
     if (this.#isOutOfDescriptors()) {
       metrics.connectionsRejected.add(1);
       // Destroy it: a graceful close would keep the file descriptor in use.
@@ -90,10 +90,10 @@ export class Admission {
   }
 
   #isOutOfDescriptors(): boolean {
-    const isFull = this.#parts.isNetworkFull();
+    const isFull = this.#options.isNetworkFull();
     if (isFull === this.#wasFull) return isFull;
     this.#wasFull = isFull;
-    const { logger } = this.#parts;
+    const { logger } = this.#options;
     const connections = this.#connections.size;
     if (isFull) {
       logger.error(
@@ -119,7 +119,7 @@ export class Admission {
    */
   admitsRequest(bytes: number): boolean {
     if (bytes <= this.#largeFrom) return true;
-    const { config: { limits: { largeRequestsBytesMax } }, logger, metrics } = this.#parts;
+    const { config: { limits: { largeRequestsBytesMax } }, logger, metrics } = this.#options;
     if (this.#largeBytes + bytes <= largeRequestsBytesMax) return true;
     metrics.largeRequestsRejected.add(1);
     logger.warn("Client disconnected: large requests use all the memory that largeRequestMaxBytes allows", {
@@ -135,7 +135,7 @@ export class Admission {
   }
 
   onBadFrame(client: Connection, length: number): void {
-    const { config: { limits: { frameBytesMax } }, metrics } = this.#parts;
+    const { config: { limits: { frameBytesMax } }, metrics } = this.#options;
     const protocol = client.sessionId === 0n ? foreignProtocol(length) : undefined;
     if (protocol !== undefined) {
       const text =
@@ -155,7 +155,7 @@ export class Admission {
 
   /** A request from ClickHouse is refused because it, or its reply, is too large. */
   onTooLarge(client: Connection, reason: string): void {
-    this.#parts.metrics.largeRequestsRejected.add(1);
+    this.#options.metrics.largeRequestsRejected.add(1);
     this.#warn("Request refused: it is too large", client, { reason });
   }
 
@@ -173,7 +173,7 @@ export class Admission {
   }
 
   onAuthFailed(client: Connection, reason: string): void {
-    this.#parts.metrics.authFailed.add(1);
+    this.#options.metrics.authFailed.add(1);
     this.#warn("Client failed to authenticate", client, { reason });
   }
 
@@ -226,7 +226,7 @@ export class Admission {
         client,
         { connections },
       );
-    } else if (isNew && sessions >= this.#parts.budget.sessionsMax) {
+    } else if (isNew && sessions >= this.#options.budget.sessionsMax) {
       this.#refuse(
         "sessions",
         "New session refused: sessions use all their memory. Stop the client that leaks sessions, or give the servers more memory",
@@ -237,7 +237,7 @@ export class Admission {
       this.#connections.onSessionAdmitted(client);
       return true;
     }
-    this.#parts.metrics.connectionsRejected.add(1);
+    this.#options.metrics.connectionsRejected.add(1);
     return false;
   }
 

@@ -21,7 +21,7 @@ import { Admission } from "./admission.ts";
 import { Alarm } from "./alarm.ts";
 import { AuditLog } from "./audit_log.ts";
 import { WaitQueues } from "./back_pressure.ts";
-import type { ClientHubOptions } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_options.ts";
 import { ClientMemory } from "./client_memory.ts";
 import type { ClientRequest } from "./client_request.ts";
 import { ClientSessions, needsGlobalSession } from "./client_sessions.ts";
@@ -97,19 +97,19 @@ export class ClientHub implements DatabaseEffects {
    * Called when a client is refused because the server has no role. Gets the newest zxid that it has seen.
    */
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
-  readonly #parts: ClientHubOptions;
+  readonly #options: ClientHubOptions;
   readonly #watchSweep: Alarm;
   readonly #pendingHandshakes: PendingHandshakes;
   #role: Role | null = null;
   #servesClients = true;
 
-  constructor(parts: ClientHubOptions) {
-    this.#parts = parts;
-    this.tree = parts.tree;
-    this.watches = parts.watches;
-    this.access = parts.access;
-    this.metrics = parts.metrics;
-    const { clock, config, budget } = parts;
+  constructor(options: ClientHubOptions) {
+    this.#options = options;
+    this.tree = options.tree;
+    this.watches = options.watches;
+    this.access = options.access;
+    this.metrics = options.metrics;
+    const { clock, config, budget } = options;
     this.budget = budget;
     this.outBuffers = new OutBuffers(budget.clientUses.replies.share / 16);
     this.frameBytesMax = config.limits.frameBytesMax;
@@ -134,12 +134,12 @@ export class ClientHub implements DatabaseEffects {
       reserveBytes: budget.watchReserveBytes,
       bytesMax: () => this.memory.watchBytesMax,
     });
-    this.admission = new Admission(parts, this.connections, this.memory);
-    this.clients = new ClientSessions(parts, this.turn);
-    this.held = new HeldConnections(parts, this.clients);
-    this.leases = new SessionLeases(parts, this);
-    this.audit = config.audit ? new AuditLog(parts.logger, parts.access) : null;
-    this.flow = new FlowControl(parts);
+    this.admission = new Admission(options, this.connections, this.memory);
+    this.clients = new ClientSessions(options, this.turn);
+    this.held = new HeldConnections(options, this.clients);
+    this.leases = new SessionLeases(options, this);
+    this.audit = config.audit ? new AuditLog(options.logger, options.access) : null;
+    this.flow = new FlowControl(options);
     this.words = new WordAnswers(this, clock);
     this.#watchSweep = new Alarm(clock, sweepPauseMs, () => {
       this.watches.sweep(sweptAtOnce);
@@ -183,7 +183,7 @@ export class ClientHub implements DatabaseEffects {
     else this.held.closeAll("the new role does not serve them");
     if (servesClients) this.workers?.onServing(role);
     this.#pendingHandshakes.end();
-    this.#parts.onRole?.(role.mode);
+    this.#options.onRole?.(role.mode);
   }
 
   /**
@@ -194,9 +194,9 @@ export class ClientHub implements DatabaseEffects {
   becomeIdle(held: HoldOrReason = { reason: "the server has left its role" }): void {
     this.turn.send();
     if (this.#role !== null) {
-      this.#pendingHandshakes.begin(this.#parts.config.tickMs * electionWaitTicks);
+      this.#pendingHandshakes.begin(this.#options.config.tickMs * electionWaitTicks);
       this.held.hold(this.connections.all(), held);
-      this.#parts.onRole?.(null);
+      this.#options.onRole?.(null);
     }
     this.#role = this.clients.role = null;
     this.workers?.onIdle("heardMs" in held ? held.heardMs : null);
@@ -222,7 +222,7 @@ export class ClientHub implements DatabaseEffects {
   onPause(ms: number): void {
     this.workers?.onPause(ms);
     if (ms <= timeouts.health.longPauseMs) return;
-    this.#parts.logger.warn("The process did not run for some time; no session expires because of that", {
+    this.#options.logger.warn("The process did not run for some time; no session expires because of that", {
       ms: Math.round(ms),
     });
     this.turn.readClock();
@@ -239,7 +239,7 @@ export class ClientHub implements DatabaseEffects {
     this.#role?.tick?.();
     this.workers?.tick();
     if (this.#role !== null) this.clients.expireLocalSessions();
-    const { sessionlessConnectionMs } = this.#parts.config.limits;
+    const { sessionlessConnectionMs } = this.#options.config.limits;
     for (const connection of this.connections.sessionless) {
       if (!connection.isSessionless || nowMs - connection.openedMs < sessionlessConnectionMs) continue;
       this.metrics.sessionlessConnectionsExpired.add(1);
@@ -290,7 +290,7 @@ export class ClientHub implements DatabaseEffects {
       return connection.close();
     }
     if (request.lastZxidSeen > this.tree.lastProcessedZxid) {
-      this.#parts.logger.warn("Client disconnected: it has seen a newer state than this server has", {
+      this.#options.logger.warn("Client disconnected: it has seen a newer state than this server has", {
         address: connection.socket.remoteAddress,
         clientZxid: `0x${zxidToHex(request.lastZxidSeen)}`,
         serverZxid: `0x${zxidToHex(this.tree.lastProcessedZxid)}`,
@@ -374,13 +374,13 @@ export class ClientHub implements DatabaseEffects {
 
   onFatal(error: DiskError): void {
     this.metrics.unrecoverableErrors.add(1);
-    this.#parts.onFatal(error);
+    this.#options.onFatal(error);
   }
 
   #onTurnEnd(): void {
     this.#role?.onTurnEnd();
     this.turn.send();
-    this.#parts.flushLog();
+    this.#options.flushLog();
     this.turn.send();
     this.#serveQueues();
     this.flow.endTurn();

@@ -7,7 +7,7 @@ import { OpCode } from "../protocol/op_code.ts";
 import { type SessionId, sessionIdToHex, sessionPassword } from "../protocol/session_id.ts";
 import { type Session, SessionTracker } from "../session/session_tracker.ts";
 import { Alarm } from "./alarm.ts";
-import type { ClientHubOptions } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_options.ts";
 import { ownSync } from "./client_request.ts";
 import { Connection } from "./connection.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
@@ -43,17 +43,17 @@ export class ClientSessions {
   readonly opensLocal: boolean;
   /** Set by the hub; null while no clients are served. */
   role: Role | null = null;
-  readonly #parts: ClientHubOptions;
+  readonly #options: ClientHubOptions;
   readonly #turn: EventLoopTurn;
   readonly #expireMore: Alarm;
 
-  constructor(parts: ClientHubOptions, turn: EventLoopTurn) {
-    this.#parts = parts;
+  constructor(options: ClientHubOptions, turn: EventLoopTurn) {
+    this.#options = options;
     this.#turn = turn;
-    this.global = new SessionTracker(parts.config.tickMs);
-    this.local = new SessionTracker(parts.config.tickMs);
-    this.opensLocal = parts.config.ensemble?.localSessions === true;
-    this.#expireMore = new Alarm(parts.clock, expiryPauseMs, () => {
+    this.global = new SessionTracker(options.config.tickMs);
+    this.local = new SessionTracker(options.config.tickMs);
+    this.opensLocal = options.config.ensemble?.localSessions === true;
+    this.#expireMore = new Alarm(options.clock, expiryPauseMs, () => {
       turn.begin();
       this.role?.tick?.();
       this.expireLocalSessions();
@@ -62,19 +62,21 @@ export class ClientSessions {
 
   /** Number of sessions that this server keeps in memory: those of the ensemble, and its local ones. */
   get count(): number {
-    return this.#parts.tree.sessions.size + this.local.size;
+    return this.#options.tree.sessions.size + this.local.size;
   }
 
   /** Before a server leads: loads the sessions from the tree. They count as heard now. */
   load(): void {
     this.#turn.readClock();
     this.clear();
-    for (const [id, timeoutMs] of this.#parts.tree.sessions) this.global.add(id, timeoutMs, this.#turn.nowMs);
+    for (const [id, timeoutMs] of this.#options.tree.sessions) {
+      this.global.add(id, timeoutMs, this.#turn.nowMs);
+    }
   }
 
   /** Before a server follows: it learns of each session when its client connects here. */
   clear(): void {
-    this.global = new SessionTracker(this.#parts.config.tickMs);
+    this.global = new SessionTracker(this.#options.config.tickMs);
   }
 
   /**
@@ -99,13 +101,13 @@ export class ClientSessions {
   recall(id: SessionId): Session | undefined {
     const known = this.global.get(id);
     if (known !== undefined) return known;
-    const timeoutMs = this.#parts.tree.sessions.get(id);
+    const timeoutMs = this.#options.tree.sessions.get(id);
     return timeoutMs === undefined ? undefined : this.global.add(id, timeoutMs, this.#turn.nowMs);
   }
 
   /** Answers a connect request: opens a new session, or continues the client's own. */
   open(connection: Connection, request: ConnectRequest, role: Role): void {
-    const { config: { minSessionTimeoutMs, maxSessionTimeoutMs }, metrics, sessionIds } = this.#parts;
+    const { config: { minSessionTimeoutMs, maxSessionTimeoutMs }, metrics, sessionIds } = this.#options;
     const { nowMs } = this.#turn;
     const timeoutMs = Math.min(Math.max(request.timeoutMs, minSessionTimeoutMs), maxSessionTimeoutMs);
     if (request.sessionId === 0n) {
@@ -145,7 +147,7 @@ export class ClientSessions {
     if (!connection.isConnected || connection.session!.isLocal) return;
     const { id, timeoutMs } = connection.session!;
     // The createSession of an upgrade may still come. Otherwise the history has no such session.
-    if (!this.#parts.tree.sessions.has(id) && !this.opensLocal) return connection.close();
+    if (!this.#options.tree.sessions.has(id) && !this.opensLocal) return connection.close();
     this.#assignSession(connection, this.global.add(id, timeoutMs, this.#turn.nowMs));
   }
 
@@ -155,7 +157,7 @@ export class ClientSessions {
    */
   undoLostUpgrade(connection: Connection): void {
     const { id, timeoutMs, isLocal } = connection.session!;
-    if (isLocal || !this.opensLocal || this.#parts.tree.sessions.has(id)) return;
+    if (isLocal || !this.opensLocal || this.#options.tree.sessions.has(id)) return;
     this.global.remove(id);
     this.#assignSession(connection, this.local.add(id, timeoutMs, this.#turn.nowMs)).isLocal = true;
   }
@@ -196,7 +198,7 @@ export class ClientSessions {
 
   /** The client cannot continue the session. */
   refuseSession(claimant: SessionClaimant, id: SessionId, reason: string): void {
-    this.#parts.logger.info("Client cannot continue its session and has to open a new one", {
+    this.#options.logger.info("Client cannot continue its session and has to open a new one", {
       address: claimant.remoteAddress,
       session: sessionIdToHex(id),
       reason,
@@ -209,7 +211,7 @@ export class ClientSessions {
    * the leader after the createSession txn. @returns 0 or an error.
    */
   upgrade(connection: Connection, role: Role): number {
-    if (!this.#parts.config.ensemble?.localSessionsUpgrade) return ErrorCode.ephemeralOnLocalSession;
+    if (!this.#options.config.ensemble?.localSessionsUpgrade) return ErrorCode.ephemeralOnLocalSession;
     const { id, timeoutMs } = connection.session!;
     const session = this.global.add(id, timeoutMs, this.#turn.nowMs);
     session.owner = connection;
@@ -219,7 +221,7 @@ export class ClientSessions {
     }
     this.local.remove(id);
     connection.session = session;
-    this.#parts.logger.info("Local session becomes global: its client creates an ephemeral", {
+    this.#options.logger.info("Local session becomes global: its client creates an ephemeral", {
       session: sessionIdToHex(id),
     });
     return ErrorCode.ok;
@@ -231,7 +233,7 @@ export class ClientSessions {
    *   or closeSession.
    */
   hasEnded(id: SessionId): boolean {
-    const { sessionIds, tree } = this.#parts;
+    const { sessionIds, tree } = this.#options;
     return sessionIds.hasIssued(id) && !tree.sessions.has(id) && this.global.get(id) === undefined;
   }
 
@@ -255,12 +257,12 @@ export class ClientSessions {
   }
 
   #logExpired({ id, timeoutMs, owner }: Session): void {
-    this.#parts.metrics.sessionsExpired.add(1);
+    this.#options.metrics.sessionsExpired.add(1);
     const connection = owner instanceof Connection ? owner : null;
     const cause = connection !== null && connection.memory.unsent > 0
       ? "its client has not read its replies in time"
       : "nothing was heard from its client in time";
-    this.#parts.logger.info(`Session expired: ${cause}`, {
+    this.#options.logger.info(`Session expired: ${cause}`, {
       session: sessionIdToHex(id),
       timeoutMs,
       ...connection !== null && { address: connection.remoteAddress },
@@ -273,7 +275,7 @@ export class ClientSessions {
 
   /** Deletes ephemerals without a session. A crash during recovery can leave them. */
   closeOrphans(orphans: readonly SessionId[]): void {
-    const { config, logger, tree } = this.#parts;
+    const { config, logger, tree } = this.#options;
     for (const id of orphans) {
       if (looksLikeTtl(id)) {
         logger.warn(

@@ -1,6 +1,6 @@
 import { limits } from "../base/limits.ts";
 import { BulkWrites } from "./bulk_writes.ts";
-import type { ClientHubOptions } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_options.ts";
 
 /** Longest time for which one client is served before the next has its turn, ms. */
 const sliceMs = 10;
@@ -16,7 +16,7 @@ const sliceMs = 10;
  */
 export class FlowControl {
   readonly bulk: BulkWrites;
-  readonly #parts: ClientHubOptions;
+  readonly #options: ClientHubOptions;
   /** Requests without a reply in the whole server (`globalOutstandingLimit`). */
   readonly #pendingMax: number;
   #pendingCount = 0;
@@ -25,10 +25,10 @@ export class FlowControl {
   /** Pending requests that each connection may have while those that waited are resumed. */
   #share = Infinity;
 
-  constructor(parts: ClientHubOptions) {
-    this.#parts = parts;
-    this.bulk = new BulkWrites(parts.budget.writeWindowBytesMax);
-    this.#pendingMax = parts.config.limits.outstandingRequestsMax;
+  constructor(options: ClientHubOptions) {
+    this.#options = options;
+    this.bulk = new BulkWrites(options.budget.writeWindowBytesMax);
+    this.#pendingMax = options.config.limits.outstandingRequestsMax;
   }
 
   /** Requests of all clients that have no reply yet. */
@@ -42,7 +42,7 @@ export class FlowControl {
 
   /** Reads the clock, which the hub otherwise does only once for requests that arrive together. */
   nowMs(): number {
-    return this.#parts.clock.monotonicMs();
+    return this.#options.clock.monotonicMs();
   }
 
   /** True if the next client must have its turn. @param usedMs How long this one was served. */

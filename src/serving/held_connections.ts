@@ -25,7 +25,7 @@ import { ownSync } from "./client_request.ts";
 import type { ClientSessions } from "./client_sessions.ts";
 import type { Connection } from "./connection.ts";
 import type { Role } from "./role.ts";
-import type { ClientHubOptions } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_options.ts";
 
 /**
  * A client is held for this part of its session timeout, counted from when the leader was last heard. Then it
@@ -37,7 +37,7 @@ const timeoutPart = 0.3;
 export type HoldOrReason = { readonly heardMs: number } | { readonly reason: string };
 
 export class HeldConnections {
-  readonly #parts: ClientHubOptions;
+  readonly #options: ClientHubOptions;
   readonly #clients: ClientSessions;
   /** Each held connection, and when it is closed, monotonic ms. */
   readonly #held = new Map<Connection, number>();
@@ -48,8 +48,8 @@ export class HeldConnections {
   #sinceMs = 0;
   #timer: Timer | null = null;
 
-  constructor(parts: ClientHubOptions, clients: ClientSessions) {
-    this.#parts = parts;
+  constructor(options: ClientHubOptions, clients: ClientSessions) {
+    this.#options = options;
     this.#clients = clients;
   }
 
@@ -65,16 +65,16 @@ export class HeldConnections {
     }
     const { heardMs } = held;
     // A client may do better at another server.
-    const { holdClientsMs } = this.#parts.config;
+    const { holdClientsMs } = this.#options.config;
     if (this.#held.size === 0) this.#sinceMs = heardMs;
-    this.#epoch = epochOf(this.#parts.tree.lastProcessedZxid);
+    this.#epoch = epochOf(this.#options.tree.lastProcessedZxid);
     this.#syncing = null;
     for (const connection of connections) {
       if (!connection.mayBeHeld) continue;
       connection.hold();
       const { id, timeoutMs } = connection.session!;
       this.#held.set(connection, heardMs + Math.min(holdClientsMs, timeoutMs * timeoutPart));
-      this.#parts.trace?.({ kind: "hold", session: id, timeoutMs, heardMs });
+      this.#options.trace?.({ kind: "hold", session: id, timeoutMs, heardMs });
     }
     this.#closeOverdue();
   }
@@ -82,7 +82,7 @@ export class HeldConnections {
   /** Step 3. The lists of sessions are those of the new role. */
   onServing(role: Role): void {
     if (this.#held.size === 0) return;
-    const epoch = epochOf(this.#parts.tree.lastProcessedZxid);
+    const epoch = epochOf(this.#options.tree.lastProcessedZxid);
     // The leader of an epoch between the two may have moved sessions without a mark.
     if (epoch !== this.#epoch && epoch !== this.#epoch + 1) {
       return this.closeAll("the leader changed more than once meanwhile");
@@ -108,16 +108,16 @@ export class HeldConnections {
       this.#clients.undoLostUpgrade(connection);
       writesSentAgain += connection.release();
     }
-    this.#parts.logger.info("Clients are served again on their connections", {
+    this.#options.logger.info("Clients are served again on their connections", {
       clients: connections.length,
       writesSentAgain,
-      waitedMs: Math.round(this.#parts.clock.monotonicMs() - this.#sinceMs),
+      waitedMs: Math.round(this.#options.clock.monotonicMs() - this.#sinceMs),
     });
   }
 
   #endHolds(connections: readonly Connection[], isKept: boolean): Connection[] {
     for (const { sessionId } of connections) {
-      this.#parts.trace?.({ kind: "holdEnd", session: sessionId, isKept });
+      this.#options.trace?.({ kind: "holdEnd", session: sessionId, isKept });
     }
     return connections.filter((connection) => !connection.isClosed);
   }
@@ -131,7 +131,7 @@ export class HeldConnections {
   }
 
   #closeOverdue(): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const overdue: Connection[] = [];
     let nextMs = Infinity;
@@ -152,7 +152,7 @@ export class HeldConnections {
 
   #disconnect(open: readonly Connection[], reason: string): void {
     if (open.length === 0) return;
-    this.#parts.logger.info("Clients that waited for a leader are disconnected", {
+    this.#options.logger.info("Clients that waited for a leader are disconnected", {
       clients: open.length,
       reason,
     });

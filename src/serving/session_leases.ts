@@ -38,7 +38,7 @@ import type { Timer } from "../base/clock.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { ClientHub } from "./client_hub.ts";
-import type { ClientHubOptions } from "./client_hub_parts.ts";
+import type { ClientHubOptions } from "./client_hub_options.ts";
 import type { Connection } from "./connection.ts";
 
 /** What {@link SessionLeases} uses of a role. */
@@ -75,7 +75,7 @@ function leaseEnd({ timeoutMs }: Session, sinceMs: number): number {
 }
 
 export class SessionLeases {
-  readonly #parts: ClientHubOptions;
+  readonly #options: ClientHubOptions;
   readonly #host: ClientHub;
   /** Connections with output and without a lease. */
   readonly #waiting = new Set<Connection>();
@@ -92,8 +92,8 @@ export class SessionLeases {
   /** Regular renewals in a row that found connections waiting. */
   #lateRenewals = 0;
 
-  constructor(parts: ClientHubOptions, host: ClientHub) {
-    this.#parts = parts;
+  constructor(options: ClientHubOptions, host: ClientHub) {
+    this.#options = options;
     this.#host = host;
   }
 
@@ -150,7 +150,7 @@ export class SessionLeases {
   setTimerForEnd(connection: Connection, fire: () => void): Timer | null {
     if (connection.leaseUntilMs === Infinity) return null;
     this.#extendWithoutRenewal(connection);
-    const { clock } = this.#parts;
+    const { clock } = this.#options;
     return clock.setTimer(Math.max(connection.leaseUntilMs - clock.monotonicMs(), 0), fire);
   }
 
@@ -172,7 +172,7 @@ export class SessionLeases {
 
   /** Makes regular renewals frequent enough for a session with this timeout. */
   #planRenewal(timeoutMs: number): void {
-    const { clock, config: { tickMs } } = this.#parts;
+    const { clock, config: { tickMs } } = this.#options;
     const intervalMs = Math.min(tickMs / renewalsPerTick, timeoutMs / renewalsPerTimeout);
     if (intervalMs >= this.#intervalMs) return;
     if (this.#followedMs === Infinity && this.#waiting.size === 0) return;
@@ -192,7 +192,7 @@ export class SessionLeases {
   #queueRenewal(): void {
     if (this.#isRenewalQueued) return;
     this.#isRenewalQueued = true;
-    this.#parts.clock.endOfTurn(() => {
+    this.#options.clock.endOfTurn(() => {
       this.#isRenewalQueued = false;
       this.#renew();
     });
@@ -233,7 +233,7 @@ export class SessionLeases {
 
   /** Closes each connection that may not stay open until the next call, `intervalMs` from now. */
   #closeUnconfirmed(intervalMs: number): void {
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
     const unconfirmed: Connection[] = [];
     for (const connection of this.#host.connections.all()) {
       const { session } = connection;
@@ -246,7 +246,7 @@ export class SessionLeases {
       }
     }
     if (unconfirmed.length === 0) return;
-    this.#parts.logger.warn(
+    this.#options.logger.warn(
       "Clients disconnected: their sessions may expire soon, as the leader and a quorum have not confirmed them. Check the leader and the network between the servers",
       { clients: unconfirmed.length },
     );
@@ -256,7 +256,7 @@ export class SessionLeases {
   #warnIfLate(): void {
     this.#lateRenewals = this.#waiting.size === 0 || this.#host.role === null ? 0 : this.#lateRenewals + 1;
     if (this.#lateRenewals !== 2) return;
-    this.#parts.logger.warn(
+    this.#options.logger.warn(
       "Replies wait until the leader and a quorum confirm their sessions. Check the leader and the network between the servers, or use longer session timeouts",
       { clients: this.#waiting.size },
     );

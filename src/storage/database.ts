@@ -88,8 +88,8 @@ export class Database {
   readonly snapshots: SnapshotKeeper;
   readonly survey: FileSurvey;
   readonly committedLog: CommittedLog;
-  readonly #parts: DatabaseOptions;
-  readonly #user: DatabaseEffects;
+  readonly #options: DatabaseOptions;
+  readonly #effects: DatabaseEffects;
   readonly #epochs: EpochRecord;
   readonly #history: HistoryRecord;
   readonly #truncAndSnap: TruncAndSnap;
@@ -102,20 +102,20 @@ export class Database {
   /** Queue for the files whose writes need no ordering with the txns. */
   readonly #otherFiles: DiskQueue;
 
-  constructor(parts: DatabaseOptions, user: DatabaseEffects) {
-    this.#parts = parts;
-    this.#user = user;
-    this.#otherFiles = new DiskQueue(parts.disk);
-    this.survey = new FileSurvey(parts, () => this.log.durableZxid);
-    const { config, tree } = parts;
+  constructor(options: DatabaseOptions, effects: DatabaseEffects) {
+    this.#options = options;
+    this.#effects = effects;
+    this.#otherFiles = new DiskQueue(options.disk);
+    this.survey = new FileSurvey(options, () => this.log.durableZxid);
+    const { config, tree } = options;
     const { storage } = config;
     this.tree = tree;
     const compression = compressions[storage.snapshotCompression];
-    const steps = new BackgroundSteps(parts.clock, () => this.log.isBusy);
+    const steps = new BackgroundSteps(options.clock, () => this.log.isBusy);
     this.snapshots = new SnapshotKeeper({
-      ...parts,
+      ...options,
       compression,
-      packer: parts.packerFor(compression),
+      packer: options.packerFor(compression),
       withLastZxid: storage.serializeLastProcessedZxid,
       schedule: (work) => steps.run(work),
       whenLogged: (onEnd) => {
@@ -125,32 +125,32 @@ export class Database {
     });
     // A standalone server has no learners.
     const countMax = config.ensemble === undefined ? 0 : storage.committedTxnsKept;
-    this.committedLog = new CommittedLog(countMax, parts.budget.committedLogBytesMax);
-    this.#epochs = new EpochRecord(parts);
-    const history = this.#history = new HistoryRecord(parts, {
+    this.committedLog = new CommittedLog(countMax, options.budget.committedLogBytesMax);
+    this.#epochs = new EpochRecord(options);
+    const history = this.#history = new HistoryRecord(options, {
       findCommitted: () =>
         this.#use.name === "serving" ? Math.min(tree.lastProcessedZxid, this.log.durableZxid) : 0,
       isEpochPlanned: () => this.#epochs.hasPlans,
     });
-    this.log = new ServerLog(parts, {
+    this.log = new ServerLog(options, {
       onDurable: (zxid) => {
-        user.onDurable(zxid);
+        effects.onDurable(zxid);
         history.onProgress();
         steps.onDurable();
       },
       onRefused: (zxid, error) => {
         this.hasLostTxns ||= zxid <= tree.lastProcessedZxid;
         if (this.hasLostTxns) this.snapshots.stop();
-        user.onRefused(zxid, error);
+        effects.onRefused(zxid, error);
       },
-      onStepEnd: () => user.onStepEnd?.(),
-      onFatal: (error) => user.onFatal(error),
+      onStepEnd: () => effects.onStepEnd?.(),
+      onFatal: (error) => effects.onFatal(error),
       onFirstTxn: (zxid, bytes, start) =>
         history.onEpoch(epochOf(zxid), this.#lastZxid, fingerprintTxn(bytes, start)),
       onSnapshotWanted: () => this.snapshots.take(),
     });
     this.#truncAndSnap = new TruncAndSnap({
-      ...parts,
+      ...options,
       log: this.log,
       snapshots: this.snapshots,
       committedLog: this.committedLog,
@@ -235,7 +235,7 @@ export class Database {
    * @throws {RecoveryError | CorruptLogError | DiskError}
    */
   load(disk: Disk, beforeFirstSnapshot?: () => void): Recovered {
-    const { config: { ensemble }, dirs, logger, trace } = this.#parts;
+    const { config: { ensemble }, dirs, logger, trace } = this.#options;
     this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember: ensemble !== undefined });
     const recovered = this.#read();
     runNow(disk, this.#makeDurable(recovered, beforeFirstSnapshot));
@@ -251,7 +251,7 @@ export class Database {
 
   /** Reads the state from the disk. {@link #makeDurable} must follow before any of it is acknowledged. */
   #read(): Recovered {
-    const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#parts;
+    const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#options;
     const isMember = ensemble !== undefined;
     const isNew = this.#isDeclaredNew;
     let recovered = this.#damage === null ? this.#inspect(isMember) : noData;
@@ -272,7 +272,7 @@ export class Database {
   }
 
   *#makeDurable(recovered: Recovered, beforeFirstSnapshot?: () => void): DiskWork {
-    const { config, disk, dirs, trace } = this.#parts;
+    const { config, disk, dirs, trace } = this.#options;
     yield* this.#history.repair();
     if (recovered === noData) return;
     yield* settlePendingLogs(dirs);
@@ -287,7 +287,7 @@ export class Database {
 
   /** Loads the tree, and takes the verdict. @throws If the data of a standalone server is damaged. */
   #inspect(isMember: boolean): Recovered {
-    const { config, disk, dirs, tree, logger, clock } = this.#parts;
+    const { config, disk, dirs, tree, logger, clock } = this.#options;
     const small = readSmallFiles(disk, dirs);
     const firstTxns: [epoch: number, lastZxid: Zxid, fingerprint: number][] = [];
     const startMs = clock.monotonicMs();
@@ -338,7 +338,7 @@ export class Database {
 
   /** The newest txn that survives a power cut; 0 without fsyncs. */
   get #fsyncedZxid(): Zxid {
-    return this.#parts.config.storage.forceSync ? Math.max(0, this.log.durableZxid) : 0;
+    return this.#options.config.storage.forceSync ? Math.max(0, this.log.durableZxid) : 0;
   }
 
   /**
@@ -366,7 +366,7 @@ export class Database {
   }
 
   #stageEpoch(epoch: number): void {
-    this.#epochs.stage(epoch, this.#parts.config.storage.forceSync ? this.#lastZxid : 0);
+    this.#epochs.stage(epoch, this.#options.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
   /** Stages the files of the next epoch. The log is busy until the disk has taken or refused them. */
@@ -377,7 +377,7 @@ export class Database {
 
   /** @throws {DiskError} */
   *#removeInitializeFiles(): DiskWork {
-    yield* removeInitializeFiles(this.#parts.dirs);
+    yield* removeInitializeFiles(this.#options.dirs);
     this.#isDeclaredNew = false;
   }
 
@@ -462,7 +462,7 @@ export class Database {
   loadLater(): Recovered {
     const recovered = this.#read();
     this.#addStep(this.#makeDurable(recovered), (error) => {
-      if (error instanceof DiskError) this.#user.onFatal(error);
+      if (error instanceof DiskError) this.#effects.onFatal(error);
     });
     return recovered;
   }
@@ -472,7 +472,7 @@ export class Database {
     let outcome: Parameters<WorkDone<Result>> = [null];
     this.log.add({
       run: (end) =>
-        runLater(this.#parts.disk, work, (...ended) => {
+        runLater(this.#options.disk, work, (...ended) => {
           outcome = ended;
           end(ended[0] instanceof DiskError ? ended[0] : null);
         }),
@@ -542,9 +542,9 @@ export class Database {
 
   /** See {@link openHistory}. @param isPreferred The log is used even if a snapshot would be smaller. */
   openHistory(zxid: Zxid, isPreferred = false): HistoryReader | null {
-    const { config: { storage }, disk, dirs, logger } = this.#parts;
+    const { config: { storage }, disk, dirs, logger } = this.#options;
     // The log is read on the event loop. A snapshot comes from memory.
-    if (this.#parts.isDiskStalled?.()) return null;
+    if (this.#options.isDiskStalled?.()) return null;
     const { logPreallocateBytes: preallocBytes } = storage;
     const snapshotSizeFactor = storage.snapshotSizeFactor * (isPreferred ? Infinity : 1);
     return openHistory({ disk, dirs, logger, snapshotSizeFactor, preallocBytes }, zxid);
@@ -558,17 +558,17 @@ export class Database {
     const again = () => this.whenFilesIdle(done);
     if (this.#otherFiles.isBusy) this.#otherFiles.add(null, again);
     else if (!this.log.hasSteps || this.log.hasFailed) done();
-    else this.log.add({ onEnd: () => this.#parts.clock.endOfTurn(again) });
+    else this.log.add({ onEnd: () => this.#options.clock.endOfTurn(again) });
   }
 
   /** Fsyncs what was appended, and closes the files. Later txns are ignored. */
   close(done: () => void): void {
-    runLater(this.#parts.disk, this.#closeAndNoteEnd(), () => done());
+    runLater(this.#options.disk, this.#closeAndNoteEnd(), () => done());
   }
 
   /** Like {@link close}, but it does not note the end of the log: other data will replace it. */
   abandon(done: () => void): void {
-    this.whenFilesIdle(() => runLater(this.#parts.disk, this.#closeFiles(), () => done()));
+    this.whenFilesIdle(() => runLater(this.#options.disk, this.#closeFiles(), () => done()));
   }
 
   *#closeFiles(): DiskWork {

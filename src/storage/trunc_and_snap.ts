@@ -80,17 +80,17 @@ export interface OldData {
 }
 
 export class TruncAndSnap {
-  readonly #parts: TruncAndSnapOptions;
+  readonly #options: TruncAndSnapOptions;
   /** The file that receives a leader's tree, until it gets its final name. */
   #received: ReceivedSnapshot | null = null;
 
-  constructor(parts: TruncAndSnapOptions) {
-    this.#parts = parts;
+  constructor(options: TruncAndSnapOptions) {
+    this.#options = options;
   }
 
   /** Stops a snapshot of this server's tree, and removes an unfinished one of a leader's. */
   stopSnapshots(): void {
-    this.#parts.snapshots.stop();
+    this.#options.snapshots.stop();
     this.#received?.discard();
     this.#received = null;
   }
@@ -99,19 +99,19 @@ export class TruncAndSnap {
 
   /** @returns False if the disk does not have the state at `zxid`, or is damaged. */
   *truncate(zxid: Zxid, old: OldData, leader: HistoryUpTo | undefined): DiskWork<boolean> {
-    const { config, log, snapshots, logger, trace } = this.#parts;
+    const { config, log, snapshots, logger, trace } = this.#options;
     const entryBytesMax = config.limits.fieldBytesMax;
     this.stopSnapshots();
     log.releaseFiles();
     yield* snapshots.drainInSteps();
-    yield* this.#parts.forgetTxnsAfter(zxid);
+    yield* this.#options.forgetTxnsAfter(zxid);
     // A leader that has these txns sends them again.
     const moved = isContained(old, leader) ? undefined : this.#makeMovedFiles(false);
     try {
-      if (!(yield* truncateData(this.#parts, zxid, { entryBytesMax, moved }))) return false;
+      if (!(yield* truncateData(this.#options, zxid, { entryBytesMax, moved }))) return false;
       trace?.({ kind: "truncate", zxid });
       for (;;) {
-        const loaded = yield* this.#parts.load();
+        const loaded = yield* this.#options.load();
         if (loaded.lastZxid <= zxid) return true;
         // Where logs overlap, as after a restored backup, other logs may have the same txns.
         yield* log.truncate(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
@@ -130,12 +130,12 @@ export class TruncAndSnap {
   /** Begins the file for a leader's tree, which has all txns up to `zxid`. */
   receive(zxid: Zxid): ReceivedSnapshot {
     assert(this.#received === null, "one tree arrives at a time");
-    return this.#received = this.#parts.snapshots.receive(zxid);
+    return this.#received = this.#options.snapshots.receive(zxid);
   }
 
   /** Replaces the files by the tree, which came from a leader. */
   *replace(old: OldData, leader: LeaderData): DiskWork {
-    const { dirs, tree: { lastProcessedZxid: zxid }, log, committedLog, trace } = this.#parts;
+    const { dirs, tree: { lastProcessedZxid: zxid }, log, committedLog, trace } = this.#options;
     const moved = this.#makeMovedFiles(isRedundant(old, leader));
     const received = old.damage === null && !leader.replaces
       ? yield* this.#replaceValidData(leader, moved)
@@ -148,7 +148,7 @@ export class TruncAndSnap {
       committedLog.appendKept(entry);
     }
     yield* removeSyncMarker(dirs);
-    this.#parts.onReplaced();
+    this.#options.onReplaced();
     trace?.({ kind: "durable", zxid });
     log.continueAfter(zxid);
     this.#logReplacement(old, leader, moved);
@@ -156,7 +156,7 @@ export class TruncAndSnap {
 
   /** @returns See {@link #completeSnapshot}. */
   *#replaceValidData(leader: LeaderData, moved: MovedFiles): DiskWork<ReceivedSnapshot | null> {
-    const { dirs, tree, log } = this.#parts;
+    const { dirs, tree, log } = this.#options;
     if (yield* this.#wouldPendingLogBeIgnored()) this.stopSnapshots();
     const received = yield* this.#completeSnapshot();
     const snapshotZxid = received?.zxid ?? tree.lastProcessedZxid;
@@ -178,7 +178,7 @@ export class TruncAndSnap {
     leader: LeaderData,
     moved: MovedFiles,
   ): DiskWork<ReceivedSnapshot | null> {
-    const { dirs } = this.#parts;
+    const { dirs } = this.#options;
     const received = yield* this.#completeSnapshot();
     yield* writeSyncMarker(dirs, !leader.replaces && damage?.isExact ? damage.had : null);
     yield* this.#forgetLaterTxns(leader);
@@ -191,8 +191,8 @@ export class TruncAndSnap {
   *#wouldPendingLogBeIgnored(): DiskWork<boolean> {
     const received = this.#received;
     if (received === null || received.isDiscarded || received.txns.length === 0) return false;
-    const snapshots = yield* listDatedInSteps(this.#parts.dirs.snapshots, "snapshot");
-    return Math.max(0, this.#parts.log.lastZxid, snapshots.at(-1)?.zxid ?? 0) >= received.zxid;
+    const snapshots = yield* listDatedInSteps(this.#options.dirs.snapshots, "snapshot");
+    return Math.max(0, this.#options.log.lastZxid, snapshots.at(-1)?.zxid ?? 0) >= received.zxid;
   }
 
   /**
@@ -200,7 +200,7 @@ export class TruncAndSnap {
    * @returns The snapshot that was written while the tree arrived; null if the tree must be written again.
    */
   *#completeSnapshot(): DiskWork<ReceivedSnapshot | null> {
-    const { snapshots, log } = this.#parts;
+    const { snapshots, log } = this.#options;
     if (this.#received?.isDiscarded) this.#received = null;
     const received = this.#received;
     if (received !== null) yield* received.complete();
@@ -211,10 +211,10 @@ export class TruncAndSnap {
   }
 
   *#forgetLaterTxns({ data, replaces }: LeaderData): DiskWork {
-    const { dirs, tree } = this.#parts;
+    const { dirs, tree } = this.#options;
     yield* settlePendingLogs(dirs);
     const history = data === undefined ? [] : replaces ? data.history : undefined;
-    yield* this.#parts.forgetTxnsAfter(tree.lastProcessedZxid, history);
+    yield* this.#options.forgetTxnsAfter(tree.lastProcessedZxid, history);
   }
 
   /**
@@ -223,7 +223,7 @@ export class TruncAndSnap {
    */
   *#cutLog(zxid: Zxid, moved: MovedFiles): DiskWork<boolean> {
     try {
-      yield* this.#parts.log.truncate(zxid, { moved });
+      yield* this.#options.log.truncate(zxid, { moved });
       this.#warnOfRemovedTxns(moved);
       return true;
     } catch (error) {
@@ -234,7 +234,7 @@ export class TruncAndSnap {
 
   /** Makes the leader's tree the data that a start loads. */
   *#publish(received: ReceivedSnapshot | null): DiskWork {
-    const { dirs, snapshots } = this.#parts;
+    const { dirs, snapshots } = this.#options;
     if (received === null) return yield* snapshots.takeAtOnce();
     if (received.txns.length > 0) yield* writePendingLog(dirs, received.zxid, received.txns);
     yield* snapshots.publishInSteps(received);
@@ -243,7 +243,7 @@ export class TruncAndSnap {
   }
 
   #logReplacement({ summary }: OldData, { data, replaces }: LeaderData, moved: MovedFiles): void {
-    const { tree, logger } = this.#parts;
+    const { tree, logger } = this.#options;
     const oldFiles = moved.directories.join(" and ") || "none";
     const zxid = `0x${zxidToHex(tree.lastProcessedZxid)}`;
     logger.info("The leader's snapshot is on the disk", { zxid, oldFiles });
@@ -261,14 +261,14 @@ export class TruncAndSnap {
   // The old files.
 
   #makeMovedFiles(isRedundant: boolean): MovedFiles {
-    const name = movedName("replaced", this.#parts.clock.wallMs());
+    const name = movedName("replaced", this.#options.clock.wallMs());
     return new MovedFiles(isRedundant ? name + redundantEnding : name);
   }
 
   /** Usually these txns were never committed. If the ensemble has lost data, this may be the last copy. */
   #warnOfRemovedTxns({ directories }: MovedFiles): void {
     if (directories.length === 0) return;
-    this.#parts.logger.warn("The leader lacks txns that this server had. They are kept for a week", {
+    this.#options.logger.warn("The leader lacks txns that this server had. They are kept for a week", {
       oldFiles: directories.join(" and "),
     });
   }

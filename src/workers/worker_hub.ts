@@ -50,7 +50,7 @@ const silentMsMin = 5000;
  */
 export class WorkerHub implements ServerWorkers {
   readonly words: WorkerWords;
-  readonly #parts: WorkerHubOptions;
+  readonly #options: WorkerHubOptions;
   readonly #workers = new Set<WorkerLink>();
   /** The workers that get every txn. */
   #receivers: WorkerLink[] = [];
@@ -61,9 +61,9 @@ export class WorkerHub implements ServerWorkers {
   #client: ClientAddress | undefined | null = null;
   #config: ConfigZnode | null = null;
 
-  constructor(parts: WorkerHubOptions) {
-    this.#parts = parts;
-    this.words = new WorkerWords(parts.hub.words, parts.clock, () => this.#serving);
+  constructor(options: WorkerHubOptions) {
+    this.#options = options;
+    this.words = new WorkerWords(options.hub.words, options.clock, () => this.#serving);
   }
 
   get #serving(): WorkerLink[] {
@@ -77,10 +77,10 @@ export class WorkerHub implements ServerWorkers {
   }
 
   async #open(): Promise<void> {
-    this.#listener = await this.#parts.door.listen((socket) => {
-      const { hub } = this.#parts;
+    this.#listener = await this.#options.door.listen((socket) => {
+      const { hub } = this.#options;
       const link = new QuorumLink(hub, socket, undefined);
-      const worker = new WorkerLink(link, this.#parts.clock.monotonicMs());
+      const worker = new WorkerLink(link, this.#options.clock.monotonicMs());
       link.setOwner({
         onPacket: (packet) => this.#onPacket(worker, packet),
         onLinkClosed: (reason) => this.#onLinkClosed(worker, reason),
@@ -114,7 +114,7 @@ export class WorkerHub implements ServerWorkers {
     for (const worker of [...this.#workers]) {
       if (worker.phase === "hello" || worker.phase === "waiting" || worker.phase === "leaving") continue;
       if (heardMs === null) worker.link.close("the main process has stopped serving");
-      else worker.tellHold(this.#parts.clock.monotonicMs() - heardMs);
+      else worker.tellHold(this.#options.clock.monotonicMs() - heardMs);
     }
   }
 
@@ -135,7 +135,7 @@ export class WorkerHub implements ServerWorkers {
 
   /** Asks workers which sessions are active, and replaces workers that do not answer. */
   tick(): void {
-    const { hub: { turn: { nowMs } }, tree, tickMs, door, logger } = this.#parts;
+    const { hub: { turn: { nowMs } }, tree, tickMs, door, logger } = this.#options;
     const limitMs = Math.max(silentMsMin, silentTicksMax * tickMs);
     for (const worker of [...this.#workers]) {
       if (worker.phase === "hello" || worker.phase === "waiting") continue;
@@ -163,7 +163,7 @@ export class WorkerHub implements ServerWorkers {
   }
 
   #onPacket(worker: WorkerLink, packet: QuorumPacket): void {
-    worker.heardMs = this.#parts.hub.turn.nowMs;
+    worker.heardMs = this.#options.hub.turn.nowMs;
     switch (worker.phase) {
       case "hello":
         return this.#onHello(worker, packet);
@@ -186,7 +186,7 @@ export class WorkerHub implements ServerWorkers {
     this.#receivers = this.#receivers.filter((one) => one !== worker);
     this.words.onClosed(worker);
     if (worker.phase === "serving" && this.#role !== null) {
-      this.#parts.logger.info("Worker disconnected", { worker: worker.index, reason });
+      this.#options.logger.info("Worker disconnected", { worker: worker.index, reason });
     }
   }
 
@@ -210,12 +210,12 @@ export class WorkerHub implements ServerWorkers {
   }
 
   get #epoch(): number {
-    return epochOf(this.#parts.tree.lastProcessedZxid);
+    return epochOf(this.#options.tree.lastProcessedZxid);
   }
 
   /** Sends the txns that the worker lacks, or a snapshot. */
   #synchronize(worker: WorkerLink, workerZxid: Zxid): void {
-    const { tree, database, hub, logger } = this.#parts;
+    const { tree, database, hub, logger } = this.#options;
     const { link } = worker;
     const newLeaderZxid = makeZxid(this.#epoch, 0);
     const queue = new JuteWriter(4096);
@@ -256,17 +256,17 @@ export class WorkerHub implements ServerWorkers {
     worker.link.send(PacketType.upToDate, -1, null);
     if (this.#config !== null) worker.tellConfig(this.#config);
     if (this.#client !== null) worker.tellServe(this.#client);
-    this.#parts.logger.info("A worker serves", { worker: worker.index });
+    this.#options.logger.info("A worker serves", { worker: worker.index });
   }
 
   #onServingPacket(worker: WorkerLink, packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.request:
-        return onRequest(this.#parts.hub, this.#role!, worker, packet);
+        return onRequest(this.#options.hub, this.#role!, worker, packet);
       case PacketType.ping:
-        return void onActiveSessions(packet, this.#parts.hub);
+        return void onActiveSessions(packet, this.#options.hub);
       case PacketType.renew: {
-        const sessions = onActiveSessions(packet, this.#parts.hub);
+        const sessions = onActiveSessions(packet, this.#options.hub);
         return this.#role!.renew(sessions, (ending) => sendRenewed(worker.link, ending));
       }
       case PacketType.revalidate:

@@ -78,7 +78,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
       serverId: config.serverId ?? 1,
       sessionIdShare: makeSessionIdShare(index),
       portSharing: "joins",
-      makeDatabase: (parts, user) => database = new VolatileDatabase(parts, user),
+      makeDatabase: (options, effects) => database = new VolatileDatabase(options, effects),
       onFatal: (error) => this.onFatal(error),
     });
     this.#database = database;
@@ -267,8 +267,8 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
 class ObservingMain extends FollowerPeer {
   readonly #onWorkerPacket: (packet: QuorumPacket) => void;
 
-  constructor(parts: FollowerPeerOptions, onWorkerPacket: (packet: QuorumPacket) => void) {
-    super(parts);
+  constructor(options: FollowerPeerOptions, onWorkerPacket: (packet: QuorumPacket) => void) {
+    super(options);
     this.#onWorkerPacket = onWorkerPacket;
   }
 

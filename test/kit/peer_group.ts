@@ -21,7 +21,7 @@ import {
 } from "../../src/replication/learner/follower_peer.ts";
 import type { LeaderRole } from "../../src/replication/leader/leader_role.ts";
 import { LeaderPeer } from "../../src/replication/leader/leader_peer.ts";
-import type { LeaderMembership, LeaderPeerHost } from "../../src/replication/leader/leader_peer_parts.ts";
+import type { LeaderMembership, LeaderPeerHost } from "../../src/replication/leader/leader_peer_options.ts";
 import type { LearnerRole } from "../../src/replication/learner/learner_role.ts";
 import type { ServerEnvironment } from "../../src/server/server.ts";
 import { ServerCore } from "../../src/server/server_core.ts";

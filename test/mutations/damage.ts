@@ -123,7 +123,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server that cut off txns for its leader misses them later",
     file: "src/storage/recovery/epoch_record.ts",
-    from: '    yield* writeEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);\n',
+    from: '    yield* writeEpoch(this.#options.dirs.snapshots, "currentEpoch", currentEpoch);\n',
     to: "",
     noticedBy: [damagedTest, "zookeeper-5094"],
   },

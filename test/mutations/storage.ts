@@ -110,7 +110,7 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a leader reads its log from a device that hangs",
     file: "src/storage/database.ts",
-    from: "    if (this.#parts.isDiskStalled?.()) return null;\n",
+    from: "    if (this.#options.isDiskStalled?.()) return null;\n",
     to: "",
     noticedBy: ["sync-from-a-hung-device"],
   },

@@ -39,19 +39,19 @@ export class RestoreCommand {
   #lastMs = -Infinity;
 
   async run(
-    access: RestoreCommandHost,
+    host: RestoreCommandHost,
     caller: Caller,
     body: AsyncIterable<Uint8Array> | null,
   ): Promise<RestoreOutcome> {
-    const { restore, errors } = access;
-    const refusal = refuseIfNotAllowed("restore", access, caller);
+    const { restore, errors } = host;
+    const refusal = refuseIfNotAllowed("restore", host, caller);
     if (refusal !== undefined) return refusal;
     if (restore === undefined) return { status: 409, error: notPossible };
     if (body === null) return { status: 400, error: "send the snapshot as the request's body" };
     const before = this.#lastMs;
-    const limited = refuseIfTooSoon("restore", access, before);
+    const limited = refuseIfTooSoon("restore", host, before);
     if (limited !== undefined) return limited;
-    this.#lastMs = access.nowMs();
+    this.#lastMs = host.nowMs();
     try {
       return { status: 200, zxid: await restore(body) };
     } catch (error) {

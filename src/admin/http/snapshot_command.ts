@@ -67,25 +67,25 @@ export class SnapshotCommand {
   #lastMs = -Infinity;
 
   run(
-    access: SnapshotCommandHost,
+    host: SnapshotCommandHost,
     caller: Caller,
     isStreaming: boolean,
     done: (outcome: FileOutcome) => void,
   ): void {
-    const { rateLimited, errors } = access;
-    const refusal = refuseIfNotAllowed("snapshot", access, caller) ??
-      refuseIfTooSoon("snapshot", access, this.#lastMs);
+    const { rateLimited, errors } = host;
+    const refusal = refuseIfNotAllowed("snapshot", host, caller) ??
+      refuseIfTooSoon("snapshot", host, this.#lastMs);
     if (refusal !== undefined) return done(refusal);
-    this.#lastMs = access.nowMs();
+    this.#lastMs = host.nowMs();
     if (isStreaming) {
-      const stream = access.export();
+      const stream = host.export();
       if (stream === null) {
         rateLimited.add(1);
         return done({ status: 429, error: "another snapshot is being sent: try again when it has ended" });
       }
       return done({ status: 200, headers: makeSnapshotHeaders(stream), stream });
     }
-    access.write((snapshot) => {
+    host.write((snapshot) => {
       if (snapshot !== null) return done({ status: 200, headers: makeSnapshotHeaders(snapshot) });
       errors.add(1);
       done({
@@ -119,12 +119,12 @@ const notSuperUser =
 /** @param lastMs When the command last ran. @returns The reply if it may not run again yet. */
 export function refuseIfTooSoon(
   command: string,
-  access: CommandHost,
+  host: CommandHost,
   lastMs: number,
 ): FileOutcome | undefined {
-  if (access.nowMs() - lastMs >= access.intervalMs) return undefined;
-  access.rateLimited.add(1);
-  const error = `one ${command} in ${access.intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`;
+  if (host.nowMs() - lastMs >= host.intervalMs) return undefined;
+  host.rateLimited.add(1);
+  const error = `one ${command} in ${host.intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`;
   return { status: 429, error };
 }
 

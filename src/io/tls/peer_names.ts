@@ -34,10 +34,10 @@ export interface PeerNamesOptions {
  *   is configured for certificates with a single usage.
  */
 export class PeerNames {
-  readonly #parts: PeerNamesOptions;
+  readonly #options: PeerNamesOptions;
 
-  constructor(parts: PeerNamesOptions) {
-    this.#parts = parts;
+  constructor(options: PeerNamesOptions) {
+    this.#options = options;
   }
 
   /**
@@ -53,7 +53,7 @@ export class PeerNames {
   ): string | undefined {
     if (certificate === undefined) return noHandshake;
     if (error && error.code !== otherName) return describeInvalidCertificate(certificate, error);
-    if (!this.#parts.config.checksNames) return undefined;
+    if (!this.#options.config.checksNames) return undefined;
     const shown = new X509Certificate(certificate);
     if (matchesHost(shown, address) || matchesHost(shown, host)) return undefined;
     const expected = host === address ? host : `${host} or ${address}`;
@@ -70,7 +70,7 @@ export class PeerNames {
     certificate: Uint8Array,
     address: string,
   ): string | undefined | Promise<string | undefined> {
-    const { config, memberHosts } = this.#parts;
+    const { config, memberHosts } = this.#options;
     const shown = new X509Certificate(certificate);
     // If each server has one certificate for both sides, the holder of this one is an ordinary client.
     if (config.dialStores === undefined && !allows(shown, Usage.serverAuth)) {
@@ -87,7 +87,7 @@ export class PeerNames {
   }
 
   async #findNonMemberProblem(shown: X509Certificate, address: string): Promise<string | undefined> {
-    const { memberHosts, resolve } = this.#parts;
+    const { memberHosts, resolve } = this.#options;
     if (await hasNameAt(shown, address, resolve)) return undefined;
     return `its certificate is for ${formatNames(shown)}, expected a server of this ensemble (${
       memberHosts().join(", ")

@@ -77,23 +77,23 @@ export interface TlsGateOptions extends TlsPorts {
  * 3. Only then the server gets the connection (`accept`).
  */
 export class TlsGate {
-  readonly #parts: TlsGateOptions;
+  readonly #options: TlsGateOptions;
   readonly #other: string;
   readonly #pending: PendingHandshakes;
   #loggedMs = -Infinity;
   #unlogged = 0;
 
-  constructor(parts: TlsGateOptions) {
-    this.#parts = parts;
-    this.#other = parts.peers === undefined ? "the client" : "the other server";
-    this.#pending = parts.peers === undefined
+  constructor(options: TlsGateOptions) {
+    this.#options = options;
+    this.#other = options.peers === undefined ? "the client" : "the other server";
+    this.#pending = options.peers === undefined
       ? new PendingHandshakes(clientHandshakesMax, { replacesOldest: false })
       : new PendingHandshakes(peerHandshakesMax, { replacesOldest: true });
   }
 
   /** Handles a connection that has just been opened. */
   open(raw: RawSocket, remoteAddress: string, port: number): void {
-    const { use, identity, counts, accept, peers } = this.#parts;
+    const { use, identity, counts, accept, peers } = this.#options;
     const address = normalAddress(remoteAddress);
     if (!this.#hasRoom(address)) return void raw.terminate();
     counts.pending++;
@@ -171,7 +171,7 @@ export class TlsGate {
    * @returns Why the caller is refused; undefined if it is accepted.
    */
   #findCallerProblem(certificate: Uint8Array, address: string) {
-    const { peers, checksClientHosts, identity, resolve } = this.#parts;
+    const { peers, checksClientHosts, identity, resolve } = this.#options;
     if (peers !== undefined) return peers.findCallerProblem(certificate, address);
     return checksClientHosts ? identity.findClientHostProblem(certificate, address, resolve) : undefined;
   }
@@ -179,7 +179,7 @@ export class TlsGate {
   #hasRoom(address: string): boolean {
     const excess = this.#pending.excess(address);
     if (excess === null) return true;
-    this.#parts.counts.exceeded++;
+    this.#options.counts.exceeded++;
     const { reason, replaceable } = excess;
     if (replaceable === undefined) this.#refuse(address, reason);
     else replaceable.refuse(reason);
@@ -195,8 +195,10 @@ export class TlsGate {
     const more = this.#unlogged === 0 ? {} : { othersSince: this.#unlogged };
     this.#loggedMs = nowMs;
     this.#unlogged = 0;
-    this.#parts.logger.warn(
-      this.#parts.peers === undefined ? "TLS connection refused" : "TLS connection of another server refused",
+    this.#options.logger.warn(
+      this.#options.peers === undefined
+        ? "TLS connection refused"
+        : "TLS connection of another server refused",
       { address, reason, ...more },
     );
   }

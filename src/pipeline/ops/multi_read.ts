@@ -16,16 +16,23 @@ import {
   writeMultiError,
   writeMultiHeader,
 } from "../../protocol/multi_header.ts";
+import {
+  childKindBytes,
+  flagBytes,
+  lengthPrefixBytes,
+  limitBytes,
+  multiHeaderBytes,
+} from "../../protocol/field_sizes.ts";
 
 /** The reads that ClickHouse may put into a multiRead, and the bytes that each has after its path. */
 const clickHouseParts: ReadonlyMap<number, readonly [op: ReadOp, restBytes: number]> = new Map([
-  [OpCode.exists, [exists, 1]],
-  [OpCode.getData, [getData, 1]],
-  [OpCode.getChildren, [getChildren, 1]],
-  [OpCode.getChildren2, [getChildren2, 1]],
-  [OpCode.filteredList, [filteredList, 2]],
-  [OpCode.listWithStatAndData, [listWithStatAndData, 4]],
-  [OpCode.getChildrenRecursive, [getChildrenRecursive, 4]],
+  [OpCode.exists, [exists, flagBytes]],
+  [OpCode.getData, [getData, flagBytes]],
+  [OpCode.getChildren, [getChildren, flagBytes]],
+  [OpCode.getChildren2, [getChildren2, flagBytes]],
+  [OpCode.filteredList, [filteredList, flagBytes + childKindBytes]],
+  [OpCode.listWithStatAndData, [listWithStatAndData, childKindBytes + 3 * flagBytes]],
+  [OpCode.getChildrenRecursive, [getChildrenRecursive, limitBytes]],
 ]);
 
 /**
@@ -119,7 +126,7 @@ function readPart(context: ReadContext, type: number, body: JuteReader, reply: J
 }
 
 /** Size of a result without its data: header, length of the data, Stat. */
-const partBytes = 9 + 4 + statBytes;
+const partBytes = multiHeaderBytes + lengthPrefixBytes + statBytes;
 
 /**
  * @returns Size of the reply in bytes, without the names and data of children.

@@ -13,7 +13,7 @@ export interface ElectionLinkHost {
 /** A connection that carries notifications. */
 export class ElectionLink implements SocketEvents, FrameHandler {
   readonly #socket: Socket;
-  readonly #owner: ElectionLinkHost;
+  readonly #host: ElectionLinkHost;
   readonly #splitter: FrameSplitter;
   #isClosed = false;
   /** True while the network has not taken all of the last message. */
@@ -22,10 +22,10 @@ export class ElectionLink implements SocketEvents, FrameHandler {
   #next: Uint8Array | null = null;
 
   /** @param bytesMax Maximum size of an incoming message. */
-  constructor(socket: Socket, bytesMax: number, owner: ElectionLinkHost) {
+  constructor(socket: Socket, bytesMax: number, host: ElectionLinkHost) {
     this.#socket = socket;
     this.#splitter = new FrameSplitter(bytesMax);
-    this.#owner = owner;
+    this.#host = host;
   }
 
   write(frame: Uint8Array): void {
@@ -46,14 +46,14 @@ export class ElectionLink implements SocketEvents, FrameHandler {
 
   onFrame(bytes: Uint8Array, start: number, end: number): boolean {
     if (start === end) this.onBadLength(0);
-    else this.#owner.onMessage(bytes.subarray(start, end));
+    else this.#host.onMessage(bytes.subarray(start, end));
     return !this.#isClosed;
   }
 
   onBadLength(length: number): void {
-    this.#owner.onBadLength(length);
+    this.#host.onBadLength(length);
     this.drop();
-    this.#owner.onClose();
+    this.#host.onClose();
   }
 
   onDrain(): void {
@@ -66,7 +66,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
   onClose(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#owner.onClose();
+    this.#host.onClose();
   }
 }
 

@@ -27,15 +27,15 @@ export interface ElectionListenersOptions {
  * address yet, as in a container that was just started: then it tries again every second.
  */
 export class ElectionListeners {
-  readonly #parts: ElectionListenersOptions;
+  readonly #options: ElectionListenersOptions;
   /** The listeners, by the host and port that were requested. */
   readonly #listeners = new Map<string, Listener>();
   /** Number of {@link listen} calls: a later one ends the attempts of an earlier one. */
   #calls = 0;
   #isClosed = false;
 
-  constructor(parts: ElectionListenersOptions) {
-    this.#parts = parts;
+  constructor(options: ElectionListenersOptions) {
+    this.#options = options;
   }
 
   get ports(): readonly number[] {
@@ -49,7 +49,7 @@ export class ElectionListeners {
    * @throws {ListenError} If none could be opened. A name without an address is tried without limit.
    */
   async listen(addresses: readonly ElectionAddress[]): Promise<void> {
-    const { clock, bindAttempts } = this.#parts;
+    const { clock, bindAttempts } = this.#options;
     const wanted = new Map(addresses.map((address) => [`${address.host} ${address.port}`, address]));
     for (const [key, listener] of this.#listeners) {
       if (wanted.has(key)) continue;
@@ -87,7 +87,7 @@ export class ElectionListeners {
     call: number,
     attempt: number,
   ): Promise<ListenError | null> {
-    const { network, log, accept } = this.#parts;
+    const { network, log, accept } = this.#options;
     let failure: ListenError | null = null;
     for (const [key, { host, port }] of wanted) {
       if (this.#isObsolete(call) || this.#listeners.has(key)) continue;

@@ -59,7 +59,7 @@ const earlyClosesMax = 3;
 
 /** Keeps one connection to each server, and carries notifications. */
 export class ElectionPort {
-  readonly #world: ElectionPortHost;
+  readonly #host: ElectionPortHost;
   readonly #options: ElectionPortOptions;
   /** A rate-limited log for problems that anybody who can reach the port can cause. */
   readonly #log: LimitedLog;
@@ -73,13 +73,13 @@ export class ElectionPort {
   #nextAnonymous: ServerId = -1;
   #closed = false;
 
-  constructor(world: ElectionPortHost, options: ElectionPortOptions, events: ElectionPortEvents) {
-    this.#world = world;
+  constructor(host: ElectionPortHost, options: ElectionPortOptions, events: ElectionPortEvents) {
+    this.#host = host;
     this.#options = options;
-    this.#log = new LimitedLog(world.log, world.clock);
+    this.#log = new LimitedLog(host.log, host.clock);
     this.#events = events;
     this.#listeners = new ElectionListeners({
-      ...world,
+      ...host,
       bindAttempts: options.bindAttempts,
       accept: (socket) => this.#accept(socket),
     });
@@ -158,7 +158,7 @@ export class ElectionPort {
     const incoming = new IncomingElectionLink(socket, {
       done: () => this.#incoming.delete(incoming),
       introduced: (handshake) => {
-        const { logins } = this.#world;
+        const { logins } = this.#host;
         const open = () => this.#onHandshake(socket, handshake) ?? ignoringEvents;
         const from = `server ${handshake.sid ?? "without an id"} at ${socket.remoteAddress}`;
         return logins === undefined ? open() : logins.accept(socket, from, open);
@@ -176,7 +176,7 @@ export class ElectionPort {
       const [oldest] = this.#incoming;
       oldest.drop();
     }
-    incoming.giveUpAfter(this.#world.clock, this.#options.handshakeMs);
+    incoming.giveUpAfter(this.#host.clock, this.#options.handshakeMs);
     return incoming;
   }
 
@@ -193,11 +193,11 @@ export class ElectionPort {
       return null;
     }
     // The peer may have restarted with a new address, which this server must know before DNS fails.
-    for (const { host } of this.#options.addressesOf(sid)) void this.#world.network.resolve?.(host);
+    for (const { host } of this.#options.addressesOf(sid)) void this.#host.network.resolve?.(host);
     if (sid > this.#options.self) return this.#establish(peer, socket);
     socket.end();
     const isCrossing = peer.link !== null &&
-      this.#world.clock.monotonicMs() - peer.linkedAtMs < timeouts.electionPort.crossingMs;
+      this.#host.clock.monotonicMs() - peer.linkedAtMs < timeouts.electionPort.crossingMs;
     if (peer.isConnecting || isCrossing) return null;
     peer.wasSilent = false;
     void this.#connectTo(peer, addresses);
@@ -210,7 +210,7 @@ export class ElectionPort {
 
   /** @param reported Addresses from the server's own handshake; tried first. */
   async #connectTo(peer: ElectionPeer, reported: readonly ElectionAddress[]): Promise<void> {
-    const { network, logins } = this.#world;
+    const { network, logins } = this.#host;
     const sendHandshake = (socket: Socket) => this.#sendHandshake(peer, socket);
     const open = (socket: Socket) => this.#onConnected(peer, socket);
     const handshakeAndOpen = (socket: Socket) => sendHandshake(socket) ? open(socket) : ignoringEvents;
@@ -264,7 +264,7 @@ export class ElectionPort {
     }
     if (peer.sid < this.#options.self) return this.#establish(peer, socket);
     socket.end();
-    peer.setTimer(this.#world.clock.setTimer(timeouts.electionPort.connectBackMs, () => {
+    peer.setTimer(this.#host.clock.setTimer(timeouts.electionPort.connectBackMs, () => {
       peer.setTimer(null);
       this.#onUnreachable(peer, `it did not connect back within ${timeouts.electionPort.connectBackMs} ms`);
     }));
@@ -291,12 +291,12 @@ export class ElectionPort {
       },
     });
     peer.link = link;
-    peer.linkedAtMs = this.#world.clock.monotonicMs();
+    peer.linkedAtMs = this.#host.clock.monotonicMs();
     old?.drop();
     peer.setTimer(null);
     peer.earlyCloses++;
     peer.state = "up";
-    this.#world.log[peer.isReported ? "info" : "debug"]("Connected for elections", {
+    this.#host.log[peer.isReported ? "info" : "debug"]("Connected for elections", {
       server: peer.sid,
       address: socket.remoteAddress,
     });
@@ -313,10 +313,10 @@ export class ElectionPort {
   /** During an election a server has to answer in time, or this one reconnects. */
   #awaitAnswer(peer: ElectionPeer): void {
     if (peer.awaitsAnswer || !this.#retried.has(peer.sid)) return;
-    peer.setSilenceTimer(this.#world.clock.setTimer(peer.silenceMs, () => {
+    peer.setSilenceTimer(this.#host.clock.setTimer(peer.silenceMs, () => {
       peer.setSilenceTimer(null);
       if (peer.link === null) return;
-      this.#world.log.debug("An election connection is silent", { server: peer.sid, ms: peer.silenceMs });
+      this.#host.log.debug("An election connection is silent", { server: peer.sid, ms: peer.silenceMs });
       peer.onSilent();
       this.#maybeConnect(peer);
     }));
@@ -324,11 +324,11 @@ export class ElectionPort {
 
   #onBroken(peer: ElectionPeer): void {
     peer.link = null;
-    this.#world.log.debug("An election connection broke", { server: peer.sid });
-    if (this.#world.clock.monotonicMs() - peer.linkedAtMs >= timeouts.electionPort.refusedMs) {
+    this.#host.log.debug("An election connection broke", { server: peer.sid });
+    if (this.#host.clock.monotonicMs() - peer.linkedAtMs >= timeouts.electionPort.refusedMs) {
       peer.onGoodLink();
     } else if (peer.earlyCloses === earlyClosesMax) {
-      this.#world.log.warn("A server ends every election connection at once: its log says why", {
+      this.#host.log.warn("A server ends every election connection at once: its log says why", {
         server: peer.sid,
         check: "sslQuorum, portUnification, this server's certificate, quorum.auth.*",
       });
@@ -341,7 +341,7 @@ export class ElectionPort {
     // The peer connected meanwhile, or was only slow to answer.
     const isGood = peer.link !== null && peer.link !== peer.silentLink;
     if (isGood && (peer.wasSilent || peer.sid > this.#options.self)) return;
-    this.#world.log[peer.isReported ? "debug" : "warn"]("Cannot connect to a server for elections", {
+    this.#host.log[peer.isReported ? "debug" : "warn"]("Cannot connect to a server for elections", {
       server: peer.sid,
       reason,
     });
@@ -361,7 +361,7 @@ export class ElectionPort {
     if (this.#closed || peer.link !== null || peer.isConnecting) return;
     if (this.#retried.has(peer.sid)) {
       const delayMs = backoffMs(timeouts.electionPort.redial, peer.redials++);
-      peer.setTimer(this.#world.clock.setTimer(delayMs, () => this.#maybeConnect(peer)));
+      peer.setTimer(this.#host.clock.setTimer(delayMs, () => this.#maybeConnect(peer)));
     } else {
       this.#forgetUnknown(peer);
     }

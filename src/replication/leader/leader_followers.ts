@@ -6,7 +6,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { LearnerLink } from "./learner_link.ts";
-import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 
 /** A voter that is up to date. */
 export interface Follower {
@@ -31,11 +31,11 @@ export interface LeaderFollowersOptions extends Pick<LeaderPeerOptions, "self" |
 
 /** Zoon's protocol extensions on an established leader: heartbeats and hand-overs. */
 export class LeaderFollowers {
-  readonly #parts: LeaderFollowersOptions;
+  readonly #options: LeaderFollowersOptions;
   #resume: (() => void) | null = null;
 
-  constructor(parts: LeaderFollowersOptions) {
-    this.#parts = parts;
+  constructor(options: LeaderFollowersOptions) {
+    this.#options = options;
   }
 
   /** Sends a heartbeat at once. @returns True if the heartbeat carries a timeout. */
@@ -43,7 +43,7 @@ export class LeaderFollowers {
     // Leaving this leader early is useless if the followers that leave must then wait for another follower.
     const quick = this.#voters(LearnerFeature.heartbeats);
     const hasTimeout = this.#isQuorum(quick) || this.#voters(null).length === quick.length;
-    for (const learner of this.#parts.learners()) {
+    for (const learner of this.#options.learners()) {
       if (learner.has(LearnerFeature.heartbeats)) {
         learner.link.sendNow(PacketType.heartbeat, hasTimeout ? heartbeatTimeoutMs : noTimeout);
       }
@@ -52,7 +52,7 @@ export class LeaderFollowers {
   }
 
   get all(): Follower[] {
-    const { self, role, quorums, mayLead, host: { turn } } = this.#parts;
+    const { self, role, quorums, mayLead, host: { turn } } = this.#options;
     const voters = this.#voters(LearnerFeature.handOver).filter(({ progress }) =>
       turn.nowMs - progress.heardMs <= progress.heartbeatTimeoutMs
     );
@@ -82,7 +82,7 @@ export class LeaderFollowers {
 
   /** See {@link LeaderRole.pause}. */
   pauseWrites(): void {
-    this.#resume ??= this.#parts.role.pause();
+    this.#resume ??= this.#options.role.pause();
   }
 
   resumeWrites(): void {
@@ -92,7 +92,7 @@ export class LeaderFollowers {
 
   /** True if all proposals that were sent are applied, and `follower` has them. */
   isDrained(follower: ServerId | null): boolean {
-    const { role } = this.#parts;
+    const { role } = this.#options;
     const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>
       serverId === follower && Math.max(syncedUpTo, role.ackedBy(serverId)) >= role.lastSent;
     return [...role.unapplied()].length === 0 && (follower === null || this.#voters(null).some(hasAll));
@@ -110,20 +110,20 @@ export class LeaderFollowers {
   }
 
   get #takingHandOvers(): LearnerLink[] {
-    return [...this.#parts.learners()].filter((learner) => learner.has(LearnerFeature.handOver));
+    return [...this.#options.learners()].filter((learner) => learner.has(LearnerFeature.handOver));
   }
 
   /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */
   #voters(feature: number | null): LearnerLink[] {
-    return [...this.#parts.learners()].filter((learner) => {
+    return [...this.#options.learners()].filter((learner) => {
       const { phase, isObserver, serverId } = learner.progress;
-      return phase === "broadcast" && !isObserver && votesInAny(this.#parts.quorums(), serverId) &&
+      return phase === "broadcast" && !isObserver && votesInAny(this.#options.quorums(), serverId) &&
         (feature === null || learner.has(feature));
     });
   }
 
   #isQuorum(followers: readonly LearnerLink[], ...others: ServerId[]): boolean {
     const servers = new Set([...followers.map(({ progress }) => progress.serverId), ...others]);
-    return this.#parts.quorums().every((quorum) => quorum.contains(servers));
+    return this.#options.quorums().every((quorum) => quorum.contains(servers));
   }
 }

@@ -16,9 +16,9 @@ import type { HoldOrReason } from "../../serving/held_connections.ts";
 import type { Database } from "../../storage/database.ts";
 import type { EpochName } from "../../storage/recovery/epoch_files.ts";
 import { LeaderFollowers } from "./leader_followers.ts";
-import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 import { LeaderRole } from "./leader_role.ts";
-import type { Learners } from "./leader_role_parts.ts";
+import type { Learners } from "./leader_role_options.ts";
 import { LearnerBroadcast } from "./learner_broadcast.ts";
 import { LearnerLink } from "./learner_link.ts";
 import { LearnerRequests } from "./learner_requests.ts";
@@ -42,7 +42,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   role: LeaderRole | null = null;
   followers: LeaderFollowers | null = null;
   hasEnded = false;
-  readonly #parts: LeaderPeerOptions;
+  readonly #options: LeaderPeerOptions;
   readonly #protocol: LeaderProtocol;
   readonly #learners = new Map<LinkId, LearnerLink>();
   /**
@@ -63,17 +63,17 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   #nextLink = 1;
   #quorums: readonly Quorum[];
 
-  constructor(parts: LeaderPeerOptions) {
-    this.#parts = parts;
-    this.#quorums = parts.quorums;
-    const { database, host } = parts;
+  constructor(options: LeaderPeerOptions) {
+    this.#options = options;
+    this.#quorums = options.quorums;
+    const { database, host } = options;
     this.committedLog = database.committedLog;
     this.#lastZxid = database.tree.lastProcessedZxid;
     this.#beganMs = host.turn.nowMs;
-    this.requests = new LearnerRequests(parts, this);
-    this.broadcast = new LearnerBroadcast(parts, this.requests);
+    this.requests = new LearnerRequests(options, this);
+    this.broadcast = new LearnerBroadcast(options, this.requests);
     this.#protocol = new LeaderProtocol({
-      ...parts,
+      ...options,
       acceptedEpoch: database.acceptedEpoch,
       currentEpoch: database.currentEpoch,
       lastZxid: this.#lastZxid,
@@ -96,7 +96,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   get hold(): HoldOrReason {
-    return { heardMs: this.#protocol.quorumHeardMs(this.#parts.host.turn.nowMs) };
+    return { heardMs: this.#protocol.quorumHeardMs(this.#options.host.turn.nowMs) };
   }
 
   /** See {@link LeaderProtocol.wasReached}. */
@@ -106,7 +106,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
 
   /** True if no quorum was heard for half of `syncLimit`. */
   get hasQuorumTimedOut(): boolean {
-    const { tickMs, syncLimitTicks, host: { turn: { nowMs } } } = this.#parts;
+    const { tickMs, syncLimitTicks, host: { turn: { nowMs } } } = this.#options;
     return nowMs - this.#protocol.quorumHeardMs(nowMs) > tickMs * syncLimitTicks / 2;
   }
 
@@ -120,18 +120,18 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       syncedNonVotingFollowers: synced.filter((learner) => !learner.isObserver && !votes(learner)).length,
       syncedObservers: synced.filter((learner) => learner.isObserver).length,
       pendingSyncs: this.requests.pendingSyncs,
-      uptimeMs: this.#parts.host.turn.nowMs - this.#beganMs,
+      uptimeMs: this.#options.host.turn.nowMs - this.#beganMs,
     };
   }
 
   start(): void {
-    this.#catchDiskErrors(() => this.#protocol.start(this.#parts.host.turn.nowMs));
+    this.#catchDiskErrors(() => this.#protocol.start(this.#options.host.turn.nowMs));
   }
 
   /** Takes a connection of the quorum port. */
   accept(link: QuorumLink): void {
-    const progress = this.#protocol.onConnected(this.#nextLink++, this.#parts.host.turn.nowMs);
-    const learner = new LearnerLink(this.#parts, this, this.#protocol, link, progress);
+    const progress = this.#protocol.onConnected(this.#nextLink++, this.#options.host.turn.nowMs);
+    const learner = new LearnerLink(this.#options, this, this.#protocol, link, progress);
     link.packetBytesMax = limits.learnerGreetingBytesMax;
     this.#learners.set(progress.link, learner);
     link.setOwner(learner);
@@ -139,10 +139,10 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
 
   onTimer(nowMs: number): void {
     if (this.hasEnded) return;
-    dropSlowNonMembers(this.#learners.values(), this.#parts.host.budget.linkQueueBytesMax);
+    dropSlowNonMembers(this.#learners.values(), this.#options.host.budget.linkQueueBytesMax);
     this.countQueuedAcks();
     const role = this.role;
-    const ownZxid = role === null ? 0 : Math.max(role.lastCommitted, role.ackedBy(this.#parts.self));
+    const ownZxid = role === null ? 0 : Math.max(role.lastCommitted, role.ackedBy(this.#options.self));
     this.#catchDiskErrors(() => this.#protocol.onTimer(nowMs, ownZxid));
   }
 
@@ -158,14 +158,14 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
    */
   onPeerLooking(server: ServerId, vote: Vote): void {
     if (vote.leader === server) this.#ownVotes.set(server, vote);
-    const { host, epochWaitMs } = this.#parts;
+    const { host, epochWaitMs } = this.#options;
     if (!this.#protocol.isWithoutFollowers || host.turn.nowMs - this.#beganMs < epochWaitMs) return;
     this.stepDown(`server ${server} looks for a leader, and nobody has followed for ${epochWaitMs} ms`);
   }
 
   /** @returns True if the server will ack what is proposed: a synchronized follower, or this server. */
   isSynced(server: ServerId): boolean {
-    if (server === this.#parts.self) return true;
+    if (server === this.#options.self) return true;
     for (const { serverId, isObserver, phase } of this.#protocol.learners()) {
       if (serverId === server && !isObserver && phase === "broadcast") return true;
     }
@@ -175,7 +175,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   /** Sends a heartbeat at once. */
   sendHeartbeat(): void {
     if (this.hasEnded) return;
-    const { peer: { heartbeatTimeoutMs = noTimeout }, clock } = this.#parts;
+    const { peer: { heartbeatTimeoutMs = noTimeout }, clock } = this.#options;
     // Read first, since the process may be paused while it sends.
     const nowMs = clock.monotonicMs();
     for (const learner of this.#learners.values()) this.#sendEarlyHeartbeat(learner);
@@ -187,7 +187,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   /** With heartbeats, a waiting learner need not wait for initLimit if this leader freezes. */
   #sendEarlyHeartbeat({ link, features, progress }: LearnerLink): void {
     if (progress.phase === "broadcast" || (features & LearnerFeature.earlyHeartbeats) === 0) return;
-    link.sendNow(PacketType.heartbeat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
+    link.sendNow(PacketType.heartbeat, this.#options.peer.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /**
@@ -195,7 +195,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
    * log, which costs this server its clients.
    */
   confirmAfterPause(): void {
-    if (this.#parts.clock.monotonicMs() <= this.#heartbeatExpiresMs) return;
+    if (this.#options.clock.monotonicMs() <= this.#heartbeatExpiresMs) return;
     this.#heartbeatExpiresMs = Infinity;
     const resume = this.role!.pause();
     if (!this.whenConfirmed(resume)) resume();
@@ -221,7 +221,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
 
   /** Applies all txns in the log, once the log is idle. See {@link LeaderRole.finish}. */
   finish(): void {
-    const { database } = this.#parts;
+    const { database } = this.#options;
     const { tree } = database;
     assert(this.hasEnded, "a leader commits nothing more when its tree takes the log");
     this.role?.finish(database);
@@ -236,7 +236,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     const { link, progress } = learner;
     this.#sendEarlyHeartbeat(learner);
     const { serverId, isObserver, acceptedEpoch } = info;
-    const { logger, trace, host } = this.#parts;
+    const { logger, trace, host } = this.#options;
     logger[this.#logLevelOf(serverId)]("Learner connected", {
       server: serverId,
       role: isObserver ? "observer" : "follower",
@@ -259,7 +259,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   #isUnapplied(zxid: Zxid): boolean {
-    return zxid > this.#parts.database.tree.lastProcessedZxid && zxid <= (this.role?.lastSent ?? -1);
+    return zxid > this.#options.database.tree.lastProcessedZxid && zxid <= (this.role?.lastSent ?? -1);
   }
 
   onLinkClosed(learner: LearnerLink, reason: string): void {
@@ -267,21 +267,21 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     if (!this.#learners.delete(progress.link)) return;
     this.broadcast.remove(learner);
     this.requests.onClosed(learner);
-    this.#parts.trace?.({ kind: "learnerLeft", peer: progress.serverId, link: progress.link });
+    this.#options.trace?.({ kind: "learnerLeft", peer: progress.serverId, link: progress.link });
     if (!this.hasEnded) this.#protocol.onClosed(progress);
     const { serverId, phase } = progress;
     const level = this.#logLevelOf(serverId);
     if (phase === "synced" || phase === "broadcast") this.#refused.delete(serverId);
     else if (this.#refused.size < refusedMax) this.#refused.add(serverId);
-    this.#parts.logger[level]("Learner disconnected", { server: serverId, reason });
+    this.#options.logger[level]("Learner disconnected", { server: serverId, reason });
   }
 
   // LeaderProtocolEffects: what the quorum protocol demands.
 
   acceptEpoch(epoch: number, onStaged: () => void, then: (nowMs: number) => void): void {
-    this.#parts.database.stageAcceptedEpoch(epoch, () => this.hasEnded || onStaged());
+    this.#options.database.stageAcceptedEpoch(epoch, () => this.hasEnded || onStaged());
     this.#saveEpoch("acceptedEpoch", epoch, (nowMs) => {
-      this.#parts.onEpochAccepted(epoch);
+      this.#options.onEpochAccepted(epoch);
       then(nowMs);
     });
   }
@@ -295,7 +295,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   #saveEpoch(name: EpochName, epoch: number, then: (nowMs: number) => void): void {
-    const { database, host: { turn } } = this.#parts;
+    const { database, host: { turn } } = this.#options;
     database.saveEpochLater(name, epoch, (error) => {
       turn.begin();
       if (error !== null) this.onThrown(error);
@@ -309,7 +309,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     const info = encodeLeaderInfo({
       fieldBytesMax: link.fieldBytesMax,
       features: LeaderFeature.keeperWrites | LeaderFeature.handOver | LeaderFeature.leases,
-      data: this.#parts.database.summarizeAsLeader(epoch),
+      data: this.#options.database.summarizeAsLeader(epoch),
     });
     link.send(PacketType.leaderInfo, makeZxid(epoch, 0), info);
   }
@@ -317,14 +317,14 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   synchronize(progress: LearnerProgress): void {
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
-    const onProgress = () => this.#protocol.onHeard(progress, this.#parts.host.turn.nowMs);
-    sendMissingHistory(this.#parts, learner, this.role, makeZxid(this.epoch, 0), onProgress);
+    const onProgress = () => this.#protocol.onHeard(progress, this.#options.host.turn.nowMs);
+    sendMissingHistory(this.#options, learner, this.role, makeZxid(this.epoch, 0), onProgress);
     learner.syncedUpTo = this.role?.lastCommitted ?? makeZxid(this.epoch, 0);
     this.broadcast.add(learner);
   }
 
   establish(epoch: number): void {
-    const { self, database, peer, trace } = this.#parts;
+    const { self, database, peer, trace } = this.#options;
     const start = makeZxid(epoch, 0);
     assert(this.role === null, "a leader establishes one epoch");
     assert(
@@ -332,10 +332,10 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       "a leader's epoch is durable, and newer than all of its txns",
     );
     database.tree.lastProcessedZxid = start;
-    const preparation = this.#parts.makePreparation(start);
+    const preparation = this.#options.makePreparation(start);
     this.broadcast.begin(preparation);
     this.role = new LeaderRole({
-      ...this.#parts,
+      ...this.#options,
       serverId: self,
       tree: database.tree,
       preparation,
@@ -345,7 +345,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       learners: this,
     });
     this.followers = new LeaderFollowers({
-      ...this.#parts,
+      ...this.#options,
       role: this.role,
       learners: () => this.#learners.values(),
       quorums: () => this.#quorums,
@@ -358,7 +358,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
     assert(this.role !== null, "a learner serves only when its leader has a quorum");
-    learner.upToDateMs = this.#parts.host.turn.nowMs;
+    learner.upToDateMs = this.#options.host.turn.nowMs;
     learner.link.packetBytesMax = Infinity;
     learner.link.send(PacketType.upToDate, -1, null);
     this.sendHeartbeat();
@@ -375,7 +375,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   drop(progress: LearnerProgress, reason: string): void {
-    this.#parts.logger[this.#refused.has(progress.serverId) ? "debug" : "warn"]("Disconnecting a learner", {
+    this.#options.logger[this.#refused.has(progress.serverId) ? "debug" : "warn"]("Disconnecting a learner", {
       server: progress.serverId,
       reason,
     });
@@ -385,7 +385,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   stepDown(reason: string): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    this.#parts.peer.onLeadershipEnded(reason);
+    this.#options.peer.onLeadershipEnded(reason);
   }
 
   // Learners: what the role asks of them.
@@ -427,8 +427,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   /** An epoch that cannot be written ends the leadership, not the server. Other errors are thrown again. */
   onThrown(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
-    this.#parts.database.onSyncFailed(error);
-    this.#parts.peer.onDiskFailed();
+    this.#options.database.onSyncFailed(error);
+    this.#options.peer.onDiskFailed();
     this.stepDown(`the disk failed: ${error.message}`);
   }
 }

@@ -23,7 +23,7 @@ import { listClosingIds, type Session } from "../../session/session_tracker.ts";
 import type { Database } from "../../storage/database.ts";
 import { ApplySlices } from "../apply_slices.ts";
 import { checkSession, type ForwardedRequest, isSessionId } from "./forwarded_request.ts";
-import type { LeaderRoleOptions } from "./leader_role_parts.ts";
+import type { LeaderRoleOptions } from "./leader_role_options.ts";
 import { Proposal } from "../proposal.ts";
 import { type Move, PendingMoves } from "./pending_moves.ts";
 import { ProposalBatching } from "./proposal_batching.ts";
@@ -49,7 +49,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly mode: ServerMode;
   readonly asksForSync: boolean;
   readonly takesKeeperWrites = true;
-  readonly #parts: LeaderRoleOptions;
+  readonly #options: LeaderRoleOptions;
   readonly #reply: WriteReplyBuilder;
   /** Txns proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
   readonly #proposals = new Deque<Proposal>(1024);
@@ -85,13 +85,13 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    */
   #isSteppingDown = false;
 
-  constructor(parts: LeaderRoleOptions) {
-    this.#parts = parts;
-    this.mode = parts.learners === null ? "standalone" : "leader";
-    this.asksForSync = parts.learners !== null;
-    this.#reply = new WriteReplyBuilder(parts.tree.store);
-    this.#applySlices = new ApplySlices(parts.host);
-    this.#refused = new RefusedWrites(parts.host);
+  constructor(options: LeaderRoleOptions) {
+    this.#options = options;
+    this.mode = options.learners === null ? "standalone" : "leader";
+    this.asksForSync = options.learners !== null;
+    this.#reply = new WriteReplyBuilder(options.tree.store);
+    this.#applySlices = new ApplySlices(options.host);
+    this.#refused = new RefusedWrites(options.host);
   }
 
   /** Txns proposed and not applied. */
@@ -100,11 +100,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   get lastProposed(): Zxid {
-    return this.#parts.commits.lastProposed;
+    return this.#options.commits.lastProposed;
   }
 
   get lastCommitted(): Zxid {
-    return this.#parts.commits.lastCommitted;
+    return this.#options.commits.lastCommitted;
   }
 
   /** The newest proposal that the log and the followers were given. */
@@ -123,13 +123,13 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return () => {
       assert(this.#pauses > 0, "a pause ends once");
       this.#pauses--;
-      this.#parts.host.turn.begin();
+      this.#options.host.turn.begin();
     };
   }
 
   /** @returns The newest zxid that a voter has acked; -1 for a server without a vote. */
   ackedBy(server: ServerId): Zxid {
-    return this.#parts.commits.ackedBy(server);
+    return this.#options.commits.ackedBy(server);
   }
 
   /**
@@ -147,7 +147,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * @throws {JuteError} If the body cannot be decoded.
    */
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
-    const { preparation, host, metrics } = this.#parts;
+    const { preparation, host, metrics } = this.#options;
     // The write stays pending, for the next leader.
     if (this.#isEnding()) return ErrorCode.ok;
     if (this.#isRollingBack) return ErrorCode.systemError;
@@ -173,14 +173,14 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * the learner waits for a txn (PrepRequestProcessor.pRequest).
    */
   submitForwarded(request: ForwardedRequest): void {
-    const { preparation, host } = this.#parts;
+    const { preparation, host } = this.#options;
     const { sessionId, session, cxid, op, body, from } = request;
     if (this.#isEnding()) return;
     if (this.#isRollingBack) {
       this.#refused.add(request);
       return;
     }
-    let error = checkSession(request, this.#parts);
+    let error = checkSession(request, this.#options);
     if (error === ErrorCode.ok) {
       // The learner reports active sessions only with the next PING, which may be too late for this session.
       if (session !== null) session.heardMs = host.turn.nowMs;
@@ -202,7 +202,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** Proposes the session of a learner's client. */
   createForwarded(sessionId: SessionId, timeoutMs: number, from: unknown): void {
-    const { host, preparation } = this.#parts;
+    const { host, preparation } = this.#options;
     if (this.#isEnding()) return;
     if (this.#isRollingBack) {
       return host.workers?.onRefused(from, { sessionId, cxid: 0, error: ErrorCode.systemError });
@@ -236,7 +236,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** Proposes an error txn of no session. It changes nothing, and its acks show whose disks work. */
   proposeNothing(): void {
     if (!this.#mayPropose()) return;
-    const { preparation, host: { turn } } = this.#parts;
+    const { preparation, host: { turn } } = this.#options;
     turn.begin();
     preparation.prepareError(noSession, 0, ErrorCode.unimplemented, turn.wallMs);
     this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs));
@@ -248,7 +248,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * at once.)
    */
   revalidate(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void {
-    const { host, learners } = this.#parts;
+    const { host, learners } = this.#options;
     const answer = () => {
       const session = host.clients.global.get(id);
       if (session === undefined) host.clients.refuseSession(claimant, id, "expired or unknown");
@@ -281,7 +281,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * @returns Null if this leader proposes nothing more.
    */
   moveSession(session: Session, timeoutMs: number, owner: unknown): Move | null {
-    const { preparation, tree, learners, host: { clients, turn } } = this.#parts;
+    const { preparation, tree, learners, host: { clients, turn } } = this.#options;
     // A client's leases rely on its granted timeout, so the next leader must know if the timeout grew.
     if (timeoutMs > session.recordedTimeoutMs && !this.#isEnding()) {
       session.recordedTimeoutMs = timeoutMs;
@@ -305,11 +305,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * Learners may have told their clients of txns that this server has yet to apply: a sync waits for them.
    */
   sync(claimant: SyncClaimant, request: ClientRequest): void {
-    const { learners } = this.#parts;
+    const { learners } = this.#options;
     assert(learners !== null, "a standalone server answers sync at once");
     // A local session has no mark, and any proposal may be a write of its previous connection.
-    const moveZxid = this.#parts.host.clients.global.get(claimant.sessionId)?.moveZxid ??
-      (this.#parts.localSessions ? this.lastProposed : -1);
+    const moveZxid = this.#options.host.clients.global.get(claimant.sessionId)?.moveZxid ??
+      (this.#options.localSessions ? this.lastProposed : -1);
     this.#syncs.push(
       { claimant, request },
       Math.max(this.lastCommitted, moveZxid),
@@ -320,7 +320,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
-    const { learners } = this.#parts;
+    const { learners } = this.#options;
     const ending = listClosingIds(sessions);
     if (learners === null) done(ending);
     else learners.whenConfirmed(() => done(ending));
@@ -334,11 +334,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   tick(): void {
-    this.#parts.host.clients.expireSessions();
+    this.#options.host.clients.expireSessions();
   }
 
   onTurnEnd(): void {
-    const { host, learners } = this.#parts;
+    const { host, learners } = this.#options;
     if (this.#applySlices.resume()) this.#applyReady();
     if (this.#batchCount === 0) return;
     learners?.confirmAfterPause();
@@ -349,7 +349,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** Gives the log and the learners all proposals that they do not have yet. */
   #sendBatch(): void {
-    const { learners, log, commits, host } = this.#parts;
+    const { learners, log, commits, host } = this.#options;
     this.#batching.onSent(commits.lastProposed, commits.outstandingCount, host.turn.nowMs);
     for (; this.#batchCount > 0; this.#batchCount--) {
       const proposal = this.#proposals.at(this.#proposals.length - this.#batchCount)!;
@@ -362,7 +362,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   onDurable(zxid: Zxid): void {
     if (this.#isSteppingDown) return;
     this.#isDiskFull = false;
-    this.#onAck(this.#parts.serverId, zxid);
+    this.#onAck(this.#options.serverId, zxid);
   }
 
   /** A learner's disk has `zxid` and all before it. */
@@ -372,14 +372,14 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** A learner was synchronized again: it has nothing after `zxid`, whatever it acked before. */
   onLearnerResynced(from: ServerId, zxid: Zxid): void {
-    this.#parts.commits.onResynced(from, zxid);
+    this.#options.commits.onResynced(from, zxid);
   }
 
   commit(zxid: Zxid): void {
     const proposal = this.#proposals.at(this.#committedCount);
     assert(proposal?.zxid === zxid, "txns are committed in the order they were proposed");
     this.#committedCount++;
-    const { learners, metrics, host, trace, commits, log } = this.#parts;
+    const { learners, metrics, host, trace, commits, log } = this.#options;
     this.#batching.onCommitted(zxid, log.lastFsyncMs, host.turn.nowMs);
     metrics.commits.add(1);
     metrics.quorumAckLatency.record(host.turn.nowMs - proposal.proposedMs);
@@ -390,8 +390,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   reject(from: ServerId, reason: string): void {
-    this.#parts.trace?.({ kind: "violation", peer: from, reason });
-    this.#parts.logger.error("A server broke the quorum protocol", { server: from, reason });
+    this.#options.trace?.({ kind: "violation", peer: from, reason });
+    this.#options.logger.error("A server broke the quorum protocol", { server: from, reason });
   }
 
   /**
@@ -400,7 +400,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * the next leader can decide about them.
    */
   onRefused(firstZxid: Zxid, error: DiskError): void {
-    const { commits, logger, learners } = this.#parts;
+    const { commits, logger, learners } = this.#options;
     if (!this.#isDiskFull) {
       logger.error("The disk does not take writes: they are refused until it does", {
         error: error.code,
@@ -435,7 +435,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     for (; this.#batchCount > 0; this.#batchCount--) this.#proposals.pop();
     // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
     if (this.#proposals.length > 0) database.snapshots.stop();
-    const { tree, trace } = this.#parts;
+    const { tree, trace } = this.#options;
     for (let next = this.#proposals.shift(); next !== undefined; next = this.#proposals.shift()) {
       if (next.request !== null) next.connection.requests.answerBefore(next.request, next.zxid);
       this.#deliver(next);
@@ -454,7 +454,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * (ZOOKEEPER-1277).
    */
   #isEnding(): boolean {
-    const { learners, commits, zxidCounterMax } = this.#parts;
+    const { learners, commits, zxidCounterMax } = this.#options;
     if (this.#isSteppingDown) return true;
     if (learners === null || counterOf(commits.lastProposed) < zxidCounterMax) return false;
     learners.stepDown("the epoch has no zxids left");
@@ -462,21 +462,21 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #proposeCreateSession(session: Session, connection: Connection | null, from: unknown = null): void {
-    const { preparation, host } = this.#parts;
+    const { preparation, host } = this.#options;
     preparation.prepareCreateSession(session.id, session.timeoutMs, host.turn.wallMs);
     this.#propose(new Proposal(preparation, connection, null, null, session, host.turn.nowMs, from));
   }
 
   #proposeOwn(op: WriteOp, sessionId: SessionId, body: JuteReader, session: Session | null): boolean {
     if (!this.#mayPropose()) return false;
-    const { preparation, host } = this.#parts;
+    const { preparation, host } = this.#options;
     preparation.prepare(op, { sessionId, authIds: [] }, 0, body, host.turn.wallMs);
     this.#propose(new Proposal(preparation, null, null, op, session, host.turn.nowMs));
     return true;
   }
 
   #propose(proposal: Proposal, session = proposal.session): void {
-    const { commits, metrics, trace } = this.#parts;
+    const { commits, metrics, trace } = this.#options;
     const { zxid, bytes, start, end, membership } = proposal;
     if (session !== null) session.lastZxid = zxid;
     this.#proposals.push(proposal);
@@ -494,7 +494,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   #onAck(from: ServerId, zxid: Zxid): void {
     this.#applySlices.begin();
-    this.#parts.commits.onAck(from, zxid, this);
+    this.#options.commits.onAck(from, zxid, this);
   }
 
   /** Applies what is committed. */
@@ -514,12 +514,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     }
     this.#isApplying = false;
     this.#answerSyncs();
-    this.#answerReconnects(this.#parts.tree.lastProcessedZxid);
+    this.#answerReconnects(this.#options.tree.lastProcessedZxid);
     if (this.#proposals.length === 0) this.#onAllApplied();
   }
 
   #apply(proposal: Proposal): void {
-    const { tree, metrics, host, trace, preparation, learners } = this.#parts;
+    const { tree, metrics, host, trace, preparation, learners } = this.#options;
     const { zxid, bytes, start, end } = proposal;
     assert(tree.lastProcessedZxid < zxid && zxid <= this.lastCommitted, "applied <= committed, in order");
     metrics.appendToSyncedTime.record(host.turn.nowMs - proposal.proposedMs);
@@ -531,7 +531,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** Applies a txn to the tree, and answers its client. */
   #deliver(proposal: Proposal): void {
-    const { tree, preparation, host } = this.#parts;
+    const { tree, preparation, host } = this.#options;
     const { zxid, bytes, start, end, request, op, session } = proposal;
     const reply = this.#reply;
     reply.begin(op?.reply ?? "nothing");
@@ -545,13 +545,13 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #answerSyncs(): void {
-    this.#syncs.answer(this.#parts.tree.lastProcessedZxid, this.lastCommitted);
+    this.#syncs.answer(this.#options.tree.lastProcessedZxid, this.lastCommitted);
   }
 
   #onAllApplied(): void {
     if (!this.#isRollingBack) return;
     this.#isRollingBack = false;
-    this.#parts.preparation.forgetAfter(this.lastCommitted);
+    this.#options.preparation.forgetAfter(this.lastCommitted);
     this.#refused.answer();
     this.#answerReconnects(Infinity);
   }

@@ -5,11 +5,11 @@ import { JuteWriter } from "../../jute/writer.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import { LearnerFeature } from "../../protocol/peer_features.ts";
 import { PacketType } from "../../protocol/quorum_packet.ts";
-import type { Broadcast } from "./leader_role_parts.ts";
+import type { Broadcast } from "./leader_role_options.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import type { LearnerRequests } from "./learner_requests.ts";
 import type { Proposal } from "../proposal.ts";
-import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 
 /** A full backlog is checked again after this time, ms. */
 const recheckMs = 20;
@@ -22,7 +22,7 @@ const recheckMs = 20;
  * (`BulkWrites`).
  */
 export class LearnerBroadcast implements Broadcast {
-  readonly #parts: LeaderPeerOptions;
+  readonly #options: LeaderPeerOptions;
   readonly #requests: LearnerRequests;
   /** Learners that are synchronized, or are being synchronized. */
   #receivers: LearnerLink[] = [];
@@ -35,8 +35,8 @@ export class LearnerBroadcast implements Broadcast {
   #durableZxid = -1;
   #diskActiveMs = 0;
 
-  constructor(parts: LeaderPeerOptions, requests: LearnerRequests) {
-    this.#parts = parts;
+  constructor(options: LeaderPeerOptions, requests: LearnerRequests) {
+    this.#options = options;
     this.#requests = requests;
   }
 
@@ -60,7 +60,7 @@ export class LearnerBroadcast implements Broadcast {
   }
 
   onProposed(proposal: Proposal): void {
-    const { membership, host: { turn: { nowMs } } } = this.#parts;
+    const { membership, host: { turn: { nowMs } } } = this.#options;
     if (proposal.membership !== null) membership.onReconfigProposed(proposal);
     const { zxid, bytes, start, end } = proposal;
     for (const { link, progress } of this.#receivers) {
@@ -71,7 +71,7 @@ export class LearnerBroadcast implements Broadcast {
   }
 
   checkBacklog(): void {
-    const { host, clock } = this.#parts;
+    const { host, clock } = this.#options;
     let isFull = this.#isOwnDiskBehind();
     for (const { link, progress } of this.#receivers) {
       if (progress.isBacklogFull(host.turn.nowMs, link.waitingBytes, host.budget.linkQueueBytesMax)) {
@@ -98,7 +98,7 @@ export class LearnerBroadcast implements Broadcast {
 
   /** The followers commit without the leader's disk, but the leader must step down if its queue overflows. */
   #isOwnDiskBehind(): boolean {
-    const { database: { log }, host: { budget, turn } } = this.#parts;
+    const { database: { log }, host: { budget, turn } } = this.#options;
     const isQueueLong = log.waitingBytes > budget.logQueueBytesMax / 2;
     if (!isQueueLong || log.durableZxid !== this.#durableZxid) this.#diskActiveMs = turn.nowMs;
     this.#durableZxid = log.durableZxid;
@@ -107,7 +107,7 @@ export class LearnerBroadcast implements Broadcast {
 
   onCommitted(proposal: Proposal): void {
     const { zxid, bytes, start, end } = proposal;
-    this.#parts.database.remember(proposal.entry);
+    this.#options.database.remember(proposal.entry);
     this.#requests.onCommitting(zxid);
     if (proposal.membership !== null) this.#sendReconfig(proposal);
     else {
@@ -123,7 +123,7 @@ export class LearnerBroadcast implements Broadcast {
   #sendReconfig(proposal: Proposal): void {
     const { zxid, bytes, start, end } = proposal;
     const data = new JuteWriter(256);
-    data.longNumber(this.#parts.membership.onReconfigCommitted(proposal));
+    data.longNumber(this.#options.membership.onReconfigCommitted(proposal));
     const leaderBytes = data.length;
     data.rawRange(bytes, start, end - start);
     for (const { link, progress } of this.#receivers) {
@@ -143,7 +143,7 @@ export class LearnerBroadcast implements Broadcast {
     const learnersMax = Math.min(...this.#receivers.map(({ link }) => link.peerFieldBytesMax));
     preparation.entryBytesMax = Math.min(preparation.settings.entryBytesMax, learnersMax);
     if (preparation.entryBytesMax >= before) return;
-    this.#parts.logger.warn(
+    this.#options.logger.warn(
       "Larger writes are refused, because a server of this ensemble cannot read them. Set -Djute.maxbuffer in SERVER_JVMFLAGS of every server, Apache's and Zoon's, to the same value",
       {
         bytesMax: preparation.entryBytesMax,

@@ -14,7 +14,7 @@ import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts
 import { onActiveSessions } from "../learner/learner_sessions.ts";
 import type { QuorumLink, QuorumLinkEffects } from "../quorum_link.ts";
 import type { LeaderPeer } from "./leader_peer.ts";
-import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 
 /**
  * The leader's end of a learner's connection: decodes its packets, and closes it at one that is out of place.
@@ -35,18 +35,18 @@ export class LearnerLink implements QuorumLinkEffects {
    * counts.
    */
   #ackedUpTo: Zxid = -1;
-  readonly #parts: LeaderPeerOptions;
+  readonly #options: LeaderPeerOptions;
   readonly #leader: LeaderPeer;
   readonly #protocol: LeaderProtocol;
 
   constructor(
-    parts: LeaderPeerOptions,
+    options: LeaderPeerOptions,
     leader: LeaderPeer,
     protocol: LeaderProtocol,
     link: QuorumLink,
     progress: LearnerProgress,
   ) {
-    this.#parts = parts;
+    this.#options = options;
     this.#leader = leader;
     this.#protocol = protocol;
     this.link = link;
@@ -68,7 +68,7 @@ export class LearnerLink implements QuorumLinkEffects {
 
   onPacket(packet: QuorumPacket): void {
     if (this.#leader.hasEnded) return;
-    this.#protocol.onHeard(this.progress, this.#parts.host.turn.nowMs);
+    this.#protocol.onHeard(this.progress, this.#options.host.turn.nowMs);
     try {
       if (this.progress.phase === "hello") this.#onFirstPacket(packet);
       else this.#onLaterPacket(packet);
@@ -81,14 +81,14 @@ export class LearnerLink implements QuorumLinkEffects {
     const zxid = this.#ackedUpTo;
     if (zxid < 0 || this.#leader.hasEnded) return;
     this.#ackedUpTo = -1;
-    this.progress.onAck(zxid, this.#parts.host.turn.nowMs);
+    this.progress.onAck(zxid, this.#options.host.turn.nowMs);
     this.#leader.role!.onLearnerAck(this.progress.serverId, zxid);
     this.#leader.broadcast.checkBacklog();
   }
 
   onPartOfPacket(): void {
     if (this.progress.phase !== "broadcast") return;
-    const { nowMs } = this.#parts.host.turn;
+    const { nowMs } = this.#options.host.turn;
     this.#protocol.onHeard(this.progress, nowMs);
     this.progress.onProgress(nowMs);
   }
@@ -119,8 +119,8 @@ export class LearnerLink implements QuorumLinkEffects {
       case PacketType.ackEpoch: {
         const { zxid } = packet;
         const epoch = packet.data().int();
-        this.#parts.trace?.({ kind: "ackEpoch", peer: progress.serverId, zxid, epoch });
-        this.#protocol.onAckEpoch(progress, zxid, epoch, this.#parts.host.turn.nowMs);
+        this.#options.trace?.({ kind: "ackEpoch", peer: progress.serverId, zxid, epoch });
+        this.#protocol.onAckEpoch(progress, zxid, epoch, this.#options.host.turn.nowMs);
         return this.#leader.countQueuedAcks();
       }
       case PacketType.ack:
@@ -131,7 +131,7 @@ export class LearnerLink implements QuorumLinkEffects {
     }
     switch (packet.type) {
       case PacketType.ping:
-        onActiveSessions(packet, this.#parts.host);
+        onActiveSessions(packet, this.#options.host);
         return this.#protocol.onPong(progress);
       case PacketType.heartbeat:
         progress.heartbeatTimeoutMs = packet.zxid > 0 ? packet.zxid : Infinity;
@@ -140,7 +140,7 @@ export class LearnerLink implements QuorumLinkEffects {
         progress.isSick = packet.zxid === 1;
         return;
       case PacketType.handOver:
-        return this.#parts.peer.onLeadershipAsked?.(progress.serverId);
+        return this.#options.peer.onLeadershipAsked?.(progress.serverId);
       case PacketType.renew:
         return this.#leader.requests.onRenew(this, packet);
       case PacketType.revalidate:
@@ -155,7 +155,7 @@ export class LearnerLink implements QuorumLinkEffects {
   #onAck(zxid: Zxid): void {
     const { progress, link } = this;
     if (progress.phase === "syncing") {
-      return this.#protocol.onNewLeaderAck(progress, zxid, this.#parts.host.turn.nowMs);
+      return this.#protocol.onNewLeaderAck(progress, zxid, this.#options.host.turn.nowMs);
     }
     if (progress.phase !== "broadcast") {
       return link.close(`it acked 0x${zxidToHex(zxid)} before it was up to date`);
@@ -164,7 +164,7 @@ export class LearnerLink implements QuorumLinkEffects {
       return link.close(`it acked 0x${zxidToHex(zxid)}, which was never proposed`);
     }
     // This is the ack of UPTODATE, or of a part of a large proposal.
-    if (counterOf(zxid) === 0) return progress.onProgress(this.#parts.host.turn.nowMs);
+    if (counterOf(zxid) === 0) return progress.onProgress(this.#options.host.turn.nowMs);
     if (!progress.isObserver) this.#ackedUpTo = Math.max(this.#ackedUpTo, zxid);
   }
 }

@@ -10,11 +10,11 @@ import { listClosingIds } from "../../session/session_tracker.ts";
 import { onActiveSessions, sendRenewed } from "../learner/learner_sessions.ts";
 import { forwardedRequest } from "./forwarded_request.ts";
 import type { LeaderRole } from "./leader_role.ts";
-import type { Learners } from "./leader_role_parts.ts";
+import type { Learners } from "./leader_role_options.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import { NonMemberLimits } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
-import type { RoleOptions } from "../peer_parts.ts";
+import type { RoleOptions } from "../peer_options.ts";
 import { PendingMoves } from "./pending_moves.ts";
 
 /** Answers a REVALIDATE. */
@@ -24,7 +24,7 @@ type Answer = (isValid: boolean, moveZxid?: Zxid) => void;
  * Answers what learners ask the leader on behalf of their clients: writes, syncs and the state of sessions.
  */
 export class LearnerRequests {
-  readonly #parts: RoleOptions;
+  readonly #options: RoleOptions;
   readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
   /** Each answer is sent at the commit of its move mark at the latest, so no later mark comes in between. */
@@ -36,8 +36,8 @@ export class LearnerRequests {
     },
   );
 
-  constructor(parts: RoleOptions, learners: Learners) {
-    this.#parts = parts;
+  constructor(options: RoleOptions, learners: Learners) {
+    this.#options = options;
     this.#learners = learners;
   }
 
@@ -47,7 +47,7 @@ export class LearnerRequests {
 
   /** REQUEST: a client's write or sync. @throws {JuteError} */
   onRequest(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
-    const request = forwardedRequest(learner.sessionOwner, packet, this.#parts.host.clients.global);
+    const request = forwardedRequest(learner.sessionOwner, packet, this.#options.host.clients.global);
     const { code, sessionId, body } = request;
     if (code === OpCode.sync) return this.#onSync(learner, role);
     if (code === OpCode.createSession) role.createForwarded(sessionId, body.int(), request.from);
@@ -61,7 +61,7 @@ export class LearnerRequests {
    * @throws {JuteError}
    */
   onRevalidate(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
-    this.#parts.metrics.revalidations.add(1);
+    this.#options.metrics.revalidations.add(1);
     const reader = packet.data();
     const id = reader.long();
     const timeoutMs = reader.int();
@@ -90,12 +90,12 @@ export class LearnerRequests {
   }
 
   #isOpen(id: SessionId): boolean {
-    return this.#parts.host.clients.global.get(id)?.closing === false;
+    return this.#options.host.clients.global.get(id)?.closing === false;
   }
 
   /** RENEW: the learner needs leases for these sessions. See `SessionLeases`. @throws {JuteError} */
   onRenew(learner: LearnerLink, packet: QuorumPacket): void {
-    const ending = listClosingIds(onActiveSessions(packet, this.#parts.host));
+    const ending = listClosingIds(onActiveSessions(packet, this.#options.host));
     this.#whenConfirmed(learner, () => sendRenewed(learner.link, ending), learner.progress);
   }
 
@@ -157,9 +157,9 @@ export class LearnerRequests {
   ): void {
     const { link, progress } = learner;
     if (link.isClosed) return;
-    const session = this.#parts.host.clients.global.get(id);
+    const session = this.#options.host.clients.global.get(id);
     const isValid = session !== undefined && !session.closing;
-    this.#parts.logger.debug("A client continues its session at another server", {
+    this.#options.logger.debug("A client continues its session at another server", {
       session: sessionIdToHex(id),
       server: progress.serverId,
       valid: isValid,

@@ -6,7 +6,7 @@ import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { LearnerLink } from "./learner_link.ts";
-import type { LeaderPeerOptions } from "./leader_peer_parts.ts";
+import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 
 /** Minimum speed at which Apache's learners write a received snapshot to disk, before they answer. */
 const writtenBytesPerMs = 50_000;

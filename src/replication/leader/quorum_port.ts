@@ -31,13 +31,13 @@ export interface QuorumPortOptions {
  * else the oldest non-member.
  */
 export class QuorumPort {
-  readonly #parts: QuorumPortOptions;
+  readonly #options: QuorumPortOptions;
   readonly #early = new Set<QuorumLink>();
   #listeners: Listener[] = [];
   #addresses = "";
 
-  constructor(parts: QuorumPortOptions) {
-    this.#parts = parts;
+  constructor(options: QuorumPortOptions) {
+    this.#options = options;
   }
 
   /**
@@ -51,7 +51,7 @@ export class QuorumPort {
     if (wanted === this.#addresses) return;
     this.#addresses = wanted;
     for (const listener of this.#listeners.splice(0)) listener.close();
-    const { network, links, trace } = this.#parts;
+    const { network, links, trace } = this.#options;
     let failure: unknown;
     for (const { host, port } of addresses) {
       try {
@@ -89,7 +89,7 @@ export class QuorumPort {
   }
 
   #onLearner(link: QuorumLink): void {
-    const fate = this.#parts.onLearner(link);
+    const fate = this.#options.onLearner(link);
     if (fate === "taken") return;
     if (fate === "refused") {
       // A leader tries this port before a hand-over, and sends nothing. A reset would look like a failure to
@@ -99,7 +99,7 @@ export class QuorumPort {
     }
     if (this.#early.size >= limits.earlyLearnersMax) this.#makeRoom();
     this.#early.add(link);
-    this.#parts.clock.setTimer(timeouts.join.earlyLearnerMs, () => {
+    this.#options.clock.setTimer(timeouts.join.earlyLearnerMs, () => {
       if (this.#early.delete(link)) link.close(notLeading);
     });
   }
@@ -112,7 +112,7 @@ export class QuorumPort {
     // From the newest to the oldest: of several connections of one server only the newest is kept.
     for (const link of [...this.#early].toReversed()) {
       const id = link.announcedId;
-      if (id !== undefined && this.#parts.isMember(id) && !members.has(id)) members.add(id);
+      if (id !== undefined && this.#options.isMember(id) && !members.has(id)) members.add(id);
       else if (id === undefined || !isSilent) {
         victim = link;
         isSilent = id === undefined;

@@ -82,7 +82,7 @@ export interface FollowerPeerOptions extends LeaderConnectorOptions, FollowerSyn
  * {@link LearnerProtocol}.
  */
 export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
-  readonly #parts: FollowerPeerOptions;
+  readonly #options: FollowerPeerOptions;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
   readonly #sync: FollowerSync;
@@ -100,25 +100,25 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   /** When the leader was last heard, monotonic ms. */
   #heardMs: number;
 
-  constructor(parts: FollowerPeerOptions) {
-    this.#parts = parts;
-    const { database, host } = parts;
+  constructor(options: FollowerPeerOptions) {
+    this.#options = options;
+    const { database, host } = options;
     this.#heardMs = host.turn.nowMs;
-    this.#sync = new FollowerSync(parts, {
+    this.#sync = new FollowerSync(options, {
       getLink: () => this.#link!,
       hasEnded: () => this.#hasEnded,
       onProgress: () => this.#hear(),
       onSnapshot: () => this.#protocol.onSnapshot(),
       onError: (error) => this.#onThrown(error),
     });
-    this.#connector = new LeaderConnector(parts, {
-      isLeaderRunning: () => parts.peer.isLinked(parts.leader),
+    this.#connector = new LeaderConnector(options, {
+      isLeaderRunning: () => options.peer.isLinked(options.leader),
       onConnected: (socket) => this.#onConnected(socket),
       onFailed: (reason) => this.#end(reason),
     });
     const { acceptedEpoch, currentEpoch, tree } = database;
-    const options = { ...parts, acceptedEpoch, currentEpoch, lastZxid: tree.lastProcessedZxid };
-    this.#protocol = new LearnerProtocol(options, this, this.#sync);
+    const protocolOptions = { ...options, acceptedEpoch, currentEpoch, lastZxid: tree.lastProcessedZxid };
+    this.#protocol = new LearnerProtocol(protocolOptions, this, this.#sync);
   }
 
   get #hasEnded(): boolean {
@@ -194,22 +194,22 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   /** Leaves the leader if it has been silent for too long. */
   onTimer(nowMs: number): void {
-    if (this.#parts.database.isChanging) this.#heardMs = nowMs;
+    if (this.#options.database.isChanging) this.#heardMs = nowMs;
     if (this.#hasEnded || nowMs < this.deadlineMs) return;
-    this.#parts.peer.onLeaderSilent?.(this.#parts.leader);
+    this.#options.peer.onLeaderSilent?.(this.#options.leader);
     this.#end(`the leader was silent for ${this.#silenceMsMax} ms`);
   }
 
   /** This process did not run for `ms`: the leader's packets wait in the socket, so it was not silent. */
   onPause(ms: number): void {
-    this.#heardMs = Math.min(this.#heardMs + ms, this.#parts.clock.monotonicMs());
+    this.#heardMs = Math.min(this.#heardMs + ms, this.#options.clock.monotonicMs());
   }
 
   /** Sends a heartbeat at once, if the leader sends heartbeats too. */
   sendHeartbeat(): void {
     if (this.#heartbeatTimeoutMs === null || this.#hasEnded || !this.isUpToDate) return;
     this.#hasSentHeartbeat = true;
-    this.#link!.sendNow(PacketType.heartbeat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
+    this.#link!.sendNow(PacketType.heartbeat, this.#options.peer.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /** Tells the leader when this server's sickness changes, if the leader understands SICK. */
@@ -224,7 +224,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   /** Asks the leader to hand over. @returns False if the leader does not understand HANDOVER. */
   askForLeadership(): boolean {
     if (!leaderHas(this.#link?.leaderInfo, "handOver")) return false;
-    this.#link!.send(PacketType.handOver, this.#parts.self, null);
+    this.#link!.send(PacketType.handOver, this.#options.self, null);
     return true;
   }
 
@@ -243,16 +243,16 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   onPacket(packet: QuorumPacket): void {
     if (this.#hasEnded) return;
-    this.#heardMs = this.#parts.host.turn.nowMs;
+    this.#heardMs = this.#options.host.turn.nowMs;
     if (packet.type === PacketType.leaderInfo) {
       const link = this.#link!;
       link.leaderInfo = decodeLeaderInfo(packet);
       link.peerFieldBytesMax = link.leaderInfo?.fieldBytesMax ?? link.peerFieldBytesMax;
-      this.#parts.peer.onLeaderInfo?.();
+      this.#options.peer.onLeaderInfo?.();
     }
     const changesFiles = packet.type === PacketType.trunc || packet.type === PacketType.snap ||
       (packet.type === PacketType.diff && this.#protocol.wantsSnapshot);
-    if (changesFiles && this.#parts.database.log.isBusy) {
+    if (changesFiles && this.#options.database.log.isBusy) {
       this.#end("the leader replaces data here, and the disk has not finished its last writes");
       this.#status = "needs disk";
       return;
@@ -265,7 +265,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onPartOfPacket(): void {
-    this.#heardMs = this.#parts.host.turn.nowMs;
+    this.#heardMs = this.#options.host.turn.nowMs;
     this.#role?.onPartOfPacket(makeZxid(this.epoch, 0));
   }
 
@@ -278,8 +278,8 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   // LearnerProtocolEffects: what the quorum protocol demands.
 
   sendInfo(acceptedEpoch: number): void {
-    const { self, isObserver, configVersion, host } = this.#parts;
-    const features = LearnerFeature.backlog | LearnerFeature.earlyMoves | (this.#parts.features ?? 0) |
+    const { self, isObserver, configVersion, host } = this.#options;
+    const features = LearnerFeature.backlog | LearnerFeature.earlyMoves | (this.#options.features ?? 0) |
       (host.held.isHolding ? LearnerFeature.holdsClients : 0);
     const { fieldBytesMax } = this.#link!;
     this.#link!.write((out) =>
@@ -293,14 +293,14 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onLeaderConfig(text: string): void {
-    this.#parts.membership.onLeaderConfig(text);
+    this.#options.membership.onLeaderConfig(text);
   }
 
   serve(epoch: number): void {
-    const { database, peer, trace, isObserver, leader } = this.#parts;
+    const { database, peer, trace, isObserver, leader } = this.#options;
     this.#sync.beginServing(epoch);
     this.#role = new LearnerRole({
-      ...this.#parts,
+      ...this.#options,
       mode: isObserver ? "observer" : "follower",
       tree: database.tree,
       link: this.#link!,
@@ -311,7 +311,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onProposal(entry: LoggedEntry): void {
-    this.#parts.membership.onProposal(entry);
+    this.#options.membership.onProposal(entry);
     this.#role!.onProposal(entry);
   }
 
@@ -324,7 +324,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onActivate(zxid: Zxid, designatedLeader: number, entry: LoggedEntry | null): void {
-    this.#parts.membership.onActivate(zxid, designatedLeader, entry);
+    this.#options.membership.onActivate(zxid, designatedLeader, entry);
   }
 
   onPing(zxid: Zxid): void {
@@ -345,7 +345,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onBacklog(isFull: boolean): void {
-    this.#parts.host.onBacklog(isFull);
+    this.#options.host.onBacklog(isFull);
   }
 
   onHeartbeat(heartbeatTimeoutMs: number): void {
@@ -354,23 +354,25 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onHandOver(successor: ServerId): void {
-    this.#parts.peer.onHandedOver?.(successor);
+    this.#options.peer.onHandedOver?.(successor);
     this.#end(`the leadership is handed over to server ${successor}`);
   }
 
   leave(reason: string, cause: LeaveCause): void {
-    if (cause === "violation") this.#parts.trace?.({ kind: "violation", peer: this.#parts.leader, reason });
+    if (cause === "violation") {
+      this.#options.trace?.({ kind: "violation", peer: this.#options.leader, reason });
+    }
     this.#end(reason, cause);
   }
 
   #hear(): void {
-    const { turn } = this.#parts.host;
+    const { turn } = this.#options.host;
     turn.begin();
     this.#heardMs = turn.nowMs;
   }
 
   get #silenceMsMax(): number {
-    const { tickMs, initLimitTicks, syncLimitTicks, joinTimeoutMs = Infinity } = this.#parts;
+    const { tickMs, initLimitTicks, syncLimitTicks, joinTimeoutMs = Infinity } = this.#options;
     const limitMs = tickMs * (this.#protocol.isSynced ? syncLimitTicks : initLimitTicks);
     if (this.isUpToDate) return Math.min(limitMs, this.#heartbeatTimeoutMs || Infinity);
     // Only leaders from release 0.3 on send a heartbeat before LEADERINFO.
@@ -380,7 +382,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   #onConnected(socket: Socket): QuorumLink {
-    const { host, trace, leader } = this.#parts;
+    const { host, trace, leader } = this.#options;
     assert(this.#link === null && !this.#hasEnded, "a follower has one connection, and none after its end");
     const link = this.#link = new QuorumLink(host, socket, trace);
     link.peer = leader;
@@ -394,18 +396,18 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     if (this.#hasEnded) return;
     this.#status = "ended";
     this.#connector.close();
-    this.#parts.peer.onFollowingEnded(reason, cause);
+    this.#options.peer.onFollowingEnded(reason, cause);
   }
 
   /** An epoch or txn that cannot be written ends the role; data that cannot be read ends the server. */
   #onThrown(error: unknown): void {
     if (error instanceof DiskError) {
-      this.#parts.database.onSyncFailed(error);
-      this.#parts.peer.onDiskFailed(this.#sync.takesSnapshot);
+      this.#options.database.onSyncFailed(error);
+      this.#options.peer.onDiskFailed(this.#sync.takesSnapshot);
       return this.#end(`the disk failed: ${error.message}`);
     }
     if (!(error instanceof RecoveryError) && !(error instanceof CorruptLogError)) throw error;
     this.#end(error.message);
-    this.#parts.peer.onFatal(error);
+    this.#options.peer.onFatal(error);
   }
 }

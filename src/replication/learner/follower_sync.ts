@@ -26,7 +26,7 @@ import type { StorageError, WorkDone } from "../../storage/disk_work.ts";
 import type { EpochName } from "../../storage/recovery/epoch_files.ts";
 import type { ReceivedSnapshot } from "../../storage/snapshots/received_snapshot.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
-import type { PeerOptions } from "../peer_parts.ts";
+import type { PeerOptions } from "../peer_options.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 import { SnapshotReceiver } from "./snapshot_receiver.ts";
 import { TxnDelivery } from "./txn_delivery.ts";
@@ -82,8 +82,8 @@ interface WaitingStep {
 }
 
 export class FollowerSync implements LearnerSyncEffects {
-  readonly #parts: FollowerSyncOptions;
-  readonly #owner: FollowerSyncHost;
+  readonly #options: FollowerSyncOptions;
+  readonly #host: FollowerSyncHost;
   /** Held clients may wait for the txns of the synchronization. */
   readonly #delivery: TxnDelivery;
   #state: State = { name: "equal" };
@@ -92,10 +92,10 @@ export class FollowerSync implements LearnerSyncEffects {
   /** When this server acked the leader's epoch, monotonic ms. */
   #beganMs = 0;
 
-  constructor(parts: FollowerSyncOptions, owner: FollowerSyncHost) {
-    this.#parts = parts;
-    this.#owner = owner;
-    this.#delivery = new TxnDelivery(parts.host, null);
+  constructor(options: FollowerSyncOptions, host: FollowerSyncHost) {
+    this.#options = options;
+    this.#host = host;
+    this.#delivery = new TxnDelivery(options.host, null);
   }
 
   get state(): SyncStateName {
@@ -111,7 +111,7 @@ export class FollowerSync implements LearnerSyncEffects {
   get ackWaitMs(): number {
     if (this.#waiting === "without disk") return 0;
     const [oldest] = this.#waiting;
-    return oldest === undefined ? 0 : this.#parts.clock.monotonicMs() - oldest.sinceMs;
+    return oldest === undefined ? 0 : this.#options.clock.monotonicMs() - oldest.sinceMs;
   }
 
   #enter(state: State): void {
@@ -122,7 +122,7 @@ export class FollowerSync implements LearnerSyncEffects {
 
   /** The protocol begins with the epochs and txns of the last role, which may still wait for the disk. */
   start(): void {
-    const { log } = this.#parts.database;
+    const { log } = this.#options.database;
     if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });
   }
 
@@ -136,7 +136,7 @@ export class FollowerSync implements LearnerSyncEffects {
 
   /** The leader has sent UPTODATE. A role changes the tree and the log from now on. */
   beginServing(epoch: number): void {
-    const { database: { tree }, isObserver, metrics, clock } = this.#parts;
+    const { database: { tree }, isObserver, metrics, clock } = this.#options;
     this.#applyLogged();
     const syncTime = isObserver ? metrics.observerSyncTime : metrics.followerSyncTime;
     syncTime.record(clock.monotonicMs() - this.#beganMs);
@@ -148,7 +148,7 @@ export class FollowerSync implements LearnerSyncEffects {
 
   /** Makes the tree equal to the log, after the connection has ended. */
   finish(role: { finish(): void } | null): void {
-    const { database, membership } = this.#parts;
+    const { database, membership } = this.#options;
     const state = this.#state;
     assert(!database.isChanging, "the disk ends a TRUNC or SNAP before the tree is used");
     assert((role !== null) === (state.name === "serving"), "a role exists from UPTODATE on");
@@ -172,7 +172,7 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
-    const { clock, leader, trace } = this.#parts;
+    const { clock, leader, trace } = this.#options;
     this.#afterDisk(() => {
       // -1 marks an ack that must not count.
       const epoch = this.#waiting === "without disk" ? -1 : currentEpoch;
@@ -180,23 +180,23 @@ export class FollowerSync implements LearnerSyncEffects {
       new DataView(data.buffer).setInt32(0, epoch);
       this.#beganMs = clock.monotonicMs();
       trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch });
-      this.#owner.getLink().send(PacketType.ackEpoch, zxid, data);
+      this.#host.getLink().send(PacketType.ackEpoch, zxid, data);
     });
   }
 
   beginEpoch(epoch: number, { data }: ToldData): void {
     const { name } = this.#state;
     assert(name === "equal" || name === "logging", "the log gets the leader's txns before its epoch");
-    if (data !== undefined) this.#parts.database.adoptHistory(data);
+    if (data !== undefined) this.#options.database.adoptHistory(data);
     this.#saveEpoch("currentEpoch", epoch);
   }
 
   sendAck(zxid: Zxid): void {
-    this.#afterDisk(() => this.#owner.getLink().send(PacketType.ack, zxid, null));
+    this.#afterDisk(() => this.#host.getLink().send(PacketType.ack, zxid, null));
   }
 
   #saveEpoch(name: EpochName, epoch: number): void {
-    this.#parts.database.saveEpochLater(name, epoch, (error) => this.#onWritten(error));
+    this.#options.database.saveEpochLater(name, epoch, (error) => this.#onWritten(error));
   }
 
   /**
@@ -204,35 +204,35 @@ export class FollowerSync implements LearnerSyncEffects {
    * need not wait. Apache's go by the server's id, and may take it for a voter.
    */
   #afterDisk(run: () => void): void {
-    const { isObserver, database: { log }, clock } = this.#parts;
+    const { isObserver, database: { log }, clock } = this.#options;
     const waiting = this.#waiting;
-    const isUncounted = isObserver && this.#owner.getLink().leaderInfo !== null;
+    const isUncounted = isObserver && this.#host.getLink().leaderInfo !== null;
     if (waiting === "without disk" || isUncounted || !log.isBusy) return run();
     const step = { run, sinceMs: clock.monotonicMs() };
     waiting.add(step);
     log.add({
       onEnd: (error) => {
         this.#onWritten(error);
-        assert(error === null || this.#owner.hasEnded(), "no ack follows a write that has failed");
+        assert(error === null || this.#host.hasEnded(), "no ack follows a write that has failed");
         if (this.#waiting === waiting && waiting.delete(step)) this.#runStep(step);
       },
     });
   }
 
   #runStep(step: WaitingStep): void {
-    if (this.#owner.hasEnded()) return;
-    this.#owner.onProgress();
+    if (this.#host.hasEnded()) return;
+    this.#host.onProgress();
     step.run();
   }
 
   #onWritten(error: DiskError | null): void {
-    if (error !== null && !this.#owner.hasEnded()) this.#owner.onError(error);
+    if (error !== null && !this.#host.hasEnded()) this.#host.onError(error);
   }
 
   // DIFF.
 
   logAndApply(entries: readonly LoggedEntry[]): void {
-    const { database: { log }, isLogged } = this.#parts;
+    const { database: { log }, isLogged } = this.#options;
     this.#enter({ name: "logging", unapplied: entries });
     if (isLogged) { for (const { bytes, start, end, zxid } of entries) log.append(bytes, start, end, zxid); }
     // Apply after logging: if a full disk refuses the txns, maybe at each attempt, no reload is needed.
@@ -240,7 +240,7 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   #applyLogged(): void {
-    const { database: { log, committedLog }, isLogged } = this.#parts;
+    const { database: { log, committedLog }, isLogged } = this.#options;
     if (this.#state.name === "logging") {
       for (const entry of this.#state.unapplied) {
         if (isLogged && entry.zxid > log.lastZxid) break;
@@ -249,12 +249,12 @@ export class FollowerSync implements LearnerSyncEffects {
       }
       this.#enter({ name: "equal" });
     }
-    this.#owner.onProgress();
+    this.#host.onProgress();
   }
 
   #apply(entry: LoggedEntry): void {
     const { zxid, bytes, start, end } = entry;
-    const { database: { tree }, trace } = this.#parts;
+    const { database: { tree }, trace } = this.#options;
     this.#delivery.apply(entry);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
   }
@@ -262,7 +262,7 @@ export class FollowerSync implements LearnerSyncEffects {
   // TRUNC and SNAP.
 
   truncate(zxid: Zxid, { data }: ToldData, then: (isCut: boolean) => void): void {
-    const { host, database, membership } = this.#parts;
+    const { host, database, membership } = this.#options;
     this.#enter({ name: "truncating" });
     host.held.closeAll("this server must truncate its log");
     this.#changeFiles<boolean>((done) => database.truncate(zxid, data, done), (isCut) => {
@@ -272,7 +272,7 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   startEmpty(): void {
-    const { database: { tree }, membership, trace } = this.#parts;
+    const { database: { tree }, membership, trace } = this.#options;
     this.#beginReceiving(null);
     tree.clear();
     tree.lastProcessedZxid = 0;
@@ -281,15 +281,15 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   receiveSnapshot(zxid: Zxid): void {
-    const { database: { tree }, membership, trace, logger, leader, host } = this.#parts;
+    const { database: { tree }, membership, trace, logger, leader, host } = this.#options;
     const file = this.#beginReceiving(zxid);
     trace?.({ kind: "sync", how: "SNAP", zxid, peer: leader });
-    this.#owner.getLink().expectTree(
+    this.#host.getLink().expectTree(
       new SnapshotReceiver(
         new TreeSnapshotLoader(tree, host.fieldBytesMax),
         (bytes, start, end) => {
           file?.push(bytes, start, end);
-          this.#owner.onProgress();
+          this.#host.onProgress();
         },
         () => {
           tree.lastProcessedZxid = zxid;
@@ -297,7 +297,7 @@ export class FollowerSync implements LearnerSyncEffects {
           trace?.({ kind: "load", zxid, from: "leader", digest: tree.digest });
           logger.info("Received the leader's snapshot", { zxid: `0x${zxidToHex(zxid)}` });
           membership.onTreeLoaded();
-          this.#owner.onSnapshot();
+          this.#host.onSnapshot();
         },
       ),
     );
@@ -305,7 +305,7 @@ export class FollowerSync implements LearnerSyncEffects {
 
   /** @param zxid Zxid of the leader's tree; null if it sends none. @returns The file for that tree. */
   #beginReceiving(zxid: Zxid | null): ReceivedSnapshot | null {
-    const { host, database } = this.#parts;
+    const { host, database } = this.#options;
     host.held.closeAll("this server takes all data from the leader");
     database.beginReceiving();
     const file = zxid === null ? null : database.receiveTree(zxid);
@@ -321,7 +321,7 @@ export class FollowerSync implements LearnerSyncEffects {
 
   persistSnapshot(leader: ToldData, then: () => void): void {
     this.#enter({ name: "replacing" });
-    this.#changeFiles((done) => this.#parts.database.replaceByTree(leader, done), then);
+    this.#changeFiles((done) => this.#options.database.replaceByTree(leader, done), then);
   }
 
   /** The leader's next packets wait until the change is done. After an error the state stays as it is. */
@@ -329,15 +329,15 @@ export class FollowerSync implements LearnerSyncEffects {
     change: (done: WorkDone<Result>) => void,
     then: (result: Result) => void,
   ): void {
-    const link = this.#owner.getLink();
+    const link = this.#host.getLink();
     change((error, result) => {
-      this.#owner.onProgress();
+      this.#host.onProgress();
       if (error === null) {
         this.#enter({ name: "equal" });
         then(result!);
-      } else this.#owner.onError(error);
+      } else this.#host.onError(error);
       link.release();
     });
-    if (this.#parts.database.isChanging) link.hold();
+    if (this.#options.database.isChanging) link.hold();
   }
 }

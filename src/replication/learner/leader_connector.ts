@@ -3,7 +3,7 @@ import { ignoringEvents, type Network, type Socket, type SocketEvents } from "..
 import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleAddress } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { PeerOptions } from "../peer_parts.ts";
+import type { PeerOptions } from "../peer_options.ts";
 
 export interface LeaderConnectorOptions extends PeerOptions {
   readonly leader: ServerId;
@@ -40,8 +40,8 @@ const attemptsMax = quickAttempts + 5;
  * data before it opens the quorum port. So a refused connection is tried again, soon at first.
  */
 export class LeaderConnector {
-  readonly #parts: LeaderConnectorOptions;
-  readonly #owner: LeaderConnectorHost;
+  readonly #options: LeaderConnectorOptions;
+  readonly #host: LeaderConnectorHost;
   /** When the election ended, monotonic ms. */
   readonly #beganMs: number;
   #attempts = 0;
@@ -49,10 +49,10 @@ export class LeaderConnector {
   /** True once there is a connection, or no connection is wanted any more. */
   #isDone = false;
 
-  constructor(parts: LeaderConnectorOptions, owner: LeaderConnectorHost) {
-    this.#parts = parts;
-    this.#owner = owner;
-    this.#beganMs = parts.host.turn.nowMs;
+  constructor(options: LeaderConnectorOptions, host: LeaderConnectorHost) {
+    this.#options = options;
+    this.#host = host;
+    this.#beganMs = options.host.turn.nowMs;
   }
 
   start(): void {
@@ -66,7 +66,7 @@ export class LeaderConnector {
    * @returns False if the leader's port should be open by now. Otherwise this counts as a refused attempt.
    */
   retryClosed(reason: string): boolean {
-    const { opensPortLate, clock } = this.#parts;
+    const { opensPortLate, clock } = this.#options;
     if (!opensPortLate || clock.monotonicMs() - this.#beganMs >= timeouts.join.openPortMs) return false;
     this.#isDone = false;
     this.#onRefused(reason);
@@ -81,7 +81,7 @@ export class LeaderConnector {
 
   /** Tries all addresses at once. */
   async #connect(): Promise<void> {
-    const { addresses, network, clock } = this.#parts;
+    const { addresses, network, clock } = this.#options;
     const leftMs = this.#beganMs + this.#limitMs - clock.monotonicMs();
     try {
       await Promise.any(
@@ -96,20 +96,20 @@ export class LeaderConnector {
   }
 
   get #limitMs(): number {
-    const { tickMs, connectLimitTicks, joinTimeoutMs = Infinity } = this.#parts;
+    const { tickMs, connectLimitTicks, joinTimeoutMs = Infinity } = this.#options;
     return Math.min(tickMs * connectLimitTicks, joinTimeoutMs);
   }
 
   #onRefused(reason: string): void {
-    const { leader, clock, logger, redialMs } = this.#parts;
+    const { leader, clock, logger, redialMs } = this.#options;
     this.#attempts++;
     logger.debug("The leader cannot be reached yet", { server: leader, reason });
     const triedMs = clock.monotonicMs() - this.#beganMs;
     const mayListenSoon = this.#attempts < attemptsMax ||
-      (triedMs < timeouts.join.openPortMs && this.#owner.isLeaderRunning());
+      (triedMs < timeouts.join.openPortMs && this.#host.isLeaderRunning());
     if (triedMs >= this.#limitMs || !mayListenSoon) {
       this.#isDone = true;
-      return this.#owner.onFailed(`the leader cannot be reached: ${reason}`);
+      return this.#host.onFailed(`the leader cannot be reached: ${reason}`);
     }
     const waitMs = this.#attempts <= quickAttempts ? timeouts.join.redialMs * this.#attempts : redialMs;
     this.#timer = clock.setTimer(waitMs, () => void this.#connect());
@@ -122,6 +122,6 @@ export class LeaderConnector {
       return ignoringEvents;
     }
     this.#isDone = true;
-    return this.#owner.onConnected(socket);
+    return this.#host.onConnected(socket);
   }
 }

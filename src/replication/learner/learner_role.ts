@@ -28,7 +28,7 @@ import { TranslatedWrites } from "./translated_writes.ts";
 import { TxnDelivery } from "./txn_delivery.ts";
 import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
-import type { PeerOptions, RoleOptions } from "../peer_parts.ts";
+import type { PeerOptions, RoleOptions } from "../peer_options.ts";
 
 export interface LearnerRoleOptions extends RoleOptions, Pick<PeerOptions, "makePreparation"> {
   readonly mode: "follower" | "observer";
@@ -68,7 +68,7 @@ export class LearnerRole implements Role {
   readonly mode: "follower" | "observer";
   readonly asksForSync = true;
   readonly sessions: LearnerSessions;
-  readonly #parts: LearnerRoleOptions;
+  readonly #options: LearnerRoleOptions;
   readonly #delivery: TxnDelivery;
   readonly #copies = new TxnCopies();
   readonly #received = new LastView();
@@ -90,20 +90,20 @@ export class LearnerRole implements Role {
   #refusedFrom: Zxid = Infinity;
   #hasEnded = false;
 
-  constructor(parts: LearnerRoleOptions) {
-    this.#parts = parts;
-    this.mode = parts.mode;
-    this.sessions = new LearnerSessions(parts.host, parts.link);
-    this.#applySlices = new ApplySlices(parts.host);
+  constructor(options: LearnerRoleOptions) {
+    this.#options = options;
+    this.mode = options.mode;
+    this.sessions = new LearnerSessions(options.host, options.link);
+    this.#applySlices = new ApplySlices(options.host);
     this.#translated = new TranslatedWrites({
-      tree: parts.tree,
-      turn: parts.host.turn,
-      makePreparation: () => parts.makePreparation(parts.tree.lastProcessedZxid),
+      tree: options.tree,
+      turn: options.host.turn,
+      makePreparation: () => options.makePreparation(options.tree.lastProcessedZxid),
       forward: (...write) => this.#forward(...write),
       sync: (claimant, request) => this.sync(claimant, request),
     });
-    this.#delivery = new TxnDelivery(parts.host, this.#translated);
-    this.#committed = parts.lastZxid;
+    this.#delivery = new TxnDelivery(options.host, this.#translated);
+    this.#committed = options.lastZxid;
   }
 
   get outstandingCount(): number {
@@ -116,7 +116,7 @@ export class LearnerRole implements Role {
   }
 
   get takesKeeperWrites(): boolean {
-    return leaderHas(this.#parts.link.leaderInfo, "keeperWrites");
+    return leaderHas(this.#options.link.leaderInfo, "keeperWrites");
   }
 
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
@@ -132,14 +132,14 @@ export class LearnerRole implements Role {
     const session = connection.session!;
     if (this.sessions.isAsked(session.id)) return ErrorCode.sessionMoved;
     // The leader disconnects a server that sends more than it can read.
-    if (body.remaining + requestHeadBytes > this.#parts.link.peerFieldBytesMax) {
+    if (body.remaining + requestHeadBytes > this.#options.link.peerFieldBytesMax) {
       return ErrorCode.marshallingError;
     }
     if (op === closeSession) session.closing = true;
-    request.forwardedAs = this.#parts.requestNumbers.next();
+    request.forwardedAs = this.#options.requestNumbers.next();
     const out = this.#beginRequest(session.idHigh, session.idLow, request.forwardedAs, op.code);
     out.rawRun(body.bytes, body.dataView, body.position, body.end - body.position);
-    this.#parts.link.sendWithIds(
+    this.#options.link.sendWithIds(
       PacketType.request,
       session.isLocal ? -1 : ofGlobalSession,
       out,
@@ -151,7 +151,7 @@ export class LearnerRole implements Role {
   createSession(session: Session): boolean {
     const out = this.#beginRequest(session.idHigh, session.idLow, 0, OpCode.createSession);
     out.int(session.timeoutMs);
-    this.#parts.link.send(PacketType.request, -1, out.view());
+    this.#options.link.send(PacketType.request, -1, out.view());
     return true;
   }
 
@@ -164,7 +164,7 @@ export class LearnerRole implements Role {
     const [high, low] = sessionIdHalves(claimant.sessionId);
     const out = this.#beginRequest(high, low, request.xid, OpCode.sync);
     out.raw(request.body!);
-    this.#parts.link.sendWithIds(PacketType.request, -1, out, claimant.authIds);
+    this.#options.link.sendWithIds(PacketType.request, -1, out, claimant.authIds);
   }
 
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
@@ -173,7 +173,7 @@ export class LearnerRole implements Role {
 
   /** Forwards a worker's REQUEST to the leader. */
   relay(packet: QuorumPacket): void {
-    this.#parts.link.relay(packet);
+    this.#options.link.relay(packet);
   }
 
   onTurnEnd(): void {
@@ -182,7 +182,7 @@ export class LearnerRole implements Role {
 
   onDurable(zxid: Zxid): void {
     if (this.#hasEnded) return;
-    const { link } = this.#parts;
+    const { link } = this.#options;
     while (this.#owesAck(zxid)) {
       const acked = this.#unacked.shift()!;
       // For a Zoon leader an ack covers all earlier txns, too. An Apache leader needs an ack for each txn.
@@ -196,7 +196,7 @@ export class LearnerRole implements Role {
 
   /** This server leaves its leader. If the tree has one of these txns already, the data is loaded again. */
   onRefused(firstZxid: Zxid, error: DiskError): void {
-    this.#parts.logger.error("The disk does not take writes: this server leaves its leader until it does", {
+    this.#options.logger.error("The disk does not take writes: this server leaves its leader until it does", {
       error: error.code,
       file: error.path,
       zxid: `0x${zxidToHex(firstZxid)}`,
@@ -205,7 +205,7 @@ export class LearnerRole implements Role {
     while (this.#entries.length > 0 && this.#entries.at(this.#entries.length - 1)!.zxid >= firstZxid) {
       this.#entries.pop();
     }
-    this.#parts.link.close(`the disk does not take writes (${error.code})`);
+    this.#options.link.close(`the disk does not take writes (${error.code})`);
   }
 
   /** PROPOSAL. `entry` is valid during the call only. */
@@ -213,9 +213,9 @@ export class LearnerRole implements Role {
     assert(this.mode === "follower", "only a follower acks proposals");
     const kept = this.#keep(entry);
     this.#unacked.push(kept.zxid);
-    this.#parts.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
-    this.#parts.metrics.learnerProposals.add(1);
-    this.#parts.metrics.txnsQueuedForLog.add(1);
+    this.#options.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
+    this.#options.metrics.learnerProposals.add(1);
+    this.#options.metrics.txnsQueuedForLog.add(1);
   }
 
   /**
@@ -225,16 +225,16 @@ export class LearnerRole implements Role {
    * @param epochZxid Counter 0 of the epoch. Leaders of every kind take that for no txn.
    */
   onPartOfPacket(epochZxid: Zxid): void {
-    const { nowMs } = this.#parts.host.turn;
+    const { nowMs } = this.#options.host.turn;
     if (this.mode === "observer" || this.#unacked.length > 0 || nowMs - this.#partAckedMs < partAckMs) return;
     this.#partAckedMs = nowMs;
-    this.#parts.link.send(PacketType.ack, epochZxid, null);
+    this.#options.link.send(PacketType.ack, epochZxid, null);
   }
 
   /** COMMIT of this txn, and so of all before it. */
   onCommit(zxid: Zxid): void {
-    this.#parts.trace?.({ kind: "commit", zxid });
-    this.#parts.metrics.learnerCommits.add(1);
+    this.#options.trace?.({ kind: "commit", zxid });
+    this.#options.metrics.learnerCommits.add(1);
     this.#committed = zxid;
     this.#applySlices.begin();
     this.#applyReady();
@@ -244,7 +244,9 @@ export class LearnerRole implements Role {
   onInform(entry: LoggedEntry): void {
     assert(this.mode === "observer", "a follower logs a txn before it is committed");
     const kept = this.#keep(entry);
-    if (this.#parts.isLogged) this.#parts.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
+    if (this.#options.isLogged) {
+      this.#options.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
+    }
     this.onCommit(kept.zxid);
   }
 
@@ -284,11 +286,11 @@ export class LearnerRole implements Role {
   finish(): void {
     assert(!this.#hasEnded && !this.#isApplying, "a role ends once, and between two txns");
     this.#hasEnded = true;
-    const { tree, database, trace } = this.#parts;
+    const { tree, database, trace } = this.#options;
     // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
     if (this.#entries.length > 0) database.snapshots.stop();
     for (let next = this.#entries.shift(); next !== undefined; next = this.#entries.shift()) {
-      if (!this.#parts.isLogged && next.zxid > this.#committed) continue;
+      if (!this.#options.isLogged && next.zxid > this.#committed) continue;
       this.#delivery.apply(next);
       database.remember(next);
     }
@@ -321,7 +323,7 @@ export class LearnerRole implements Role {
   }
 
   #apply(entry: LoggedEntry): void {
-    const { tree, database, host, trace } = this.#parts;
+    const { tree, database, host, trace } = this.#options;
     const { bytes, start, end, zxid } = entry;
     this.#delivery.apply(entry);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });

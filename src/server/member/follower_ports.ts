@@ -38,18 +38,18 @@ interface Port {
 }
 
 export class FollowerPorts {
-  readonly #parts: FollowerPortsOptions;
+  readonly #options: FollowerPortsOptions;
   /** Has at most one entry for each server that has been a voter. */
   readonly #ports = new Map<ServerId, Port>();
 
-  constructor(parts: FollowerPortsOptions) {
-    this.#parts = parts;
+  constructor(options: FollowerPortsOptions) {
+    this.#options = options;
   }
 
   /** The addresses that take no connection, by server. */
   get blocked(): ReadonlyMap<ServerId, string> {
     return new Map(
-      this.#parts.followers().flatMap(({ id, sinceMs }) => {
+      this.#options.followers().flatMap(({ id, sinceMs }) => {
         const port = this.#ports.get(id);
         return port?.sinceMs === sinceMs && port.blocked !== undefined ? [[id, port.blocked]] : [];
       }),
@@ -58,7 +58,7 @@ export class FollowerPorts {
 
   /** Begins the probes that are due. */
   check(nowMs: number): void {
-    for (const { id, sinceMs } of this.#parts.followers()) {
+    for (const { id, sinceMs } of this.#options.followers()) {
       let port = this.#ports.get(id);
       if (port?.sinceMs !== sinceMs) this.#ports.set(id, port = { sinceMs, dueMs: nowMs });
       if (port.dueMs <= nowMs) void this.#probe(id, port, nowMs);
@@ -66,7 +66,7 @@ export class FollowerPorts {
   }
 
   async #probe(server: ServerId, port: Port, beganMs: number): Promise<void> {
-    const { clock, network, peerNetwork, logger, find, followers } = this.#parts;
+    const { clock, network, peerNetwork, logger, find, followers } = this.#options;
     port.dueMs = Infinity;
     const member = find(server);
     // Try twice, so that one lost packet or a pause of this process is not mistaken for a firewall.

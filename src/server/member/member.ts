@@ -16,7 +16,7 @@ import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionBackoff } from "./election_backoff.ts";
 import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
 import { LeaderPeer } from "../../replication/leader/leader_peer.ts";
-import type { LeaderPeerHost } from "../../replication/leader/leader_peer_parts.ts";
+import type { LeaderPeerHost } from "../../replication/leader/leader_peer_options.ts";
 import type { LeaderRole } from "../../replication/leader/leader_role.ts";
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import type { QuorumLink } from "../../replication/quorum_link.ts";
@@ -64,10 +64,10 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   /** See {@link finishWrites}. */
   #onStopped = () => {};
 
-  constructor(parts: ReplicaOptions) {
-    const { self, core, ensemble } = parts;
+  constructor(options: ReplicaOptions) {
+    const { self, core, ensemble } = options;
     const { configFile, tickMs } = core.config;
-    super(parts, configFile && core.world.absolutePath(configFile));
+    super(options, configFile && core.world.absolutePath(configFile));
     const { members, network } = this;
     const { clock, logger, random, trace } = core.world;
     this.#heartbeat = new Heartbeat(ensemble.silentLeaderMs, clock.monotonicMs());
@@ -145,7 +145,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.reconfiguration.showInTree();
     this.#election.onMembershipChanged();
     // If zoo.cfg names a dynamic file, it was copied before a reconfiguration rewrote it.
-    if (this.members.isChangeable && this.parts.ensemble.dynamicFile === undefined) this.members.backUp();
+    if (this.members.isChangeable && this.options.ensemble.dynamicFile === undefined) this.members.backUp();
     return recovered;
   }
 
@@ -293,7 +293,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   /** The leader is known without an election (QuorumPeer.updateVote). */
   #joinDesignated({ leader, runsZoon }: DesignatedLeader): void {
-    const state = leader === this.parts.self ? "LEADING" : this.#isObserver ? "OBSERVING" : "FOLLOWING";
+    const state = leader === this.options.self ? "LEADING" : this.#isObserver ? "OBSERVING" : "FOLLOWING";
     const zxid = Math.max(0, this.core.tree.lastProcessedZxid);
     this.#election.settle(state, { leader, zxid, electionEpoch: -1, peerEpoch: -1 });
     this.#join(runsZoon);
@@ -320,7 +320,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   #makeLeader(): LeaderPeer {
-    const { core, members, reconfiguration, parts: { ensemble } } = this;
+    const { core, members, reconfiguration, options: { ensemble } } = this;
     const leader: LeaderPeer = new LeaderPeer({
       ...this.peerParts,
       quorums: members.quorums,
@@ -342,7 +342,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   #makeFollower(leader: ServerId, state: PeerState, runsZoon: boolean): FollowerPeer {
-    const { learnerParts, parts: { self, ensemble } } = this;
+    const { learnerParts, options: { self, ensemble } } = this;
     const { hasVouched, withholdsData, demand } = this.#election;
     const isObserver = state === "OBSERVING";
     const hasHeartbeats = ensemble.silentLeaderMs > 0;
@@ -378,7 +378,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   get #mayLeadSoon(): boolean {
     const { state } = this.#lifecycle;
     const next = state.name === "leaving" ? state.next : this.scheduledEnd?.next;
-    if (next) return next.leader === this.parts.self;
+    if (next) return next.leader === this.options.self;
     return state.name === "looking" || (this.learner !== null && this.members.isChanging);
   }
 
@@ -402,7 +402,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   // Leading and following.
 
   onEstablished(role: LeaderRole, epoch: number): void {
-    const { core: { hub, tree, world }, ensemble } = this.parts;
+    const { core: { hub, tree, world }, ensemble } = this.options;
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onEstablished();
@@ -416,7 +416,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   onUpToDate(role: LearnerRole, epoch: number): void {
-    const { core } = this.parts;
+    const { core } = this.options;
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onUpToDate();
@@ -435,7 +435,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   #serve(role: LeaderRole | LearnerRole, servesClients: boolean): void {
-    const { core: { hub, database, world: { clock } }, onServing } = this.parts;
+    const { core: { hub, database, world: { clock } }, onServing } = this.options;
     const nowMs = clock.monotonicMs();
     database.beginServing();
     this.#waiting.onServing(this.#election.leader);
@@ -471,7 +471,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     if (learner === null) return null;
     const { status } = this.core.sickness;
     if (status?.cause === "disk") return `this server is sick: ${status.reason}`;
-    if (this.isObserving || !this.members.mayLead(this.parts.self)) return "this server may not lead";
+    if (this.isObserving || !this.members.mayLead(this.options.self)) return "this server may not lead";
     return learner.askForLeadership() ? null : "the leader does not run Zoon 0.2 or later";
   }
 

@@ -68,18 +68,18 @@ export class MemberElection {
     self: ServerId,
     ensemble: EnsembleConfig & { readonly tickMs: number },
     members: MembershipKeeper,
-    world: ElectionPortHost,
+    portHost: ElectionPortHost,
     database: Data,
     host: MemberElectionHost,
   ) {
     this.#database = database;
-    this.#clock = world.clock;
-    this.#logger = world.log;
+    this.#clock = portHost.clock;
+    this.#logger = portHost.log;
     this.#members = members;
     this.#host = host;
     const startWaitMs = Math.min(timeouts.election.startWaitMs, 2 * ensemble.tickMs);
     this.#voter = new Voter(members.toElectionMembership(), { ...ensemble, startWaitMs }, this.#voterHost());
-    this.port = new ElectionPort(world, {
+    this.port = new ElectionPort(portHost, {
       self,
       connectMs: ensemble.electionConnectMs,
       handshakeMs: ensemble.electionHandshakeMs,

@@ -15,19 +15,19 @@ export interface MemberPortsOptions {
 
 /** The three ports of a member. A reconfiguration can move them while the server runs. */
 export class MemberPorts {
-  readonly #parts: MemberPortsOptions;
+  readonly #options: MemberPortsOptions;
   /** The client address in the last membership that had one. */
   #client: ClientAddress | undefined;
   #isClosed = false;
 
-  constructor(parts: MemberPortsOptions) {
-    this.#parts = parts;
-    this.#client = parts.members.ownLast?.client;
+  constructor(options: MemberPortsOptions) {
+    this.#options = options;
+    this.#client = options.members.ownLast?.client;
   }
 
   /** Opens the election port and the quorum port. @throws {ListenError} */
   async listen(): Promise<void> {
-    const { ensemble, members, election, quorum } = this.#parts;
+    const { ensemble, members, election, quorum } = this.#options;
     const own = members.ownLast;
     if (own === undefined || this.#isClosed) return;
     const all = ensemble.listenOnAllAddresses || members.listensOnAllAddresses;
@@ -41,7 +41,7 @@ export class MemberPorts {
    * for it.
    */
   onMembershipChanged(): void {
-    const { core } = this.#parts;
+    const { core } = this.#options;
     void this.#move().catch((error: Error) =>
       core.world.logger.error("A port of the new membership cannot be opened", { error: error.message })
     );
@@ -49,12 +49,12 @@ export class MemberPorts {
 
   close(): void {
     this.#isClosed = true;
-    this.#parts.election.close();
-    this.#parts.quorum.close();
+    this.#options.election.close();
+    this.#options.quorum.close();
   }
 
   async #move(): Promise<void> {
-    const { core, members } = this.#parts;
+    const { core, members } = this.#options;
     await this.listen();
     if (this.#isClosed) return;
     const { logger } = core.world;

@@ -148,7 +148,7 @@ export class Mirror extends Replica<FollowerPeer> {
   // Phase: following.
 
   onUpToDate(role: LearnerRole, epoch: number): void {
-    const { core, onServing } = this.parts;
+    const { core, onServing } = this.options;
     this.reconfiguration.onUpToDate();
     this.wantsSnapshot = false;
     this.#isDiverged = false;

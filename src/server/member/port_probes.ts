@@ -28,24 +28,24 @@ interface Probe {
 }
 
 export class PortProbes {
-  readonly #parts: PortProbesOptions;
+  readonly #options: PortProbesOptions;
   /** Has at most one entry for each member. */
   readonly #probes = new Map<ServerId, Probe>();
 
-  constructor(parts: PortProbesOptions) {
-    this.#parts = parts;
+  constructor(options: PortProbesOptions) {
+    this.#options = options;
   }
 
   /** Begins a probe if one is due. @returns What the last one found: see {@link Probe.address}. */
   pollAddress(server: ServerId): string | null | undefined {
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
     const probe = this.#probes.get(server) ?? { beganMs: -Infinity };
     this.#probes.set(server, probe);
     if (nowMs - probe.beganMs >= timeouts.report.silentVoterMs) {
       probe.beganMs = nowMs;
       void this.#probe(server).then((address) => {
         probe.address = address;
-        this.#parts.onProbed();
+        this.#options.onProbed();
       });
     }
     return probe.address;
@@ -61,7 +61,7 @@ export class PortProbes {
   }
 
   #probe(server: ServerId): Promise<string | null> {
-    const { network, self, find, clientPort } = this.#parts;
+    const { network, self, find, clientPort } = this.#options;
     const { addresses = [], client, secureClient } = find(server) ?? {};
     const ports = addresses.filter(({ host }) => !isWildcard(host)).flatMap(({ host, quorumPort }) => {
       // On this machine, the guessed port would be this server's own.

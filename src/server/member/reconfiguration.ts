@@ -15,7 +15,7 @@ import {
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { FollowerMembership } from "../../replication/learner/follower_peer.ts";
 import type { LeaderPeer } from "../../replication/leader/leader_peer.ts";
-import type { LeaderMembership } from "../../replication/leader/leader_peer_parts.ts";
+import type { LeaderMembership } from "../../replication/leader/leader_peer_options.ts";
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Proposal } from "../../replication/proposal.ts";
 import type { ServerCore } from "../server_core.ts";
@@ -39,21 +39,21 @@ export interface ReconfigurationOptions {
  * - A follower or observer gets another leader, or gets or loses its vote.
  */
 export class Reconfiguration implements LeaderMembership, FollowerMembership {
-  readonly #parts: ReconfigurationOptions;
+  readonly #options: ReconfigurationOptions;
   readonly #members: MembershipKeeper;
   readonly #host: Replica;
   /** The configuration that came with NEWLEADER. UPTODATE commits it. */
   #leaderConfig: string | null = null;
 
-  constructor(parts: ReconfigurationOptions, host: Replica) {
-    this.#parts = parts;
-    this.#members = parts.members;
+  constructor(options: ReconfigurationOptions, host: Replica) {
+    this.#options = options;
+    this.#members = options.members;
     this.#host = host;
   }
 
   /** Takes the membership from the loaded tree, which may be newer than the one in the files. */
   takeFromTree(): void {
-    const { self, core, ensemble: { dynamicFile, keptBeside } } = this.#parts;
+    const { self, core, ensemble: { dynamicFile, keptBeside } } = this.#options;
     const text = this.#members.isChangeable ? core.tree.configData() : "";
     const membership = text === "" ? null : this.#members.read(text, self);
     if (membership === null) return;
@@ -63,7 +63,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   /** Writes the membership to `/zookeeper/config`, without a txn. Needed after the tree was loaded. */
   showInTree(): void {
-    const { tree, hub, world } = this.#parts.core;
+    const { tree, hub, world } = this.#options.core;
     const shown = this.#members.visibleMembership(hub.role !== null && !hub.isReadOnly);
     const { version } = shown;
     const text = membershipText(shown);
@@ -110,7 +110,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   /** @returns What a leader needs to check a reconfiguration; null if reconfigurations are disabled. */
   contextFor(leader: LeaderPeer): ReconfigContext | null {
-    const { members, ensemble, core: { world: { logger } } } = this.#parts;
+    const { members, ensemble, core: { world: { logger } } } = this.#options;
     if (!members.isChangeable) return null;
     return {
       get committed() {
@@ -145,7 +145,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   /** Gives up the leadership if this server has no vote any more. */
   handOverWithoutVote(): void {
-    if (!votersOf(this.#members.committed).some(({ id }) => id === this.#parts.self)) this.#handOver();
+    if (!votersOf(this.#members.committed).some(({ id }) => id === this.#options.self)) this.#handOver();
   }
 
   onReconfigProposed({ membership }: Proposal): void {
@@ -158,10 +158,10 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#commit(this.#members.lastSeen);
     const own = this.#members.own;
     if (own === undefined || own.observer || before === undefined) return this.#handOver();
-    if (sameQuorumAddresses(before, own)) return this.#parts.self;
+    if (sameQuorumAddresses(before, own)) return this.#options.self;
     if (!mayBeSameQuorumAddresses(before, own)) return this.#handOver();
     void this.#stepDownIfMoved(before, own);
-    return this.#parts.self;
+    return this.#options.self;
   }
 
   /**
@@ -170,7 +170,8 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
    */
   async #stepDownIfMoved(before: EnsembleMember, own: EnsembleMember): Promise<void> {
     const resolved = async ({ addresses }: EnsembleMember) =>
-      (await Promise.all(addresses.map(({ host }) => this.#parts.network.resolve?.(host) ?? [host]))).flat();
+      (await Promise.all(addresses.map(({ host }) => this.#options.network.resolve?.(host) ?? [host])))
+        .flat();
     const [old, next] = await Promise.all([resolved(before), resolved(own)]);
     if (old.some((address) => isWildcard(address) || next.includes(address)) || next.some(isWildcard)) return;
     if (this.#members.own !== own || this.#host.leader === null) return;
@@ -183,7 +184,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
    * @returns Its id; this server's own if there is none.
    */
   #handOver(): ServerId {
-    const { self } = this.#parts;
+    const { self } = this.#options;
     const followers = this.#host.leader?.followers?.all ?? [];
     const newest = Math.max(...followers.map(({ ackedZxid }) => ackedZxid));
     const leader = bestSuccessor(followers.filter(({ ackedZxid }) => ackedZxid === newest));

@@ -52,7 +52,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   /** The ports for other servers. A mirror has none. */
   abstract readonly ports: MemberPorts | null;
   abstract readonly periodicTasks: readonly PeriodicTask[];
-  protected readonly parts: ReplicaOptions;
+  protected readonly options: ReplicaOptions;
   readonly core: ServerCore;
   readonly members: MembershipKeeper;
   protected readonly network: MemberNetwork;
@@ -70,8 +70,8 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   protected scheduledEnd: ScheduledEnd | null = null;
 
   /** @param zooCfg Its absolute path, if changes of the membership are stored beside it. */
-  constructor(parts: ReplicaOptions, zooCfg?: string) {
-    const { self, core, ensemble } = this.parts = parts;
+  constructor(options: ReplicaOptions, zooCfg?: string) {
+    const { self, core, ensemble } = this.options = options;
     this.core = core;
     const members = this.members = new MembershipKeeper({
       self,
@@ -84,7 +84,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     });
     this.network = new MemberNetwork(core.world, ensemble, () => members.hosts);
     this.reconfiguration = new Reconfiguration(
-      { ...parts, members, network: this.network.withoutLogins },
+      { ...options, members, network: this.network.withoutLogins },
       this,
     );
     this.readOnly = new ReadOnlyFallback(core);
@@ -159,7 +159,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   }
 
   onFatal(error: Error): void {
-    this.parts.onFatal(error);
+    this.options.onFatal(error);
   }
 
   /**
@@ -223,7 +223,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
 
   /** What leaders and learners need of their server. */
   protected get peerParts() {
-    const { self, core, ensemble } = this.parts;
+    const { self, core, ensemble } = this.options;
     return {
       self,
       database: core.database,

@@ -22,19 +22,19 @@ export interface SicknessOptions {
 }
 
 export class Sickness {
-  readonly #parts: SicknessOptions;
+  readonly #options: SicknessOptions;
   readonly #past = new Map<Cause, { readonly reason: string; readonly atMs: number }>();
   readonly #commits = new CommitTimer();
   #logged: Cause | undefined;
   #wasSlow = false;
 
-  constructor(parts: SicknessOptions) {
-    this.#parts = parts;
+  constructor(options: SicknessOptions) {
+    this.#options = options;
   }
 
   /** The current sickness, the most serious if there are several; undefined while this server is healthy. */
   get status(): SicknessStatus | undefined {
-    const { fsyncs, database } = this.#parts;
+    const { fsyncs, database } = this.#options;
     // Txns wait for other files only during a step of the log, such as a new epoch.
     const slow = database.log.hasSteps ? fsyncs.slow : fsyncs.slowLog;
     // If all disks are slow, one of them is still the last to have each txn.
@@ -45,7 +45,7 @@ export class Sickness {
   }
 
   onPause({ ms, idleMs }: Pause): void {
-    const { silentLeaderMs, world: { clock } } = this.#parts;
+    const { silentLeaderMs, world: { clock } } = this.#options;
     // Long work is no sickness: any other server would need as long for it.
     if (idleMs < Math.max(timeouts.silentLeaderMs, silentLeaderMs)) return;
     const reason = `the process stood still for ${seconds(ms)}`;
@@ -56,7 +56,7 @@ export class Sickness {
   tasks(): PeriodicTask[] {
     return [
       { everyMs: timeouts.health.checkMs, run: (nowMs) => this.#check(nowMs) },
-      { everyMs: timeouts.health.slowDiskMs, run: () => this.#parts.fsyncs.probe() },
+      { everyMs: timeouts.health.slowDiskMs, run: () => this.#options.fsyncs.probe() },
     ];
   }
 
@@ -65,7 +65,7 @@ export class Sickness {
    */
   onUnreached(address: string): void {
     const reason = `it was elected, and too few followers reached its quorum port ${address}`;
-    this.#past.set("port", { reason, atMs: this.#parts.world.clock.monotonicMs() });
+    this.#past.set("port", { reason, atMs: this.#options.world.clock.monotonicMs() });
     this.#logChange();
   }
 
@@ -75,7 +75,7 @@ export class Sickness {
   }
 
   #check(nowMs: number): void {
-    const { fsyncs, database: { log, tree } } = this.#parts;
+    const { fsyncs, database: { log, tree } } = this.#options;
     fsyncs.onTime(timeouts.health.checkMs);
     this.#commits.onTime(timeouts.health.checkMs, log.lastZxid, tree.lastProcessedZxid);
     for (const [cause, { atMs }] of this.#past) {
@@ -87,11 +87,11 @@ export class Sickness {
 
   #describeSlowCall({ directory, ms, hasEnded }: SlowCall): string {
     const time = hasEnded ? `took ${seconds(ms)}` : `has taken ${seconds(ms)} so far`;
-    return `a write or an fsync in ${this.#parts.world.absolutePath(directory)} ${time}`;
+    return `a write or an fsync in ${this.#options.world.absolutePath(directory)} ${time}`;
   }
 
   #warnOfOtherFiles(): void {
-    const { fsyncs: { slow }, world: { logger } } = this.#parts;
+    const { fsyncs: { slow }, world: { logger } } = this.#options;
     if (slow !== undefined && !this.#wasSlow && this.#logged !== "disk") {
       logger.warn(
         "A snapshot or another file is slow. Clients do not wait for it, but a change of leader may",
@@ -108,7 +108,7 @@ export class Sickness {
     const { status } = this;
     if (status?.cause === this.#logged) return;
     this.#logged = status?.cause;
-    const { logger } = this.#parts.world;
+    const { logger } = this.#options.world;
     if (status === undefined) logger.info("This server is healthy again");
     else logger.warn("This server is sick", { reason: status.reason, remedy: sicknessRemedy(status) });
   }

@@ -59,8 +59,8 @@ export class ServerLog implements LogEffects {
   /** The newest txn that was appended. `durableZxid <= lastZxid` */
   lastZxid: Zxid = -1;
   readonly recentFsyncs = new RecentFsyncs();
-  readonly #parts: ServerLogOptions;
-  readonly #user: ServerLogEffects;
+  readonly #options: ServerLogOptions;
+  readonly #effects: ServerLogEffects;
   readonly #writer: LogWriter;
   readonly #pacer: FsyncPacer;
   /** A step that has not ended, and everything queued after it. */
@@ -73,12 +73,12 @@ export class ServerLog implements LogEffects {
   /** Why the log refused the latest txns; null if it took them. */
   #refusedBy: DiskError | null = null;
 
-  constructor(parts: ServerLogOptions, user: ServerLogEffects) {
-    this.#parts = parts;
-    this.#user = user;
-    this.#cleanUp = new DiskQueue(parts.disk);
+  constructor(options: ServerLogOptions, effects: ServerLogEffects) {
+    this.#options = options;
+    this.#effects = effects;
+    this.#cleanUp = new DiskQueue(options.disk);
     this.#writer = this.#openWriter();
-    this.#pacer = new FsyncPacer(this.#writer, parts.metrics, parts.clock, parts.config.groupCommit);
+    this.#pacer = new FsyncPacer(this.#writer, options.metrics, options.clock, options.config.groupCommit);
   }
 
   get lastFsyncMs(): number {
@@ -125,8 +125,8 @@ export class ServerLog implements LogEffects {
   }
 
   #noteTxn(bytes: Uint8Array, start: number, zxid: Zxid): void {
-    this.#parts.trace?.({ kind: "log", zxid });
-    if (counterOf(zxid) === 1) this.#user.onFirstTxn(zxid, bytes, start);
+    this.#options.trace?.({ kind: "log", zxid });
+    if (counterOf(zxid) === 1) this.#effects.onFirstTxn(zxid, bytes, start);
     this.lastZxid = zxid;
   }
 
@@ -139,7 +139,7 @@ export class ServerLog implements LogEffects {
   /** Queues a step after everything that was appended. */
   add(step: LogStep): void {
     this.#queue.push(step);
-    this.#parts.clock.endOfTurn(() => this.#advance());
+    this.#options.clock.endOfTurn(() => this.#advance());
   }
 
   /** Gives the writer the txns up to the next step, and begins that step once they are durable. */
@@ -167,7 +167,7 @@ export class ServerLog implements LogEffects {
         step.onEnd(null);
         this.#advance();
       }
-      this.#user.onStepEnd();
+      this.#effects.onStepEnd();
     };
     if (step.run === undefined) return done(null);
     this.#isStepRunning = true;
@@ -183,10 +183,10 @@ export class ServerLog implements LogEffects {
     }
     this.#queuedBytes = 0;
     if (firstZxid < Infinity) {
-      this.#parts.trace?.({ kind: "refuse", zxid: firstZxid });
+      this.#options.trace?.({ kind: "refuse", zxid: firstZxid });
       this.lastZxid = this.durableZxid;
       this.#refusedBy = error;
-      this.#user.onRefused(firstZxid, error);
+      this.#effects.onRefused(firstZxid, error);
     }
     for (const step of steps) step.onEnd(error);
   }
@@ -203,8 +203,8 @@ export class ServerLog implements LogEffects {
 
   /** See {@link truncateLogs}. @throws {CorruptLogError | DiskError} */
   truncate(afterZxid: Zxid, options: TruncateOptions = {}): DiskWork {
-    const entryBytesMax = this.#parts.config.limits.fieldBytesMax;
-    return truncateLogs(this.#parts, afterZxid, { entryBytesMax, ...options });
+    const entryBytesMax = this.#options.config.limits.fieldBytesMax;
+    return truncateLogs(this.#options, afterZxid, { entryBytesMax, ...options });
   }
 
   /** The data was loaded or replaced, and ends with this txn. */
@@ -229,13 +229,13 @@ export class ServerLog implements LogEffects {
   }
 
   onDurable(lastZxid: Zxid): void {
-    this.#parts.trace?.({ kind: "durable", zxid: lastZxid });
+    this.#options.trace?.({ kind: "durable", zxid: lastZxid });
     assert(lastZxid <= this.lastZxid, "only what was appended becomes durable");
     this.durableZxid = lastZxid;
     this.#refusedBy = null;
     // The next fsync may start first, so that the disk works while the event loop does.
     this.#pacer.onDurable();
-    this.#user.onDurable(lastZxid);
+    this.#effects.onDurable(lastZxid);
     this.#advance();
   }
 
@@ -244,7 +244,7 @@ export class ServerLog implements LogEffects {
   }
 
   onSnapshotWanted(): void {
-    this.#user.onSnapshotWanted();
+    this.#effects.onSnapshotWanted();
   }
 
   /**
@@ -255,16 +255,19 @@ export class ServerLog implements LogEffects {
     this.#failure = failure;
     this.#cleanUp.add(this.truncate(this.durableZxid), (error) => {
       if (error !== null) {
-        this.#parts.logger.error("Txns that the failed disk may have lost could not be cut off the txn log", {
-          error: error.message,
-        });
+        this.#options.logger.error(
+          "Txns that the failed disk may have lost could not be cut off the txn log",
+          {
+            error: error.message,
+          },
+        );
       }
-      this.#user.onFatal(failure);
+      this.#effects.onFatal(failure);
     });
   }
 
   #openWriter(): LogWriter {
-    const { config, disk, dirs, logger, clock, random } = this.#parts;
+    const { config, disk, dirs, logger, clock, random } = this.#options;
     const { storage } = config;
     return new LogWriter({
       disk,

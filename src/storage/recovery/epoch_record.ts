@@ -45,7 +45,7 @@ type LogEnd =
 export type EpochRecordOptions = Pick<ServerLogOptions, "disk" | "dirs" | "logger" | "trace">;
 
 export class EpochRecord {
-  readonly #parts: EpochRecordOptions;
+  readonly #options: EpochRecordOptions;
   readonly #files: Record<EpochName, StagedFile<string>>;
   /** The epochs from the files, or else from the verdict. `currentEpoch <= acceptedEpoch` */
   #epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
@@ -55,10 +55,10 @@ export class EpochRecord {
   #logEnd: LogEnd = "known";
   #loggedZxid: Zxid = 0;
 
-  constructor(parts: EpochRecordOptions) {
-    this.#parts = parts;
+  constructor(options: EpochRecordOptions) {
+    this.#options = options;
     const stage = (name: EpochName) =>
-      new StagedFile<string>(parts.disk, joinPath(parts.dirs.snapshots, partialName(name)), createFile);
+      new StagedFile<string>(options.disk, joinPath(options.dirs.snapshots, partialName(name)), createFile);
     this.#files = { acceptedEpoch: stage("acceptedEpoch"), currentEpoch: stage("currentEpoch") };
   }
 
@@ -145,7 +145,7 @@ export class EpochRecord {
       run: (done) => {
         assertOrder(name, epoch, this.#epochs);
         const work = this.#replaceFile(name, epochText(epoch, logged = loggedZxid()));
-        runLater(this.#parts.disk, work, (error) => done(error as DiskError | null));
+        runLater(this.#options.disk, work, (error) => done(error as DiskError | null));
       },
       onEnd: (error) => {
         assert(this.#plans.shift() === plan, "the log ends its steps in order");
@@ -156,7 +156,7 @@ export class EpochRecord {
   }
 
   *#replaceFile(name: EpochName, text: string): DiskWork {
-    const directory = this.#parts.dirs.snapshots;
+    const directory = this.#options.dirs.snapshots;
     yield* this.#files[name].renameTo(joinPath(directory, name), text);
     yield fsyncNames(directory);
   }
@@ -171,7 +171,7 @@ export class EpochRecord {
       const unsaved = this.#unsavedEpoch;
       this.#accepted = epoch >= unsaved ? { name: "saved" } : { name: "recalled", epoch: unsaved };
     }
-    this.#parts.trace?.({ kind: name, epoch });
+    this.#options.trace?.({ kind: name, epoch });
   }
 
   /** A TRUNC or SNAP begins. {@link forgetTxnsAfter} must follow before a txn is removed. */
@@ -189,7 +189,7 @@ export class EpochRecord {
     assert(this.#logEnd === "moving", "a stop does not note the end of a log that is being cut");
     const currentEpoch = Math.min(this.#epochs.currentEpoch, isOtherHistory ? epochOf(zxid) : Infinity);
     if (this.#loggedZxid <= zxid && currentEpoch === this.#epochs.currentEpoch) return;
-    yield* writeEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);
+    yield* writeEpoch(this.#options.dirs.snapshots, "currentEpoch", currentEpoch);
     this.#loggedZxid = 0;
     this.#setEpochs({ ...this.#epochs, currentEpoch });
   }
@@ -203,11 +203,11 @@ export class EpochRecord {
     if (lastZxid <= this.#loggedZxid || this.#logEnd === "moving" || this.acceptedState === "lost") return;
     const error = yield* attempt(this.#writeLogEnd(lastZxid));
     if (error === null) return;
-    this.#parts.logger.warn("The end of the txn log could not be recorded", { error: error.message });
+    this.#options.logger.warn("The end of the txn log could not be recorded", { error: error.message });
   }
 
   *#writeLogEnd(lastZxid: Zxid): DiskWork {
-    const directory = this.#parts.dirs.snapshots;
+    const directory = this.#options.dirs.snapshots;
     const currentEpoch = Math.max(this.#epochs.currentEpoch, epochOf(lastZxid));
     const acceptedEpoch = Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch, currentEpoch);
     yield* raiseEpochs(directory, { currentEpoch, acceptedEpoch });

@@ -70,7 +70,7 @@ export interface HistorySource {
 }
 
 export class HistoryRecord {
-  readonly #parts: HistoryRecordOptions;
+  readonly #options: HistoryRecordOptions;
   readonly #source: HistorySource;
   /** Queue for writes of the history files and `.zoon.heard`. */
   readonly #queue: DiskQueue;
@@ -85,10 +85,10 @@ export class HistoryRecord {
   #copied: History | null = noHistory.history;
   #highestZxidSeen: Zxid = 0;
 
-  constructor(parts: HistoryRecordOptions, source: HistorySource) {
-    this.#parts = parts;
+  constructor(options: HistoryRecordOptions, source: HistorySource) {
+    this.#options = options;
     this.#source = source;
-    this.#queue = new DiskQueue(parts.disk);
+    this.#queue = new DiskQueue(options.disk);
   }
 
   /** What the files have, or will have soon. */
@@ -107,7 +107,7 @@ export class HistoryRecord {
 
   /** Initializes the record from the files. {@link repair} must follow. */
   open(state: DataVerdict["state"], verdict: HistoryVerdict, small: SmallFiles): void {
-    const { disk, dirs, logger } = this.#parts;
+    const { disk, dirs, logger } = this.#options;
     const { stored, problem, isLost, isCopied } = verdict;
     this.#stored = this.#written = stored;
     this.#copied = isCopied ? stored.history : null;
@@ -131,7 +131,7 @@ export class HistoryRecord {
    * @throws {DiskError}
    */
   *repair(): DiskWork {
-    if (this.#files === "left over") yield* this.#rewrite(removeLeftovers(this.#parts.dirs));
+    if (this.#files === "left over") yield* this.#rewrite(removeLeftovers(this.#options.dirs));
     if (this.#files !== "outdated") return;
     const error = yield* attempt(this.#rewrite(this.#writeDurably(this.#written)));
     this.#warn(error, "The history of the data could not be written");
@@ -141,7 +141,7 @@ export class HistoryRecord {
   noteZxidSeen(zxid: Zxid): void {
     this.#highestZxidSeen = zxid;
     this.#queue.add(
-      writeZxidSeen(this.#parts.dirs, zxid),
+      writeZxidSeen(this.#options.dirs, zxid),
       (error) => this.#warn(error, "Could not record that the ensemble has data"),
     );
   }
@@ -150,11 +150,11 @@ export class HistoryRecord {
   forgetZxidSeen(): void {
     if (this.#highestZxidSeen === 0) return;
     this.#highestZxidSeen = 0;
-    this.#queue.add(removeZxidSeen(this.#parts.dirs));
+    this.#queue.add(removeZxidSeen(this.#options.dirs));
   }
 
   #warn(error: Error | null, message: string): void {
-    if (error !== null) this.#parts.logger.warn(message, { error: error.message });
+    if (error !== null) this.#options.logger.warn(message, { error: error.message });
   }
 
   // Changes in memory.
@@ -225,7 +225,7 @@ export class HistoryRecord {
     if (pace.name === "closed" || pace.name === name) return;
     const timer = "timer" in pace
       ? pace.timer
-      : this.#parts.clock.setTimer(writeEveryMs, () => this.#onTimer());
+      : this.#options.clock.setTimer(writeEveryMs, () => this.#onTimer());
     this.#pace = { name, timer };
   }
 
@@ -243,7 +243,7 @@ export class HistoryRecord {
   *#overwrite(isStopped: boolean): DiskWork {
     assert(this.#written.committed <= this.#stored.committed, "only a rewrite takes back a commit");
     const stored = this.#stored = { ...this.#stored, isStopped };
-    const directory = this.#parts.dirs.snapshots;
+    const directory = this.#options.dirs.snapshots;
     try {
       this.#writtenBytes = yield* overwriteHistory(directory, this.#limitClaim(stored), this.#writtenBytes);
       this.#written = stored;
@@ -257,13 +257,13 @@ export class HistoryRecord {
 
   /** @throws {DiskError} */
   *#copy(stored = this.#stored): DiskWork {
-    yield* writeHistoryCopy(this.#parts.dirs.snapshots, this.#limitClaim(stored));
+    yield* writeHistoryCopy(this.#options.dirs.snapshots, this.#limitClaim(stored));
     this.#copied = stored.history;
   }
 
   /** Without fsyncs a power cut may take committed txns, and that is no damage. */
   #limitClaim(stored: StoredHistory): StoredHistory {
-    return this.#parts.config.storage.forceSync ? stored : { ...stored, committed: 0 };
+    return this.#options.config.storage.forceSync ? stored : { ...stored, committed: 0 };
   }
 
   // Writes that the caller waits for.
@@ -305,7 +305,7 @@ export class HistoryRecord {
   *#writeDurably(stored: StoredHistory): DiskWork {
     this.#copied = null;
     this.#writtenBytes = undefined;
-    yield* writeHistory(this.#parts.dirs.snapshots, stored);
+    yield* writeHistory(this.#options.dirs.snapshots, stored);
     this.#written = stored;
     this.#copied = stored.history;
   }

@@ -38,7 +38,7 @@ export interface LastSnapshot {
 
 /** Takes snapshots, one at a time, while the server serves, and removes old files. */
 export class SnapshotKeeper {
-  readonly #parts: SnapshotKeeperOptions & ReceivedSnapshotOptions;
+  readonly #options: SnapshotKeeperOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
   #isPurgeWanted = false;
   /** Why the last snapshot could not be written; null if it was written. */
@@ -48,20 +48,20 @@ export class SnapshotKeeper {
   #writing: { readonly writer: SnapshotWriter; onEnd(path: string | null): void } | null = null;
   #export: SnapshotExport | null = null;
 
-  constructor(parts: SnapshotKeeperOptions) {
-    this.#parts = { ...parts, directory: parts.dirs.snapshots, queue: new DiskQueue(parts.disk) };
-    this.#purges = new DiskQueue(parts.disk);
+  constructor(options: SnapshotKeeperOptions) {
+    this.#options = { ...options, directory: options.dirs.snapshots, queue: new DiskQueue(options.disk) };
+    this.#purges = new DiskQueue(options.disk);
   }
 
   /** Writes a snapshot without a pause: a new database needs one before its first txn. @throws {DiskError} */
   *takeAtOnce(): DiskWork {
-    yield* this.#parts.queue.drainInSteps();
-    this.#onWritten(yield* SnapshotWriter.writeAtOnce(this.#parts));
+    yield* this.#options.queue.drainInSteps();
+    this.#onWritten(yield* SnapshotWriter.writeAtOnce(this.#options));
   }
 
   /** Begins a snapshot that takes the tree of a leader as it arrives. */
   receive(zxid: Zxid): ReceivedSnapshot {
-    return new ReceivedSnapshot(this.#parts, zxid);
+    return new ReceivedSnapshot(this.#options, zxid);
   }
 
   /** Gives a complete snapshot of {@link receive} its name, durably. @throws {DiskError} */
@@ -77,9 +77,9 @@ export class SnapshotKeeper {
    */
   export(): SnapshotExport | null {
     if (this.#export !== null) return null;
-    const { clock, logger } = this.#parts;
+    const { clock, logger } = this.#options;
     const beganMs = clock.monotonicMs();
-    const begun = this.#export = new SnapshotExport(this.#parts, (isWhole) => {
+    const begun = this.#export = new SnapshotExport(this.#options, (isWhole) => {
       this.#export = null;
       const { zxid, bytesMade: bytes } = begun;
       if (bytes === 0) return;
@@ -89,7 +89,7 @@ export class SnapshotKeeper {
         const reason = "the tree changed faster than the client read; try again over a faster link";
         logger.warn("A snapshot was not sent completely", { ...fields, ...begun.isTooSlow && { reason } });
       }
-    }, this.#parts.budget.linkQueueBytesMax);
+    }, this.#options.budget.linkQueueBytesMax);
     return begun;
   }
 
@@ -98,7 +98,7 @@ export class SnapshotKeeper {
    * @param onEnd Called with its path and length, or null if none was written.
    */
   take(onEnd: (path: string | null, bytes?: number) => void = () => {}): void {
-    const { logger, clock, metrics, tree } = this.#parts;
+    const { logger, clock, metrics, tree } = this.#options;
     if (tree.lastProcessedZxid === untrustedZxid) return onEnd(null);
     if (this.#writing !== null) {
       logger.warn("Snapshot skipped, as the one before it is still being written", {
@@ -107,7 +107,7 @@ export class SnapshotKeeper {
       return onEnd(null);
     }
     const beganMs = clock.monotonicMs();
-    const writer = new SnapshotWriter(this.#parts, (error) => {
+    const writer = new SnapshotWriter(this.#options, (error) => {
       this.#writing = null;
       this.error = error;
       const { zxid, path: file } = writer;
@@ -123,7 +123,7 @@ export class SnapshotKeeper {
       this.#onWritten(zxid);
       logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
       onEnd(file, writer.length);
-    }, this.#parts.queue);
+    }, this.#options.queue);
     this.#writing = { writer, onEnd };
     writer.start();
   }
@@ -149,18 +149,18 @@ export class SnapshotKeeper {
 
   /** Waits for the calls that are still in flight after {@link stop}. */
   *drainInSteps(): DiskWork {
-    yield* this.#parts.queue.drainInSteps();
+    yield* this.#options.queue.drainInSteps();
     yield* this.#purges.drainInSteps();
   }
 
   #onWritten(zxid: Zxid): void {
-    this.last = { zxid, timeMs: this.#parts.clock.wallMs() };
+    this.last = { zxid, timeMs: this.#options.clock.wallMs() };
   }
 
   /** @param done Gets the time until the first purge after the start, in ms. */
   planFirstPurge(config: PurgeConfig, done: (inMs: number) => void): void {
-    const work = computeFirstPurgeDelay(this.#parts, config, this.#rules(config));
-    runLater(this.#parts.disk, work, (_error, inMs) => done(inMs!));
+    const work = computeFirstPurgeDelay(this.#options, config, this.#rules(config));
+    runLater(this.#options.disk, work, (_error, inMs) => done(inMs!));
   }
 
   /** Begins to remove files that no kept snapshot needs, unless the last purge is still running. */
@@ -169,20 +169,20 @@ export class SnapshotKeeper {
     this.#isPurgeWanted = true;
     this.#purges.add(this.#purge(config), (error) => {
       if (error !== null) {
-        this.#parts.logger.error("Old files could not be removed", { error: error.message });
+        this.#options.logger.error("Old files could not be removed", { error: error.message });
       }
     });
   }
 
   *#purge(config: PurgeConfig): DiskWork {
-    const { dirs, logger } = this.#parts;
+    const { dirs, logger } = this.#options;
     const { length: files } = yield* purgeFiles(dirs, this.#rules(config), () => this.#isPurgeWanted);
     if (files === 0) return;
     logger.info("Old snapshots and txn logs removed", { files, keptSnapshots: config.keepSnapshots });
   }
 
   #rules({ keepSnapshots, keepMs }: PurgeConfig): PurgeRules {
-    const nowMs = this.#parts.clock.wallMs();
+    const nowMs = this.#options.clock.wallMs();
     return { keep: keepSnapshots, sinceMs: keepMs === undefined ? undefined : nowMs - keepMs, nowMs };
   }
 }

@@ -14,7 +14,7 @@ export interface ConfigNotice {
 }
 
 /** What a configuration is built from: checked values, and where they come from. */
-export interface ConfigParts {
+export interface ConfigInput {
   /** Path of the zoo.cfg; undefined without one. */
   readonly file: string | undefined;
   readonly entries: readonly ConfigEntry[];
@@ -40,21 +40,21 @@ export interface ConfigParts {
 }
 
 /** @returns The entry of the first key that is set, to name it in a message; the file if none is. */
-export function findEntry(parts: ConfigParts, ...keys: KnownKey[]): Omit<ConfigProblem, "rule"> {
-  const key = keys.find((each) => parts.whereOf.has(each));
-  return key === undefined ? { where: parts.file ?? "flags" } : parts.whereOf.get(key)!;
+export function findEntry(input: ConfigInput, ...keys: KnownKey[]): Omit<ConfigProblem, "rule"> {
+  const key = keys.find((each) => input.whereOf.has(each));
+  return key === undefined ? { where: input.file ?? "flags" } : input.whereOf.get(key)!;
 }
 
 /** Notes that the value of a key breaks a rule. */
-export function refuse(parts: ConfigParts, key: KnownKey, rule: string): undefined {
-  parts.problems.push({ ...findEntry(parts, key), rule });
+export function refuse(input: ConfigInput, key: KnownKey, rule: string): undefined {
+  input.problems.push({ ...findEntry(input, key), rule });
 }
 
 /**
  * @returns The problem of a missing key. It says how to set the key, or names a line in which it is probably
  *   misspelt.
  */
-export function missing({ file, misspelt }: ConfigParts, key: KnownKey, example: string): ConfigProblem {
+export function missing({ file, misspelt }: ConfigInput, key: KnownKey, example: string): ConfigProblem {
   const line = misspelt.get(key);
   const remedy = line === undefined
     ? `add a line such as ${key}=${example}`
@@ -67,7 +67,7 @@ export function notice(message: string, fields: LogFields = {}): ConfigNotice {
 }
 
 /** Adds a notice that names all keys that are set without effect. */
-export function noteUnused(parts: ConfigParts, isUnused: (key: KnownKey) => boolean, message: string): void {
-  const unused = [...parts.whereOf.keys()].filter(isUnused);
-  if (unused.length > 0) parts.notices.push(notice(message, { keys: unused.join(", ") }));
+export function noteUnused(input: ConfigInput, isUnused: (key: KnownKey) => boolean, message: string): void {
+  const unused = [...input.whereOf.keys()].filter(isUnused);
+  if (unused.length > 0) input.notices.push(notice(message, { keys: unused.join(", ") }));
 }

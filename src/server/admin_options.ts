@@ -8,7 +8,7 @@ import { shedClients } from "./shed_clients.ts";
  * Gives the HTTP commands access to a server.
  * @param restore Absent if the server cannot replace its data while it runs.
  */
-export function makeAdminParts(
+export function makeAdminOptions(
   core: ServerCore,
   restore?: RestoreCommandHost["restore"],
 ): AdminServiceOptions {

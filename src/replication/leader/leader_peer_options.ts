@@ -1,9 +1,9 @@
 import type { LeaderProtocolOptions } from "../../consensus/leader_protocol_host.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { PeerOptions } from "../peer_parts.ts";
+import type { PeerOptions } from "../peer_options.ts";
 import type { Proposal } from "../proposal.ts";
 import type { LeaderRole } from "./leader_role.ts";
-import type { LeaderRoleOptions } from "./leader_role_parts.ts";
+import type { LeaderRoleOptions } from "./leader_role_options.ts";
 
 /** What a `LeaderPeer` asks of the server around it. */
 export interface LeaderPeerHost {

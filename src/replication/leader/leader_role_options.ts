@@ -6,7 +6,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { Proposal } from "../proposal.ts";
-import type { RoleOptions } from "../peer_parts.ts";
+import type { RoleOptions } from "../peer_options.ts";
 
 /** The leader's own log. Answers each txn by `onDurable` or `onRefused`. */
 export interface ProposalLog {
