@@ -70,13 +70,18 @@ function isAlive(pid: number): boolean {
   }
 }
 
+const awaitSignal = `trap 'got=1' USR1; echo waiting >&2; until [ "$got" ]; do sleep 0.02; done`;
+
 /** Prints the ids of a shell, its child, and a grandchild in another process group. */
-const family = `sleep 1000 & timeout 1000 sh -c "echo $$ $! \\$\\$; exec sleep 1000"; echo next`;
+const family = `sleep 200 & timeout 200 sh -c "echo $$ $! \\$\\$; exec sleep 200"; echo next`;
 
 test.each([["lock", "--strict"], ["elect", "--once"], ["watch", "--initial"]])(
   "kill -9 of zoon %s ends the command and all that it started",
   async (command, flag) => {
-    const holder = start(command, `/killed-${command}`, flag, ...sh(family));
+    const holder = start(command, `/killed-${command}`, flag, ...sh(`${awaitSignal}; ${family}`));
+    // A signal that zoon passes on shows that it has finished starting the command.
+    await holder.until("the command to start", () => holder.err.includes("waiting"));
+    holder.signal("SIGUSR1");
     await holder.printed("\n");
     holder.signal("SIGKILL");
     // It ends when the last process has closed standard output.

@@ -4,6 +4,9 @@
  * The kernel's parent-death signal would reach only the command's first process. So a small shell waits at a
  * pipe from zoon, which closes however zoon ends. It then freezes the command's process group, lets
  * `zoon kill-command` kill the other groups, and kills the first one.
+ *
+ * The guard learns the command's id only after its start, and misses it if zoon is killed in between. A shell
+ * in front of the command would close that gap, but would drop variables with names such as `a.b`.
  */
 import { shellWord } from "../text/shell_word.ts";
 import { selfCommand } from "../self.ts";
