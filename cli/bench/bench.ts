@@ -63,7 +63,9 @@ export class Bench {
     this.#live = live;
     this.#interruption = interruption;
     if (target.temporary) return;
-    interruption.leftover(() => [...this.#trees].map(({ path, hosts }) => `${path} is left on ${hosts}`));
+    interruption.leftover(() =>
+      [...this.#trees].map(({ path, hosts }) => `${path} was left behind on ${hosts}`)
+    );
   }
 
   /** True after a request to stop. */
@@ -108,7 +110,7 @@ export class Bench {
         this.#live.onInterval(interval);
       },
     }).catch((error: Error) => {
-      throw failure(`cannot load ${hosts}: ${error.message}`);
+      throw failure(`cannot benchmark ${hosts}: ${error.message}`);
     });
     seconds.end();
     this.#nextNumber = Math.max(this.#nextNumber, outcome.findMax(({ nextNumber }) => nextNumber));

@@ -127,7 +127,7 @@ export class BenchTree {
         if (error instanceof NoNodeError) return;
         if (attempt === removalsMax || signal.aborted || performance.now() - seenMs > absenceMaxMs) {
           const remedy = `Delete it later: ${this.removal(path)}`;
-          throw failure(`${path} is left on ${hosts}. ${(error as Error).message}\n${remedy}`);
+          throw failure(`${path} was left behind on ${hosts}. ${(error as Error).message}\n${remedy}`);
         }
         await Bun.sleep(1_000);
       }

@@ -50,7 +50,9 @@ function defineCheck() {
     .addOption(serverOption())
     .addOption(serversOption())
     .addOption(
-      new Option("--load <size>", `requests a second: ${Object.values(checkRates).join(", ")}`).choices(loads)
+      new Option("--load <size>", `requests per second: ${Object.values(checkRates).join(", ")}`).choices(
+        loads,
+      )
         .default("s" as const),
     )
     .addOption(
@@ -79,7 +81,7 @@ function defineCompare() {
   return new CommandWithHints("compare")
     .description("Say whether two saved runs differ.")
     .argument("<before>", "the base, A")
-    .argument("<after>", "the run that is judged, B")
+    .argument("<after>", "the run to evaluate (B)")
     .addOption(slowerOption())
     .addOption(jsonOption())
     .addOption(markdownOption())

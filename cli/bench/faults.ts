@@ -149,7 +149,7 @@ export class Faults {
       ? `the local ensemble of ${hosts}, and cannot find one`
       : `a running "zoon ensemble" with ${node} in ${this.#dataDir}`;
     throw failure(
-      `${flag} needs ${needed}. --data-dir says where it is; --servers 3 starts one; --fault run:… is for other servers`,
+      `${flag} needs ${needed}. Locate it with --data-dir, start one with --servers 3, or use --fault run:… for other servers`,
     );
   }
 
@@ -222,7 +222,7 @@ export class Faults {
     try {
       if (action === "run") return await this.#runCommand(subject, event);
       const node = selectNodes(subject, await this.#nodes(), this.#events);
-      if (node === undefined) throw new Error(`the ensemble did not have ${nodeText(subject)} then`);
+      if (node === undefined) throw new Error(`the ensemble did not have ${nodeText(subject)} at that time`);
       Object.assign(event, { node: node.id, state: node.state, atMs: this.#nowMs });
       await this.#order(action, node.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
       await isOverBy(Math.min(atMs + lengthMs, durationMs));
@@ -258,7 +258,7 @@ export class Faults {
   async #order(command: NodeAction, node: number, delayMs?: number): Promise<void> {
     const reply = await askLauncher(this.#dataDir!, { command, nodes: [String(node)], delayMs });
     if (reply?.kind !== "results") {
-      throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has ended");
+      throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has stopped");
     }
     if (!reply.results[0].done) throw failure(reply.results[0].message);
   }

@@ -23,7 +23,7 @@ export const checkRates = { s: 1_100, m: 11_000, l: 55_000 };
 export function range(text: string): SizeRange {
   const [min, max = min] = text.split("-", 2).map(parseValueSize);
   if (min < 0 || max < min || max > sizeMax || text.split("-").length > 2) {
-    throw new InvalidArgumentError(`It is a size such as 100, 4k or 0-4k, and at most ${sizeMax} bytes.`);
+    throw new InvalidArgumentError(`Expected a size such as 100, 4k or 0-4k, and at most ${sizeMax} bytes.`);
   }
   return { min, max };
 }
@@ -41,7 +41,7 @@ export function count(max: number): (text: string) => number {
     const value = Number(`${digits}e${{ k: 3, m: 6 }[unit?.toLowerCase()] ?? 0}`);
     if (Number.isInteger(value) && value >= 1 && value <= max) return value;
     throw new InvalidArgumentError(
-      `It is a whole number from 1 to ${max}, such as 100 or 1k. Commas separate a list.`,
+      `Expected a whole number from 1 to ${max}, such as 100 or 1k. Commas separate a list.`,
     );
   };
 }
@@ -64,21 +64,23 @@ export function list<T>(read: (text: string) => T): (text: string) => List<T> {
 
 export function serverCount(text: string): number {
   if (/^\d*$/.test(text)) return wholeNumberParser(1, votersMax)(text);
-  throw new InvalidArgumentError("It is the number of servers to start. Name running servers with -s.");
+  throw new InvalidArgumentError("Expected the number of servers to start. Name running servers with -s.");
 }
 
 /** Reads `0` or `2ms`. The servers' timers count whole milliseconds. */
 export function fsyncDelay(text: string): number {
-  if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("It is a whole number of milliseconds.");
+  if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("Expected a whole number of milliseconds.");
   return /^0(m?s)?$/.test(text) ? 0 : milliseconds(fsyncDelayMs.max)(text);
 }
 
 /** Reads `forceSync=yes,no`. */
 export function vary(text: string, earlier?: unknown): { key: string; values: readonly string[] } {
-  if (earlier !== undefined) throw new InvalidArgumentError("A run varies one key. --set sets the others.");
+  if (earlier !== undefined) {
+    throw new InvalidArgumentError("A run can vary only one key. Use --set for the others.");
+  }
   const [, key, values] = /^ *([\w.]+) *=(.*,.*)$/.exec(text) ?? [];
   if (key !== undefined) return { key, values: list(String)(values) };
-  throw new InvalidArgumentError("It is a key of zoo.cfg and two or more values, such as forceSync=yes,no.");
+  throw new InvalidArgumentError("Expected a zoo.cfg key and two or more values, such as forceSync=yes,no.");
 }
 
 export function mix(text: string): readonly MixPart[] {
@@ -89,14 +91,14 @@ export function mix(text: string): readonly MixPart[] {
 
 export function part(text: string): number {
   const value = /^[0-9]*\.?[0-9]+$/.test(text) ? Number(text) : -1;
-  if (value < 0 || value > 1) throw new InvalidArgumentError("It is a number from 0 to 1.");
+  if (value < 0 || value > 1) throw new InvalidArgumentError("Expected a number from 0 to 1.");
   return value;
 }
 
 /** Reads `10%`. @returns 0.1. */
 export function percent(text: string): number {
   const [, digits] = /^([0-9]{1,2}(?:\.[0-9]+)?) ?%$/.exec(text) ?? [];
-  if (digits === undefined) throw new InvalidArgumentError("It is a percentage below 100, such as 10%.");
+  if (digits === undefined) throw new InvalidArgumentError("Expected a percentage below 100, such as 10%.");
   return Number(digits) / 100;
 }
 
@@ -124,7 +126,7 @@ export function goal(text: string, earlier: readonly Condition[] = []): readonly
     const subject = subjects.find((known) => known === name);
     if (!(Number(digits) > 0) || subject === undefined) {
       throw new InvalidArgumentError(
-        "It is a limit such as 'p99<5ms' or 'set:max<1s', in quotes. It may limit any percentile, max, mean or deviation.",
+        "Expected a limit such as 'p99<5ms' or 'set:max<1s', in quotes. It may limit any percentile, max, mean or deviation.",
       );
     }
     const figure = word as "max" | undefined ?? (percentile === "999" ? 99.9 : Number(percentile));
@@ -158,7 +160,7 @@ export function fault(text: string, earlier: readonly Fault[] = []): readonly Fa
       /^(run):(\s*\S.*)@([^@+]+)$/s.exec(text) ?? [];
   if (what === undefined) {
     throw new InvalidArgumentError(
-      "It is ACTION:NODE@TIME or ACTION:NODE@TIME+LENGTH, such as pause:leader@3s, or run:COMMAND@TIME. " +
+      "Expected ACTION:NODE@TIME or ACTION:NODE@TIME+LENGTH, such as pause:leader@3s, or run:COMMAND@TIME. " +
         "ACTION is kill, stop, pause, cut, slow, or slow=DELAY such as slow=300ms. NODE is leader, follower, observer or an id.",
     );
   }

@@ -23,9 +23,9 @@ import { connectionsMax, keyCountMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
 
 export const serverOption = () =>
-  new Option("-s, --server <hosts>", "servers to load: host:port,host:port…/chroot");
+  new Option("-s, --server <hosts>", "servers to benchmark: host:port,host:port…/chroot");
 export const serversOption = () =>
-  new Option("--servers <n>", "start a temporary ensemble of this size, and load that").argParser(
+  new Option("--servers <n>", "start a temporary ensemble of this size, and benchmark it").argParser(
     list(serverCount),
   ).conflicts("server");
 export const jsonOption = () => new Option("--json", "print one JSON object").conflicts(["csv", "markdown"]);
@@ -53,7 +53,7 @@ export function defineFlags() {
       "find the highest rate that meets these, such as 'p99<5ms'; with --rate: test them",
       goal,
     )
-    .option("--against <hosts>", "also load these servers (B), in turns, and say whether they differ")
+    .option("--against <hosts>", "also benchmark these servers (B), alternately, and say whether they differ")
     .option(
       "--rounds <n>",
       "runs of each load (default: 1; to compare values, up to 10 within --duration; with --against, 3 to 30)",
@@ -65,7 +65,7 @@ export function defineFlags() {
       "kill, stop, pause, cut or slow a server, as in pause:leader@3s+2s, or 'run:COMMAND@3s'; may be repeated",
       fault,
     )
-    .option("--kill-leader", "the fault kill:leader, half way through the run")
+    .option("--kill-leader", "kill the leader halfway through the run")
     .optionsGroup("Local servers (a list such as 3,5 compares its values):")
     .addOption(serversOption())
     .option(
@@ -73,17 +73,17 @@ export function defineFlags() {
       "add servers without a vote (default: 0)",
       list(wholeNumberParser(0, observersMax)),
     )
-    .option("--fsync-delay <time>", "add this to each of its fsyncs, such as 2ms", list(fsyncDelay))
-    .option("--set <key=value>", "any key of its zoo.cfg; may be repeated", collect)
-    .option("--vary <key=values>", "compare values of a key of its zoo.cfg, such as forceSync=yes,no", vary)
+    .option("--fsync-delay <time>", "add this delay to each fsync, such as 2ms", list(fsyncDelay))
+    .option("--set <key=value>", "set a zoo.cfg key; may be repeated", collect)
+    .option("--vary <key=values>", "compare values of a zoo.cfg key, such as forceSync=yes,no", vary)
     .option(
       "--base-port <port>",
-      "its first port for clients (default: free ports)",
+      "first client port (default: free ports)",
       wholeNumberParser(0, basePortMax),
     )
     .option(
       "--data-dir <dir>",
-      `where to put its files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
+      `where to put their files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
     )
     .optionsGroup("Load (a list such as 1,10,1k compares its values):")
     .addOption(
@@ -109,7 +109,7 @@ export function defineFlags() {
     )
     .option(
       "--in-flight <n>",
-      "requests in flight on each (default: 1; with --goal as needed)",
+      "requests in flight per connection (default: 1; with --goal as needed)",
       list(count(10_000)),
     )
     .option(
@@ -128,8 +128,8 @@ export function defineFlags() {
       ),
     )
     .option("--warmup <time>", "load before the measurement (default: 1s; 500ms in a search)", durationMs)
-    .option("--workers <n>", "processes that make the load (default: 1)", wholeNumberParser(1, 64))
-    .option("--session-timeout <time>", "session timeout to ask for (default: 10s)", durationMs)
+    .option("--workers <n>", "processes that generate the load (default: 1)", wholeNumberParser(1, 64))
+    .option("--session-timeout <time>", "session timeout to request (default: 10s)", durationMs)
     .option("--seed <n>", "seed of the random choices (default: random)", wholeNumberParser(0, 2 ** 32 - 1))
     .optionsGroup("Output:")
     .addOption(jsonOption())

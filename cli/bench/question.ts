@@ -163,7 +163,7 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   ];
   const [timed] = [...faultFlags, ...isSearch ? ["--goal without --rate"] : []];
   for (const [one, other] of [sources, [...faultFlags, ...againstFlags]]) {
-    if (other !== undefined) throw wrongUsage(`${one} and ${other} cannot be combined: make two runs`);
+    if (other !== undefined) throw wrongUsage(`${one} and ${other} cannot be combined: run them separately`);
   }
   if (isSearch && faultFlags.length > 0) {
     throw wrongUsage(`--goal with ${timed} needs a rate, such as --rate 1k`);
@@ -219,5 +219,7 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags
   const idle = goal?.find((condition) => !mix.some((part) => covers(condition, part.operation)));
   if (idle !== undefined) throw wrongUsage(`--goal ${idle.text}: the --mix has no ${idle.subject}`);
   const late = fault?.find(({ atMs }) => atMs >= durationMs);
-  if (late !== undefined) throw wrongUsage(`--fault ${late.text} is after the end: give a longer --duration`);
+  if (late !== undefined) {
+    throw wrongUsage(`--fault ${late.text} is after the end of the run: use a longer --duration`);
+  }
 }

@@ -84,7 +84,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
     ...figures.problem === null ? [] : [`${notComplete}: ${figures.problem}.`],
     ...serviceRemarks(outcome, all),
     ...idle.map(({ server, problem }) =>
-      problem ? `${server} took no load: ${problem}.` : `No request succeeded at ${server}.`
+      problem ? `${server} received no load: ${problem}.` : `No request succeeded at ${server}.`
     ),
     ...disturbanceRemarks(outcome, figures.cpu),
   ];
@@ -171,12 +171,14 @@ function disturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof computeCpuU
   const remarks: string[] = [];
   const stallMs = outcome.findMax((end) => end.stallMs);
   if (stallMs >= remarkableMs) {
-    remarks.push(`The generator itself stood still for ${secondsText(stallMs)}. The latencies include that.`);
+    remarks.push(
+      `The load generator itself stalled for ${secondsText(stallMs)}. The latencies include that.`,
+    );
   }
   if (cpu?.othersWereLimit) {
     remarks.push(
       `This machine was saturated, and other work took ${cpu.others.toFixed(1)} of its ${cpu.cores} cores: ` +
-        "that work was a limit. Measure again when it is quiet.",
+        "that limited the result. Measure again when the machine is idle.",
     );
   }
   return remarks;

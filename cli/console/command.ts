@@ -11,7 +11,7 @@ It listens on 127.0.0.1 and only reads. With --write the page can create, edit a
 and start the servers of a local ensemble.
 
 Any other address needs --login or --password-file. With --login ZNODE, people sign in as a ZooKeeper user (scheme digest). Those who
-may read ZNODE get in, and see and change what the ACLs allow them. Passwords go over the network then, so add --https: zoon certificates makes such a file.
+may read ZNODE get in, and see and change what the ACLs allow them. Passwords then cross the network, so add --https (see zoon certificates).
 
 ${serversHelp}
 
@@ -28,13 +28,16 @@ export function defineConsoleCommand() {
     .description("Show znodes, servers and locks in the browser.")
     .option("--port <port>", "port of the page; 0 for a free one", wholeNumberParser(0, 65535), 0)
     .option("--host <address>", "address to listen on", "127.0.0.1")
-    .option("--host-name <name>", "another name by which browsers open it; may be repeated", collect)
-    .option("--https <file>", "serve the page by HTTPS, with the key and certificate in this file")
+    .option("--host-name <name>", "another host name that browsers may use; may be repeated", collect)
+    .option("--https <file>", "serve the page over HTTPS, with the key and certificate in this file")
     .option("--password-file <file>", "ask for the password in this file")
     .option("--login <znode>", "ask for a ZooKeeper user who may read this znode; its ACLs apply")
     .option("--write", "let the page change znodes and local servers")
     .option("--data-dir <dir>", runningDataDirHelp)
-    .option("--log-dir <dir>", "data directory of a server here, or its zoo.cfg, to show who changed a znode")
+    .option(
+      "--log-dir <dir>",
+      "data directory of a local server, or its zoo.cfg, to show who changed a znode",
+    )
     .addOption(new Option("--socket <path>").hideHelp())
     .addOption(new Option("--words <path>").hideHelp())
     .addOption(new Option("--snapshot-dir <dir>").hideHelp())

@@ -222,7 +222,7 @@ export class ConsoleService {
 
   #checkWrite(): void {
     if (this.#options.hello.mayWrite) return;
-    throw new RequestError(403, "This console only reads. Start it with --write to change something.");
+    throw new RequestError(403, "This console only reads. Start it with --write to make changes.");
   }
 
   /** @returns What was done, in words. */

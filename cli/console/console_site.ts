@@ -189,9 +189,9 @@ export class ConsoleSite {
 function connectionText({ state, server }: ConnectionView): string {
   switch (state) {
     case "connected":
-      return `is served again, by ${server}`;
+      return `has reconnected to ${server}`;
     case "disconnected":
-      return `has lost ${server ?? "its server"} and tries the others`;
+      return `has lost ${server ?? "its server"} and is trying the others`;
   }
   return `has a session that is ${state}`;
 }

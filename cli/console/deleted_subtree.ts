@@ -75,13 +75,13 @@ export async function readDeletedSubtree(
     }
     if (znodes.length > znodesMax) {
       load.kill();
-      throw failure(`It had more than ${znodesMax} znodes. Put it back with zoon undelete.`);
+      throw failure(`It had more than ${znodesMax} znodes. Restore it with zoon undelete.`);
     }
   }
   const problem = await readMessages(load.stderr);
   await load.exited;
   if (load.signalCode !== null) {
-    throw failure(`The files were not read within ${timeMaxMs / 1000} s. Use zoon undelete.`);
+    throw failure(`Reading the files took longer than ${timeMaxMs / 1000} s. Use zoon undelete.`);
   }
   if (load.exitCode !== 0) throw failure(problem);
   return znodes;

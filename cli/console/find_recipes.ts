@@ -51,7 +51,7 @@ export async function findRecipes(
     const line = recognizeRecipe(names, path) ?? await semaphoreAt(client, path, names) ??
       await readService(client, path, names);
     if (line === null) return;
-    if (++found > recipesMax) return time.abort(`it found ${recipesMax} of them`);
+    if (++found > recipesMax) return time.abort(`the search stopped after ${recipesMax} results`);
     recipes.push(await readRecipeView(client, path, line));
     // The participants are ephemeral, so they have no children.
     znode.skipped = new Set(line.members.map(({ name }) => name.split("/")[0]));

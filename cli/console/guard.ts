@@ -56,7 +56,7 @@ export function findRefusal({ method, headers }: GuardedRequest, settings: Guard
   if (method !== "POST") return { status: 405, message: `${method} is not supported.` };
   const origin = headers.get("origin");
   if (origin === null || !URL.canParse(origin) || new URL(origin).host !== host.toLowerCase()) {
-    return { status: 403, message: "Changes are taken from the console's own page only." };
+    return { status: 403, message: "Changes are accepted only from the console's own page." };
   }
   if (!isSame(headers.get(tokenHeader) ?? "", settings.token)) {
     return { status: 403, message: "The console was restarted. Reload the page." };

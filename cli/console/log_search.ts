@@ -54,6 +54,6 @@ export async function searchLogs(
   }
   const note = await readMessages(search.stderr);
   await search.exited;
-  if (search.signalCode !== null) return `The logs were not searched within ${timeMaxMs / 1000} s.`;
+  if (search.signalCode !== null) return `Searching the logs took longer than ${timeMaxMs / 1000} s.`;
   return note || null;
 }

@@ -134,7 +134,8 @@ export async function checkLoginPath(path: string, anonymous: ZooKeeper): Promis
   let problem: string;
   try {
     if (!await mayRead(anonymous, path)) return;
-    problem = "everybody may read it, so that any password would do. Set an ACL that names who may log in";
+    problem =
+      "everybody may read it, so any password would be accepted. Set an ACL that names who may log in";
   } catch (error) {
     if (!(error instanceof NoNodeError)) throw error;
     problem = "this znode does not exist. Create it with an ACL that names who may log in, such as: " +

@@ -40,7 +40,7 @@ export async function refusalText(
     const way = user === null
       ? "start the console with --auth digest:user:password"
       : "log in as somebody else";
-    return `No permission to ${forbiddenText(op, path)}. If somebody else has it, ${way}.`;
+    return `No permission to ${forbiddenText(op, path)}. If another user has that permission, ${way}.`;
   }
   if (code === ErrorCode.noNode && op === "create") {
     return `Cannot create ${path}: its parent ${parentPath(path)} does not exist.`;

@@ -67,7 +67,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
     if (site === null) {
       return await askForLogin(
         request,
-        "Log in with a user and a password of ZooKeeper that may open this console.",
+        "Log in as a ZooKeeper user who has access to this console.",
       );
     }
     if (pathname === "/") site.expectPage();
@@ -107,7 +107,7 @@ async function askForLogin(request: Request, message: string): Promise<Response>
 }
 
 function errorResponse(error: unknown): Response {
-  if (error instanceof ZkError) return problem(503, `No server can be asked: ${error.reason}.`);
+  if (error instanceof ZkError) return problem(503, `No server is available: ${error.reason}.`);
   return problem(500, `This is a bug in zoon: ${(error as Error).message}`);
 }
 

@@ -40,7 +40,11 @@ export async function walkWithin(
       await visit(allowed);
       signal.throwIfAborted();
       if (allowed.length < batch.length) {
-        return { znodes, unread, limit: `it looked below ${visitsMax.toLocaleString("en")} znodes` };
+        return {
+          znodes,
+          unread,
+          limit: `it stopped after visiting ${visitsMax.toLocaleString("en")} znodes`,
+        };
       }
     }
   } catch (error) {
@@ -58,9 +62,9 @@ export class WalkTime extends AbortController implements Disposable {
 
   constructor(ms: number, outer: AbortSignal) {
     super();
-    this.#timer = setTimeout(() => this.abort(`it took ${ms / 1000} s`), ms);
-    if (outer.aborted) this.abort("nobody waits for it");
-    outer.addEventListener("abort", () => this.abort("nobody waits for it"), { signal: this.signal });
+    this.#timer = setTimeout(() => this.abort(`it stopped after ${ms / 1000} s`), ms);
+    if (outer.aborted) this.abort("it was cancelled");
+    outer.addEventListener("abort", () => this.abort("it was cancelled"), { signal: this.signal });
   }
 
   [Symbol.dispose](): void {

@@ -18,7 +18,7 @@ export async function findServers(
   const dataDir = await findEnsemble();
   const ensemble = dataDir === undefined ? undefined : await readEnsemble(dataDir);
   if (flags.dataDir !== undefined && !ensemble?.isRunning) {
-    throw failure(`--data-dir ${flags.dataDir}: no ensemble runs there`);
+    throw failure(`--data-dir ${flags.dataDir}: no ensemble is running there`);
   }
   // The page knows the servers of an ensemble by their addresses, so it cannot use a proxy's.
   return {

@@ -35,7 +35,7 @@ export async function openSites({ login: path }: ConsoleFlags, options: SiteOpti
     if (tls?.cert === undefined || !(error instanceof CliError)) throw error;
     throw new CliError(
       error.exitCode,
-      "With --login people have their own rights, so the console does not show its certificate to the servers. " +
+      "With --login each user has their own permissions, so the console does not present its certificate to the servers. " +
         `If they demand one, name a port with ssl.clientAuth=want, or use --password-file. ${error.message}`,
     );
   });

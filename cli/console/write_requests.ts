@@ -130,7 +130,7 @@ async function copy(
   signal: AbortSignal,
 ): Promise<void> {
   if (from === "/") throw failure("The root cannot be copied or moved, only what is below it.");
-  if (to === from || to.startsWith(`${from}/`)) throw failure(`${to} is part of ${from} itself.`);
+  if (to === from || to.startsWith(`${from}/`)) throw failure(`${to} is inside ${from}.`);
   // Includes znodes that were just created through another server.
   await client.sync("/");
   const { znodes } = await measureSubtrees(client, [from]);
@@ -143,7 +143,7 @@ async function copy(
   const lasting = dropEphemerals(nodes);
   if (op === "copy") return await copySubtree(client, { from, to, nodes: lasting }, { signal });
   if (lasting.length < nodes.length) {
-    throw failure(`A part of ${from} belongs to sessions or has a time to live. Nothing was moved.`);
+    throw failure(`${from} contains ephemeral or TTL znodes. Nothing was moved.`);
   }
   await moveSubtree(client, { from, to, nodes: lasting }, { signal });
 }

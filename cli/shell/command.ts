@@ -62,12 +62,12 @@ export function defineShellCommand() {
     .option("-s, --server <hosts>", "servers to connect to: host:port,host:port…/chroot")
     .option(
       "--timeout <time>",
-      "session timeout to ask for: ms, or such as 5s",
+      "session timeout to request, in ms or with a unit (5s)",
       milliseconds(0x7fff_ffff),
       30_000,
     )
     .option("-r, --read-only", "accept a read-only server")
-    .option("--wait-for-connection", "wait for a server as long as the session timeout, not 5 s")
+    .option("--wait-for-connection", "wait for a server up to the session timeout (default: 5 s)")
     .option("--auth <credentials>", authHelp, collect)
     .option("--auth-file <file>", authFileHelp)
     .option("--jaas <file>", jaasHelp)
@@ -144,12 +144,12 @@ export async function expectInShell(before: readonly string[], isFlag: boolean):
 function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const [, name, given] = /^([A-Za-z_]\w*)(?:=(.*))?$/s.exec(text) ?? [];
   if (name === undefined) {
-    throw new InvalidArgumentError("It is NAME=VALUE or NAME, and a name has letters, digits and _.");
+    throw new InvalidArgumentError("Expected NAME=VALUE or NAME. A name consists of letters, digits and _.");
   }
   const value = given ?? process.env[name];
   if (typeof value !== "string") {
     throw new InvalidArgumentError(
-      `The environment has no ${name}: export it, or write --var ${name}=VALUE.`,
+      `The environment variable ${name} is not set: export it, or write --var ${name}=VALUE.`,
     );
   }
   return new Map(earlier).set(name, value);

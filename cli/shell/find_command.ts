@@ -19,7 +19,7 @@ const elsewhere: ReadonlyMap<string, string> = new Map([
   ["touch", "create"],
   ["txn", "begin, then the lines, then commit"],
   ["update", "set"],
-  ["watch", "addWatch, or wait; zoon watch is a command of its own"],
+  ["watch", "addWatch, or wait; zoon watch is a separate command"],
   ["write", "set"],
 ]);
 
@@ -68,7 +68,7 @@ function isScript(name: string): boolean {
 function suggestCorrection(commands: readonly ShellCommand[], name: string): string {
   const [first, ...rest] = splitLine(name).words;
   if (rest.length > 0 && findCommand(commands, first.text) !== null) {
-    return `: it is one word in quotes; type ${name} without them`;
+    return `: the quotes make it one word; type ${name} without them`;
   }
   if (isScript(name)) return `: to run a script, use -f: zoon shell -f ${shellWord(name)}`;
   if (name.startsWith("/")) return `: it is a path; type ls ${name} or get ${name}`;
@@ -76,15 +76,15 @@ function suggestCorrection(commands: readonly ShellCommand[], name: string): str
     return `: a server comes after -s: zoon shell -s ${name}`;
   }
   if (/^[A-Za-z_]\w*=/.test(name)) {
-    return `: to keep a result, put blanks around =: ${name.split("=")[0]} = COMMAND`;
+    return `: to keep a result, put spaces around =: ${name.split("=")[0]} = COMMAND`;
   }
-  if (name === "zoon") return ": this is the shell already; type its commands without zoon shell";
-  if (zoonCommands.has(name)) return `: it is a command of its own; outside the shell, run zoon ${name}`;
+  if (name === "zoon") return ": you are already in the shell; type its commands without zoon shell";
+  if (zoonCommands.has(name)) return `: it is a separate command; outside the shell, run zoon ${name}`;
   if (Object.hasOwn(nodeActions, name)) {
     return `: for a server of the local ensemble, type ensemble ${name} ID`;
   }
   const same = elsewhere.get(name.toLowerCase());
-  if (same !== undefined) return `: here it is ${same}`;
+  if (same !== undefined) return `: the equivalent here is ${same}`;
   const near = nearest(name, commands.flatMap((command) => [command.name, ...command.aliases ?? []]));
   return near === null ? "" : `; did you mean ${near}?`;
 }

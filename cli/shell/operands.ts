@@ -25,7 +25,9 @@ export function wholeNumber(what: string, least = -0x80000000): (word: Word) => 
 export function waitMs({ text }: Word): number {
   const ms = parseDuration(text, "s");
   if (ms !== null && ms <= waitMsMax) return ms;
-  throw wrongUsage(`${JSON.stringify(text)} is not a time such as 500ms, 5s or 2m, of 24 days at most`);
+  throw wrongUsage(
+    `${JSON.stringify(text)} is not a valid time. Examples: 500ms, 5s, 2m. The maximum is 24 days`,
+  );
 }
 
 /** @param of What has the version, such as "its data". */

@@ -317,7 +317,7 @@ function dataParts(
  * @returns Advice to put them in quotes, with the corrected line unless that would show a variable's value.
  */
 export function quotesAdvice(name: string, words: readonly Word[], parts: readonly Word[]): string {
-  const advice = "put data with blanks in quotes";
+  const advice = "put data with spaces in quotes";
   if (words.some(({ hasValue }) => hasValue)) return advice;
   const quoted = JSON.stringify(parts.map(({ text }) => text).join(" "));
   const line = words.flatMap((word) =>

@@ -40,7 +40,7 @@ export function refuseEmptyPart({ emptyPart }: Word): void {
 /** @returns A warning if a path may name a different znode than the user intended. */
 export function pathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
   const warnings = unquoted.includes("*")
-    ? ["* in a path is a part of the name, not a pattern; for this name, put the path in single quotes"]
+    ? ["* in a path is part of the name, not a pattern; if that is meant, put the path in single quotes"]
     : [];
   for (const use of uses) {
     const problem = use.value.isPath === true ? null : valueProblem(use, text, place);
@@ -50,9 +50,9 @@ export function pathWarnings({ text, source: { uses, unquoted } }: Word, place: 
 }
 
 function valueProblem({ text, isFirst }: Use, path: string, place: string | null): string | null {
-  if (text.trim() !== text) return "begins or ends with a blank, which becomes a part of the path";
+  if (text.trim() !== text) return "begins or ends with whitespace, which becomes part of the path";
   // In `$base/x` and `/backup$path` the value begins with a slash, and is meant to be a path.
-  if (text.indexOf("/") > 0) return "has a slash, so the path leads further down than one name would";
+  if (text.indexOf("/") > 0) return "has a slash, so it adds more than one level to the path";
   if (path === "/") return "is /, so the path names the root";
   const leavesPlace = isFirst && text.startsWith("/") && place !== null &&
     !`${path}/`.startsWith(childPath(place, ""));

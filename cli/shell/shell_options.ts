@@ -121,7 +121,7 @@ function commandAdvice([first = "COMMAND", ...rest]: readonly string[]): string 
   const line = [first, ...rest.map(shellWord)].join(" ");
   // A password must not be repeated in a log.
   if (/addauth|digest/i.test(line) || /[;\n]/.test(line)) {
-    return "A command needs no flag: zoon shell COMMAND. Several go into a file, one a line: zoon shell -f FILE";
+    return "A command needs no flag: zoon shell COMMAND. For several, use a file with one per line: zoon shell -f FILE";
   }
   return `A command needs no flag, and no quotes around it: zoon shell ${line}`;
 }

@@ -223,7 +223,7 @@ export class ShellState implements Shell {
   onEphemeral(path: string): void {
     if (this.isPrompt || this.host.isZkCli === true) return;
     if (this.host.source === "words") {
-      this.warn(`${path} is ephemeral: it is deleted now, at the end of this command and its session`);
+      this.warn(`${path} is ephemeral: it is deleted now, because the session ends with this command`);
     } else {
       this.#ephemeral = { path, owner: this.client };
     }
@@ -297,7 +297,7 @@ export class ShellState implements Shell {
       );
     }
     if (this.#hasTakenStdin) {
-      throw wrongUsage("An earlier line has read all of standard input; put the data into a file");
+      throw wrongUsage("An earlier line has read all of standard input; put the data in a file");
     }
     this.#hasTakenStdin = true;
   }

@@ -11,7 +11,7 @@ import { startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { startZoon } from "../kit/zoon.ts";
 
-/** Starts a server that does this number of requests a second, and stores nothing. @returns Its address. */
+/** Starts a server that does this number of requests per second, and stores nothing. @returns Its address. */
 async function startMock(capacity: number): Promise<string> {
   const mock = startProcess([
     process.execPath,
@@ -30,12 +30,12 @@ async function bench(words: string, more: string[] = [], env: Record<string, str
 }
 
 describe.concurrent("servers", () => {
-  test("servers that took no load are named", async () => {
+  test("servers that received no load are named", async () => {
     const { code, out } = await bench(`-s ${await startMock(500)},127.0.0.1:1 ${brief} --ops 40`);
     expect(out).toMatch(
       /^server +127.0.0.1:\d+: .*100 % of the load\nserver +127.0.0.1:1: .*no request succeeded$/m,
     );
-    expect(out).toContain("127.0.0.1:1 took no load: connection refused");
+    expect(out).toContain("127.0.0.1:1 received no load: connection refused");
     expect(code).toBe(0);
   });
 
@@ -63,7 +63,7 @@ describe.concurrent("questions", () => {
     const { code, out, err } = await bench(
       `-s ${await startMock(1500)} ${brief} --goal p50<200ms --duration 500ms`,
     );
-    const [, rate] = /^The servers meet p50<200ms up to ([\d,.]+) requests a second\./m.exec(out) ?? [];
+    const [, rate] = /^The servers meet p50<200ms up to ([\d,.]+) requests per second\./m.exec(out) ?? [];
     if (rate === undefined) expect(out).toContain("No rate that was tried meets p50<200ms");
     else expect(Number(rate.replace(",", ""))).toBeLessThan(1650);
     expect(code).toBe(rate === undefined ? 1 : 0);
@@ -87,7 +87,7 @@ describe.concurrent("questions", () => {
     const page = `${makeTempPath()}.html`;
     const { code, out } = await bench(`${words} --value-size 10,1k --markdown --html ${page}`);
     expect(out).toMatch(/^\| value-size \| 10 \| 1k \|\n.*\n\| \*\*ops\/s\*\*( \| \*\*[\d,.]+\*\*){2} \|$/m);
-    expect(out).toContain("fsync: not known: add mntr to the servers' 4lw.commands.whitelist");
+    expect(out).toContain("fsync: unknown: add mntr to the servers' 4lw.commands.whitelist");
     expect(readFileSync(page, "utf8")).toContain("create p99 ms");
     expect(code).toBe(0);
     const { results } = (await bench(`${words} --rounds 2 --json`)).report();

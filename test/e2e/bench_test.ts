@@ -268,7 +268,9 @@ describe("zoon bench", () => {
         const { failover, faults, results: [{ problem }] }: Report = JSON.parse(out);
         const [event] = faults!.events;
         // On a slow machine there may be an election just then, or it may outlast the run.
-        expect(`${event.state} ${event.problem}`).toMatch(/^leader null$|did not have a leader then$/);
+        expect(`${event.state} ${event.problem}`).toMatch(
+          /^leader null$|did not have a leader at that time$/,
+        );
         expect(code).toBe(problem === null && event.problem === null ? 0 : 1);
         expect(failover).toMatchObject({ node: event.node, writeSilenceMs: event.writeSilenceMs });
         expect(failover!.killedAtMs).toBeGreaterThanOrEqual(1000);

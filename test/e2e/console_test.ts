@@ -154,7 +154,7 @@ describe("over HTTP", () => {
     expect((await page.post("write", { op: "move", path: "/group", to: "/team/group" })).status).toBe(200);
     expect(await isThere("/group")).toBe(false);
     const within = await page.post("write", { op: "move", path: "/team", to: "/team/self" });
-    expect(within.body.problem).toContain("is part of /team itself");
+    expect(within.body.problem).toContain("is inside /team");
     const paths = ["/team/one", "/team/group", "/team/group/one"];
     expect((await page.post("size", { paths })).body).toEqual({ znodes: 3 });
     await zk.create("/team/group/two");
@@ -295,7 +295,7 @@ describe("over HTTP", () => {
     await owner.create("/ops", "", { acl: [{ scheme: "auth", id: "", perms: Perms.read }] });
     const open = startZoon(["console", "--data-dir", dataDir, "--login", "/zookeeper"]);
     expect((await open.ended).code).toBe(1);
-    expect(open.err).toContain("any password would do");
+    expect(open.err).toContain("any password would be accepted");
     const run = startZoon(["console", "--data-dir", dataDir, "--login", "/ops"]);
     const [, url] = await run.line(/^(http:\S+)\//);
     expect((await fetch(url)).status).toBe(401);
@@ -509,7 +509,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.until(`document.activeElement.matches("textarea")`);
     await browser.type("half of a ");
     await browser.click("Servers");
-    await browser.untilText("3 of 3 serve");
+    await browser.untilText("3 of 3 serving");
     await browser.click("Znodes");
     await browser.until(`location.hash === "#/kept/child"`);
     await browser.until(`document.querySelector("textarea").value.includes("half of a ")`);
@@ -566,7 +566,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.until(`window.focused`);
     expect(await browser.evaluate<string>("focused")).toBe("password");
     await logIn("secret");
-    await browser.untilText("3 of 3 serve");
+    await browser.untilText("3 of 3 serving");
     await browser.until(`!document.querySelector("form.login, .problem")`);
     await browser.click("Log out");
     await browser.until(`document.querySelector("form.login") && !document.querySelector(".line .name")`);
@@ -613,7 +613,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.untilText("Somebody else wrote version 1");
     await browser.untilText("- user=x\n+ user=y");
     await browser.click("Merge it with my text");
-    await browser.untilText("The text has both changes.");
+    await browser.untilText("Both changes were merged.");
     await browser.until(
       `document.activeElement.matches("textarea") && document.querySelector("form.change button.main:enabled")`,
     );
@@ -637,7 +637,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.until(`document.activeElement.matches("textarea")`);
     await browser.type("very ");
     await first.run.stop();
-    await browser.untilText("This page connects again by itself.");
+    await browser.untilText("This page will reconnect automatically.");
     const second = await Console.start("--write", "--port", new URL(first.url).port);
     await browser.until(`!document.querySelector(".banner")`);
     await browser.click("Show what will happen");
@@ -658,7 +658,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await zk.delete("/gone");
     await using browser = await Browser.open(chromium!, { width: 1000, height: 700 });
     await browser.goTo(`${page.url}/#/gone`);
-    await browser.click("Put it back, with all below …");
+    await browser.click("Restore it and its subtree …");
     await browser.untilText("/gone/below");
     expect(await isThere("/gone")).toBe(false);
     await browser.click("Create 2 znodes");
@@ -680,7 +680,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.until(`${leader} && ${leader}.getAttribute("aria-label") !== ${JSON.stringify(first)}`);
     await browser.until(String.raw`/Epoch \d+ Server \d won the election/.test(document.body.innerText)`);
     await browser.click("Start");
-    await browser.untilText("3 of 3 serve");
+    await browser.untilText("3 of 3 serving");
     await page.run.stop();
   });
 });

@@ -305,7 +305,7 @@ test("the znodes of a directory get the ACL of their parent, and export says tha
   );
   expect(out).toEndWith("'digest,'bob:fyVmFCwVbTJYrznoSu1koqYEYF0=\n: cdrwa\n");
   expect(err).toStartWith(
-    "Only JSON keeps ACLs. The directory lacks those of /bobs, /bobs/conf, /bobs/conf/a and 1 more",
+    "Only JSON keeps ACLs. The directory omits them for /bobs, /bobs/conf, /bobs/conf/a and 1 more",
   );
   expect(readdirSync(join(directory, "bobs")).sort()).toEqual(["conf", "zknode.data"]);
   expect(readFileSync(join(directory, "bobs/conf/a/b"), "utf8")).toBe("1");

@@ -244,5 +244,5 @@ test("--var without a value takes it from the environment, which must have it", 
   expect((await runShell(["--var", "PW", "--var", "EMPTY"], options)).out).toBe("a b=c,\n");
   const unset = await runShell(["--var", "NOT_SET"], options);
   expect([unset.code, unset.out]).toEqual([2, ""]);
-  expect(unset.err).toContain("The environment has no NOT_SET");
+  expect(unset.err).toContain("The environment variable NOT_SET is not set");
 });

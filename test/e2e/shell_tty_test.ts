@@ -184,7 +184,7 @@ describe("keys", () => {
     shell.type(`ls /crowd/${tab}`);
     await shell.prompt(0, "ls /crowd/n");
     shell.type(tab);
-    await shell.line("150 names begin like this; press Tab again to list them all");
+    await shell.line("150 names match; press Tab again to list them all");
     await shell.prompt(0, "ls /crowd/n");
     expect(shell.screen.lines.some((line) => line.includes("/crowd/n149"))).toBe(false);
     shell.type(tab);

@@ -46,7 +46,9 @@ export class Connections {
       if (missing === 0 || nowMs - readyMs < timeoutMs) return;
       const count = `${missing} of ${all.length} connections have no session`;
       const hint = "servers accept only maxClientCnxns from one address: 60 by default, 0 for no limit";
-      this.#problem.resolve(`${count}, and none got one for ${Math.round(timeoutMs / 1000)} s (${hint})`);
+      this.#problem.resolve(
+        `${count}, and none got one in the last ${Math.round(timeoutMs / 1000)} s (${hint})`,
+      );
     }, sweepMs);
     const waiting = all.values();
     const dials = Array.from({ length: dialsMax }, async () => {

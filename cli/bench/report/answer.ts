@@ -49,7 +49,7 @@ export function findAnswer(
   report?: Report,
 ): Pick<Presentation, "details" | "answer" | "decision"> {
   const rulings: Ruling[] = report?.stopped
-    ? [["stopped", "The run was stopped before its end, so it neither passes nor fails."]]
+    ? [["stopped", "The run was stopped early, so it neither passes nor fails."]]
     : [...ruleOnRun(sides, method, report), ...ruleOnSlowdown(sides, verdicts, method)];
   const decision = precedence.find((worst) => rulings.some(([each]) => each === worst));
   // The goal of a plain run is judged line by line, and one word sums that up.
@@ -93,11 +93,11 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
         ? `The servers meet ${report!.goal!.text}`
         : `${prefix}${report!.goal!.text} is met`;
       const misses = isAlone && results.length === 1 ? describeMisses(report!) : "";
-      return highestRate ? `${met} up to ${value} requests a second${range}.${misses}` : [];
+      return highestRate ? `${met} up to ${value} requests per second${range}.${misses}` : [];
     }
     const events = watchEventsPerHandOver?.toFixed(1);
     if (!isAlone) return events ? `${prefix}a hand-over caused ${events} watch events.` : [];
-    const rate = `${value} ${nameRequests(Object.keys(parameters.mix))} a second${range}`;
+    const rate = `${value} ${nameRequests(Object.keys(parameters.mix))} per second${range}`;
     const latency = `the 99th percentile is ${milliseconds(all.p99Ms)} ms`;
     return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${
       formatCount(all.failed, "error")
@@ -132,7 +132,7 @@ function describeDoubts(sides: readonly Side[], verdicts: Verdicts, method: Meth
   const cold = sides.filter((side) => isSpeedingUp(side, method.figure)).map(({ name }) => name);
   if (cold.length > 0) {
     const subject = cold.length === sides.length ? "The servers" : joinWords(cold);
-    doubts.push(`${subject} still got faster during the run, as cold servers do. ${warmUpAdvice}`);
+    doubts.push(`${subject} kept getting faster during the run, as cold servers do. ${warmUpAdvice}`);
   }
   // With `--fail-if-slower`, the ruling covers the remaining doubts.
   if (method.slowerMax !== undefined) return doubts;
@@ -199,7 +199,7 @@ function ruleOnSlowdown(
     const remedy = hasTrend(verdict)
       ? warmUpAdvice
       : isAtLimit(verdict, slowerMax)
-      ? `${near}, and longer runs cannot resolve so little: choose another limit.`
+      ? `${near}, and longer runs cannot resolve such a small difference: choose another limit.`
       : suggestRemedy(sides, method);
     return [["cannot tell", `${b} may or may not be ${limit}. ${remedy}`]];
   });
@@ -234,5 +234,5 @@ function suggestRemedy(sides: readonly Side[], { source, figure }: Method): stri
     return `Measure ${names} again: an earlier release counted up to 1 ms of its own timer as latency.`;
   }
   const longer = parameters.ops === null ? "a longer --duration" : "more --ops";
-  return `Measure both with ${longer}, or in turns with --against.`;
+  return `Measure both with ${longer}, or alternately with --against.`;
 }

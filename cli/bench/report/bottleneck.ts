@@ -48,8 +48,8 @@ function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefi
     : "the servers and the bench";
   return {
     claim: "Shared cores limited the run",
-    evidence: `${users} filled this machine's ${formatCount(cpu.cores, "core")}`,
-    advice: "Servers on their own machines will differ.",
+    evidence: `${users} saturated this machine's ${formatCount(cpu.cores, "core")}`,
+    advice: "Results will differ on dedicated machines.",
   };
 }
 
@@ -68,7 +68,7 @@ function findSlowDisk(
   const isTopic = sides.some(({ parameters: { ensemble } }) =>
     ensemble?.fsyncDelayMs || ensemble?.set.some((setting) => setting.startsWith("forceSync"))
   );
-  const remedy = sides[0].parameters.ensemble ? "add --set forceSync=no" : "give test servers forceSync=no";
+  const remedy = sides[0].parameters.ensemble ? "add --set forceSync=no" : "set forceSync=no on test servers";
   return {
     claim: `The disk limited the ${writes}`,
     evidence: `fsyncs took ${milliseconds(fsyncMs)} ms, and ${writes} ${milliseconds(writeMs)} ms`,

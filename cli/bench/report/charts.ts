@@ -52,7 +52,7 @@ function plotOverTime(values: readonly (number | null)[], merge: (values: number
 
 function chartRates(runs: readonly { name: string; total: SavedResult }[], marks?: readonly Mark[]): Chart {
   const lines = runs.map(({ name, total }) => ({ name, points: plotOverTime(total.ratesPerSecond, meanOf) }));
-  return { title: "Requests a second", x: timeAxis, y: countAxis, marks, lines };
+  return { title: "Requests per second", x: timeAxis, y: countAxis, marks, lines };
 }
 
 /** @returns Rate and latency of one round over time, and how its latencies are distributed. */

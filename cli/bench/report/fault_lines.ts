@@ -60,7 +60,7 @@ export function describeFaults(
   }.`;
   const unknown = writes.unknown === 0
     ? ""
-    : ` The fate of ${formatCount(writes.unknown, "write")} is unknown.`;
+    : ` The outcome of ${formatCount(writes.unknown, "write")} is unknown.`;
   if (hasRounds) {
     const owner = sides.length > 1
       ? `, with ${sides[results.find((each) => each.faults === faults)!.variant!].name}`
@@ -77,7 +77,7 @@ export function describeFaults(
 function eventText({ fault, action, node, state, atMs, endedAtMs }: FaultEvent, durationMs: number): string {
   if (action === "run") {
     return `The command of ${fault} began at ${secondsText(atMs)}${
-      endedAtMs === null ? ", and still runs" : ""
+      endedAtMs === null ? ", and is still running" : ""
     }.`;
   }
   const when = endedAtMs! < durationMs ? `at ${secondsText(endedAtMs!)}` : "after the measurement";

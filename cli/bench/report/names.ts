@@ -34,7 +34,7 @@ export function nameListValues(flag: string, labels: readonly string[]): string[
 export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: readonly string[]): string[] {
   const traits = runs.map(({ parameters: { ensemble }, clusters }) =>
     new Map<string, string>([
-      ["product", nameProduct({ clusters }) || "version not known"],
+      ["product", nameProduct({ clusters }) || "version unknown"],
       ["servers", formatCount(ensemble?.servers ?? clusters[0].servers.length, "server")],
       ["observers", formatCount(ensemble?.observers ?? 0, "observer")],
       ["delay", nameListValue("fsync-delay", ensemble?.fsyncDelayMs ? `${ensemble.fsyncDelayMs}ms` : "0")],

@@ -86,12 +86,12 @@ function describePair(sides: readonly Side[], { files, figure }: Sources, report
   const heads = sides.map((side, at) => {
     const [source, product] = [
       files?.[at] ?? side.clusters[0].hosts,
-      nameProduct(side) || "version not known",
+      nameProduct(side) || "version unknown",
     ];
     return `${"AB"[at]}  ${source}: ${product}; ${describeLength(side, figure)}`;
   });
   return {
-    head: [...heads, describeLoad(sides[0].parameters, figure) + (files ? "" : "; A and B in turns")],
+    head: [...heads, describeLoad(sides[0].parameters, figure) + (files ? "" : "; A and B alternating")],
     facts: [
       ...sides.flatMap((side, at) => serverFacts(side, `server ${"AB"[at]}`)),
       ...sides.flatMap((side, at) => writtenFacts(side, ` ${"AB"[at]}`)),

@@ -88,7 +88,7 @@ export function describeLength(
 export function serverFacts({ clusters: [{ servers }], results }: SavedRun, label: string): Fact[] {
   const counts = servers.map((_, at) => sumOf(results.map((result) => result.servers?.[at]?.count ?? 0)));
   const all = servers.length > 1 ? sumOf(counts) : 0;
-  return servers.map(({ server, mode, version = "version not known" }, at) => {
+  return servers.map(({ server, mode, version = "version unknown" }, at) => {
     const share = counts[at] === 0
       ? "no request succeeded"
       : `${Math.round(100 * counts[at] / all)} % of the load`;
@@ -120,13 +120,13 @@ export function fsyncFacts({ results, clusters, parameters }: Report): Fact[] {
     return [["fsync", `${milliseconds(results[0].fsyncMs)} ms on average`]];
   }
   if (isReported || !Object.keys(parameters.mix).some(causesFsyncs)) return [];
-  return [["fsync", "not known: add mntr to the servers' 4lw.commands.whitelist"]];
+  return [["fsync", "unknown: add mntr to the servers' 4lw.commands.whitelist"]];
 }
 
 export function cpuFacts([result, ...others]: readonly Result[]): Fact[] {
   if (others.length > 0 || !result?.cpu) return [];
   const { cores, generator, servers, others: rest, serverUsPerRequest: us } = result.cpu;
-  const cost = us ? ` (${milliseconds(us)} µs a request)` : "";
+  const cost = us ? ` (${milliseconds(us)} µs per request)` : "";
   const ofServers = servers ? `servers ${servers.toFixed(2)}${cost}, ` : "";
   const other = `${servers === null ? "servers and " : ""}other work ${rest.toFixed(2)}`;
   return [["cores", `generator ${generator.toFixed(2)}, ${ofServers}${other}, of ${cores}`]];

@@ -52,7 +52,7 @@ async function send(
     return await fetch(url, { ...init, headers });
   } catch (error) {
     if (init?.signal?.aborted === true) throw error;
-    throw new Refused(0, "The console does not answer. Try again once the page is connected.");
+    throw new Refused(0, "The console is not responding. Try again once the page is connected.");
   }
 }
 

@@ -29,7 +29,7 @@ export function ClientStrip({ probes, span }: {
         </span>
         <small>
           {pause === undefined
-            ? last !== undefined && "all answered at once"
+            ? last !== undefined && "all answered promptly"
             : `longest wait ${timeText(pause.ms)}, at ${clock(pause.atMs).slice(0, 8)}`}
         </small>
       </h2>

@@ -28,7 +28,11 @@ export function Deleted({ path, onPutBack }: {
       <div class="bar">
         <h2>Deleted below</h2>
         {reply === null && (
-          <small>What is gone{onPutBack === null ? "" : ", and can be put back with all below it"}</small>
+          <small>
+            Znodes that no longer exist{onPutBack === null
+              ? ""
+              : ". They can be restored with their subtrees"}
+          </small>
         )}
         <button type="button" disabled={isBusy} onClick={read}>
           {isBusy ? "Searching …" : reply === null ? "Find deleted znodes" : "Search again"}

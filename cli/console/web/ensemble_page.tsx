@@ -59,11 +59,11 @@ export function EnsemblePage({ ensemble, isLocal, mayWrite }: {
       )}
       {servers.some((server) => isServing(server) && server.uptimeMs === null) && (
         <p class="quiet">
-          Not every server tells all: add <code>mntr</code> and <code>dirs</code> to their{" "}
+          Some figures are missing: add <code>mntr</code> and <code>dirs</code> to their{" "}
           <code>4lw.commands.whitelist</code>.
         </p>
       )}
-      <section class="charts" aria-label="Figures of the last minutes">
+      <section class="charts" aria-label="Recent metrics">
         {charts.filter(([figure]) => figure !== "behind" || servers.length > 1).map((
           [figure, name, unit],
         ) => (

@@ -51,7 +51,7 @@ export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: stri
     if (servers.every(({ state }) => state === "unreachable")) {
       return { text: "No server answers", tone: "bad" };
     }
-    const rest = `${up} of ${servers.length} serve`;
+    const rest = `${up} of ${servers.length} serving`;
     return isServed(ensemble)
       ? { text: `Leader unknown · ${rest}`, tone: "warn" }
       : { text: `No leader · ${rest}`, tone: "bad" };
@@ -59,7 +59,7 @@ export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: stri
   const isWell = up === servers.length && !servers.some(({ sickness }) => sickness);
   const tone = isWell ? "good" : "warn";
   if (leader.state === "standalone") return { text: `${leader.server} serves alone`, tone };
-  return { text: `${formatServerName(leader)} leads · ${up} of ${servers.length} serve`, tone };
+  return { text: `${formatServerName(leader)} leads · ${up} of ${servers.length} serving`, tone };
 }
 
 /** @returns What the quorum means at the moment. */
@@ -73,8 +73,8 @@ export function quorumText(ensemble: EnsembleView): string {
   const spare = together - needed;
   if (spare < 0) {
     return isServed(ensemble)
-      ? `${rule}. There is one, but the console does not reach all of its servers. Name them with -s.`
-      : `${rule} that reach each other. There is none, so nobody is served.`;
+      ? `${rule}. There is a quorum, but the console cannot reach all of its servers. Name them with -s.`
+      : `${rule} that reach each other. There is no quorum, so no clients are served.`;
   }
   const loss = spare === 0
     ? "no more may fail"

@@ -5,10 +5,10 @@ const keys: readonly (readonly [keys: string, does: string])[] = [
   ["→ ←", "open and close it, or go to its parent"],
   ["Enter", "open or close it"],
   ["a letter, or more", "go to the next name that starts with these letters"],
-  ["Space", "mark it, if the page may write"],
+  ["Space", "mark it (needs --write)"],
   ["/", "go to the search field"],
   ["Ctrl+Enter", "in a form: show what will happen, then do it"],
-  ["Esc", "one step back"],
+  ["Esc", "go back one step"],
   ["?", "show this list"],
 ];
 

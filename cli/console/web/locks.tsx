@@ -50,7 +50,7 @@ export function Locks() {
       <p class="quiet">
         Found in {formatCount(znodes, "znode")}{" "}
         by the names that Curator, kazoo, Zoon and others give to theirs.
-        {limit !== null && ` Not everything was looked at: ${limit}.`}
+        {limit !== null && ` The list is incomplete: ${limit}.`}
       </p>
     </div>
   );
@@ -61,7 +61,7 @@ function Empty() {
     <div class="empty">
       <h2>No locks, leaders or services at the moment</h2>
       <p>
-        They appear here by themselves. Try it: <code>zoon lock /locks/job -- sleep 60</code>
+        They appear here automatically. Try it: <code>zoon lock /locks/job -- sleep 60</code>
       </p>
     </div>
   );

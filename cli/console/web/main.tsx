@@ -172,10 +172,10 @@ function ensembleName({ servers, chroot, isLocal }: PageEvents["hello"]): string
 function findConnectionProblem(contact: Contact, session: ConnectionView | null): string | null {
   if (contact === "refused") return null;
   if (contact === "lost") {
-    return "The console has ended, or cannot be reached. This page connects again by itself.";
+    return "The console has stopped, or cannot be reached. This page will reconnect automatically.";
   }
   if (session === null || session.state === "connected" || session.state === "closed") return null;
-  if (session.state === "connectedReadOnly") return "The server has no quorum: what you see may be old.";
+  if (session.state === "connectedReadOnly") return "The server has no quorum: what you see may be stale.";
   const reason = session.reason === null ? "" : ` ${session.reason}.`;
   if (session.state === "authFailed") return `The servers refuse the credentials of this console.${reason}`;
   return `No server answers at the moment.${reason} Trying again.`;

@@ -82,7 +82,7 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
           onInput={(event) => complete(event.currentTarget.value)}
           type="search"
           placeholder="/path, or text to search for"
-          title="Press / to get here"
+          title="Press / to focus this field"
           aria-label="Path or text to search for"
           autocomplete="off"
           spellcheck={false}

@@ -71,14 +71,14 @@ function Time({ atMs, zxid }: { readonly atMs: number; readonly zxid: string }) 
 function kindText(kind: ZnodeDetails["kind"], ttlMs: number | null): string {
   switch (kind) {
     case "lasting":
-      return "persistent, container or TTL: this server does not tell which";
+      return "persistent, container or TTL: this server does not report which";
     case "persistent":
       return "persistent";
     case "ephemeral":
       return "ephemeral: it ends with its session";
     case "container":
-      return "container: deleted some time after its last child";
+      return "container: deleted some time after its last child is deleted";
     case "ttl":
-      return `TTL: deleted ${duration(ttlMs ?? 0)} after its last change, without children`;
+      return `TTL: deleted ${duration(ttlMs ?? 0)} after its last change, if it has no children`;
   }
 }

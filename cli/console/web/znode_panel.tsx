@@ -84,7 +84,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
               <h2>This znode does not exist</h2>
               <p>It was deleted, or never existed.</p>
               {hasHistory && undelete !== null && (
-                <button type="button" onClick={() => undelete(path)}>Put it back, with all below …</button>
+                <button type="button" onClick={() => undelete(path)}>Restore it and its subtree …</button>
               )}
             </div>
           )

@@ -42,13 +42,13 @@ export const setAclCommand = defineCommand({
   flags: {
     stat: { short: "s", about: "Print the new Stat" },
     version: versionFlag("its ACL"),
-    recursive: { short: "R", about: "For all znodes below it, too" },
+    recursive: { short: "R", about: "Also set it on all descendants" },
   },
   operands: [
     { name: "path", kind: "path" },
     aclOperand,
   ],
-  details: "The acl is scheme:id:perms, several joined by commas; perms are letters of cdrwa. " +
+  details: "The acl is a comma-separated list of scheme:id:perms; perms are letters from cdrwa. " +
     "auth::cdrwa stands for all ids of this session.",
   examples: ["setAcl /a world:anyone:r", "setAcl -R /a auth::cdrwa,world:anyone:r"],
   check(call) {

@@ -21,11 +21,11 @@ export const aclOperand: OperandSpec = {
     throw wrongUsage(
       `${
         describeAclFaults(word)
-      }\nAn ACL is scheme:id:perms, several joined by commas; perms are letters of cdrwa`,
+      }\nAn ACL is a comma-separated list of scheme:id:perms; perms are letters from cdrwa`,
     );
   },
   warning({ text }) {
     const problem = parseAcl(text).acl.map(findIdProblem).find((each) => each !== undefined);
-    return problem && `An ACL entry lets nobody in: ${problem}`;
+    return problem && `An ACL entry matches nobody: ${problem}`;
   },
 };

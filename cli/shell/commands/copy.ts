@@ -22,7 +22,7 @@ export const copyCommand = defineCommand({
   name: "cp",
   family: "znodes",
   usage: "source destination",
-  about: "Copy a znode and all below it, with data and ACLs",
+  about: "Copy a znode and its subtree, with data and ACLs",
   flags: {
     recursive: { short: "r", about: "Accepted as in cp(1): copies are always recursive" },
   },
@@ -31,8 +31,8 @@ export const copyCommand = defineCommand({
     { name: "destination", kind: "path" },
   ],
   details:
-    "The destination must not exist, its parent must. Ephemeral znodes are left out, as they belong to a session. " +
-    "Up to 1 MB is created at once or not at all. Sequence counters are kept; quotas are not.",
+    "The destination must not exist, but its parent must. Ephemeral znodes are left out, as they belong to a session. " +
+    "Up to 1 MB is created atomically. Sequence counters are kept; quotas are not.",
   examples: ["cp /app /backup/app"],
   async run(call, shell): Promise<Answer> {
     const [from, to] = [call.text(0), call.text(1)];
@@ -66,19 +66,20 @@ export const moveCommand = defineCommand({
   name: "mv",
   family: "znodes",
   usage: "source destination",
-  about: "Move a znode and all below it",
+  about: "Move a znode and its subtree",
   operands: [
     { name: "source", kind: "path" },
     { name: "destination", kind: "path" },
   ],
-  details: "The destination must not exist, its parent must. Up to 1 MB moves in one transaction. Larger " +
+  details:
+    "The destination must not exist, but its parent must. Up to 1 MB moves in one transaction. Larger " +
     "subtrees are copied and then deleted; if another client has changed a znode meanwhile, the deletion stops. " +
-    "Sequence counters and quotas move along. A TTL begins again. Apache's servers do not report containers and TTL znodes as such, so there they become persistent.",
+    "Sequence counters and quotas are moved too. TTLs restart. Apache's servers do not report containers and TTL znodes as such, so there they become persistent.",
   examples: ["mv /app /app-old"],
   check(call) {
     const [from, to] = [call.text(0), call.text(1)];
     if (to === from || to.startsWith(`${from}/`) || from === "/") {
-      throw wrongUsage(`${from} cannot be moved to ${to}, which is a part of it`);
+      throw wrongUsage(`${from} cannot be moved to ${to}, which is inside it`);
     }
   },
   async run(call, shell): Promise<Answer> {
@@ -151,7 +152,7 @@ export function noteEphemerals(skipped: number, shell: Shell): void {
 function noteUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void {
   if (nodes.every(({ kind }) => kind !== undefined)) return;
   shell.warn(
-    "This server does not tell which znodes are containers or have a TTL: all new ones are persistent",
+    "This server does not report which znodes are containers or have a TTL: all new ones are persistent",
   );
 }
 
@@ -166,7 +167,7 @@ export function hiddenAclText(root: string, nodes: readonly ZnodeContent[]): str
   return `The server hides the password hashes in the ACL of ${
     joinSubtreePath(root, hidden.relativePath)
   }; ` +
-    "they are shown only with the permission a";
+    "they are shown only with the admin permission (a)";
 }
 
 function refuseHiddenAcl(root: string, nodes: readonly ZnodeContent[]): void {

@@ -25,7 +25,7 @@ const flags = {
     short: "t",
     value: "ttl",
     read: readTtl,
-    about: "Delete it after this time without changes and children: ms, or such as 5s",
+    about: "Delete it once unchanged and childless for this long, in ms or with a unit (5s)",
   },
   parents: { short: "p", about: "Create missing parents, too" },
   "if-missing": { about: "If it exists, leave it as it is" },
@@ -46,8 +46,8 @@ export const createCommand = defineCommand({
     { name: "data", kind: "data", optional: true },
     { ...aclOperand, optional: true },
   ],
-  details: 'Without data the znode has none, which is not the same as empty data (""). ' +
-    "The acl is scheme:id:perms, several joined by commas; perms are letters of cdrwa.",
+  details: 'If you omit the data, it is null, which is not the same as empty data (""). ' +
+    "The acl is a comma-separated list of scheme:id:perms; perms are letters from cdrwa.",
   examples: [
     "create /a hello",
     "create -p /app/config -f config.json",
@@ -96,7 +96,7 @@ export const createCommand = defineCommand({
       // The server checks the permission before it looks for the znode.
       if (present === null || (error instanceof NoAuthError && stat === null)) throw error;
       return {
-        text: shell.screen === null ? null : `${path} exists already`,
+        text: shell.screen === null ? null : `${path} already exists`,
         json: () => ({ path, created: false, stat: stat && statJson(stat) }),
         value: { data: path, stat },
       };

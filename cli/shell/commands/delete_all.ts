@@ -16,7 +16,7 @@ export const deleteAllCommand = defineCommand({
   aliases: ["rmr"],
   family: "znodes",
   usage: "path [-b batch size] [--if-exists]",
-  about: "Delete znodes and all below them",
+  about: "Delete znodes and their subtrees",
   flags: {
     batch: {
       short: "b",

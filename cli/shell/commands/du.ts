@@ -17,7 +17,7 @@ export const duCommand = defineCommand({
   name: "du",
   family: "znodes",
   usage: "[-L depth] [-n count] [-z] path",
-  about: "Show where the bytes and znodes of a subtree are",
+  about: "Break down a subtree by bytes and znodes",
   flags: {
     depth: { short: "L", value: "depth", read: wholeNumber("-L", 0), about: "Levels to show (default: 1)" },
     top: {
@@ -30,7 +30,7 @@ export const duCommand = defineCommand({
   },
   operands: [{ name: "path", kind: "path", optional: true, here: true }],
   details:
-    "It prints bytes of data, znodes and the path: first for the whole, then for its parts, the largest first. " +
+    "It prints bytes of data, znodes and the path: first the total, then each subtree, largest first. " +
     "In a pipe the numbers are exact, with tabs between them.",
   examples: ["du /", "du -L 2 -n 10 /app", "du -z /"],
   async run(call, shell) {

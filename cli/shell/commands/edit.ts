@@ -18,7 +18,7 @@ export const editCommand = defineCommand({
   about: "Change a znode's data in an editor",
   operands: [{ name: "path", kind: "path" }],
   details:
-    "The editor is that of $VISUAL or $EDITOR (default: vi; on Windows notepad). Nothing is written if the text is the same, or if " +
+    "The editor is taken from $VISUAL or $EDITOR (default: vi; on Windows notepad). Nothing is written if the text is the same, or if " +
     "somebody else changed the znode meanwhile: then your text stays in a file. If the data did not end with a " +
     "line feed, the one that editors add is left out.",
   examples: ["edit /app/config"],

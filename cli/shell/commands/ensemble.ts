@@ -95,7 +95,7 @@ export const reconfigCommand = defineCommand({
   about: "Change the members of the ensemble",
   flags: {
     stat: { short: "s", about: "Print the Stat too" },
-    version: { short: "v", value: "version", about: "Only from this config version, in hexadecimal" },
+    version: { short: "v", value: "version", about: "Only if the config has this version, in hexadecimal" },
     file: { value: "path", about: "The full new list of members: a local file" },
     members: { value: "members", about: "The full new list of members", repeats: true },
     add: { value: "members", about: "Members to add or change", repeats: true },
@@ -158,7 +158,7 @@ async function findReconfigProblem(
   client: ZooKeeper,
 ): Promise<string | undefined> {
   if (error instanceof NoAuthError) {
-    return "only the super user may do it (addauth digest super:…), or anybody where zoo.cfg has skipACL=yes";
+    return "only the super user may do it (addauth digest super:…), or anybody if zoo.cfg has skipACL=yes";
   }
   if (!(error instanceof BadArgumentsError) && !(error instanceof BadVersionError)) return undefined;
   const { data } = await client.getConfig();

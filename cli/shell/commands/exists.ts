@@ -6,7 +6,7 @@ export const existsCommand = defineCommand({
   name: "exists",
   family: "znodes",
   usage: "path",
-  about: "Tell whether a znode exists",
+  about: "Check whether a znode exists",
   operands: [{ name: "path", kind: "path" }],
   details: "The exit code is 0 if it does, 1 if it does not, and 3 if the server could not be asked.",
   examples: ["exists /a"],

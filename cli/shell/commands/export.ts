@@ -15,7 +15,7 @@ import { hiddenAclText, noteEphemerals, noteQuotas, readWithProgress } from "./c
 import { loadPlanId, noteDryRun, reportChanges, reviewFlags } from "./plan_report.ts";
 
 const flags = {
-  delete: { about: "Delete the files of the directory that the subtree lacks" },
+  delete: { about: "Delete files in the directory that are not in the subtree" },
   ...reviewFlags,
 } as const satisfies FlagTable;
 
@@ -137,7 +137,7 @@ function noteLosses(
     listSome(some.map(({ relativePath }) => joinSubtreePath(root, relativePath)));
   const note = (what: string, lost: readonly ZnodeContent[]) => {
     if (lost.length > 0) {
-      shell.warn(`Only JSON keeps ${what}. The directory lacks those of ${listPaths(lost)}`);
+      shell.warn(`Only JSON keeps ${what}. The directory omits them for ${listPaths(lost)}`);
     }
   };
   const numbered = findNumberedParents(visible);

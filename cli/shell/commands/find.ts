@@ -9,7 +9,7 @@ const flags = {
   name: {
     short: "n",
     value: "pattern",
-    about: "Its name fits this pattern: * stands for any text, ? for one character",
+    about: "Its name matches this pattern: * stands for any text, ? for one character",
   },
   data: { short: "d", value: "text", about: "Its data contains this text" },
   ephemeral: { short: "e", about: "It is ephemeral" },
@@ -21,7 +21,7 @@ export const findCommand = defineCommand({
   name: "find",
   family: "znodes",
   usage: "[-n pattern] [-d text] [-e] [--with-data] path",
-  about: "List the znodes of a subtree that fit all conditions",
+  about: "List the znodes of a subtree that match all conditions",
   flags,
   operands: [{ name: "path", kind: "path", here: true }],
   details:

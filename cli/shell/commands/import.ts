@@ -36,7 +36,7 @@ const flags = {
   acls: { about: "Also replace the ACLs that differ from the JSON" },
   "no-acls": { about: "ACLs are managed elsewhere: do not compare them" },
   ...reviewFlags,
-  "show-data": { about: "With --dry-run: also print data that not everybody may read" },
+  "show-data": { about: "With --dry-run: also print data that is not world-readable" },
   "exit-code": { about: "With --dry-run: exit with 1 if anything differs, and with 3 if it cannot tell" },
 } as const satisfies FlagTable;
 
@@ -61,11 +61,11 @@ export const importCommand = defineCommand({
     { name: "file", kind: "text", optional: true },
   ],
   details:
-    "Without a file it reads standard input. Without -f the path must not exist. With -f what exists keeps its ACL, " +
+    "Without a file it reads standard input. Without -f the path must not exist. With -f, existing znodes keep their ACLs, " +
     "and an ACL that differs from the JSON counts as a difference. " +
     "Up to 1 MB of changes are one transaction, which writes nothing if another client changes a znode meanwhile. " +
     "--delete spares ephemeral znodes and /zookeeper, and refuses an empty source. Hidden files are skipped. " +
-    "From a directory, and with --no-acls, a new znode without an ACL in the source gets that of its parent.",
+    "From a directory, and with --no-acls, a new znode without an ACL in the source gets its parent's ACL.",
   examples: [
     "import /app app.json",
     "import -f --delete --dry-run /configs/books conf/",
@@ -73,12 +73,14 @@ export const importCommand = defineCommand({
   ],
   check({ flags }) {
     if (flags["if-different"] && !flags.force) {
-      throw wrongUsage("--if-different needs -f, since only that replaces data");
+      throw wrongUsage("--if-different needs -f, which allows replacing data");
     }
     if (flags.delete && !flags.force) {
-      throw wrongUsage("--delete needs -f, since only that changes what exists");
+      throw wrongUsage("--delete needs -f, which allows changing existing znodes");
     }
-    if (flags.acls && !flags.force) throw wrongUsage("--acls needs -f, since only that changes what exists");
+    if (flags.acls && !flags.force) {
+      throw wrongUsage("--acls needs -f, which allows changing existing znodes");
+    }
     if (flags.acls && flags["no-acls"]) throw wrongUsage("--acls and --no-acls cannot be combined");
     for (const flag of ["exit-code", "show-data"] as const) {
       if (flags[flag] && !flags["dry-run"]) throw wrongUsage(`--${flag} needs --dry-run`);

@@ -27,8 +27,8 @@ export const lsCommand = defineCommand({
   flags: {
     stat: { short: "s", about: "Print its Stat too" },
     watch: { short: "w", about: "Report the next change of its children, or its deletion" },
-    recursive: { short: "R", about: "List the whole subtree, one path a line" },
-    lines: { short: "1", about: "One name a line" },
+    recursive: { short: "R", about: "List the whole subtree, one path per line" },
+    lines: { short: "1", about: "One name per line" },
     long: { short: "l", about: "With kind, size in bytes, version, children, and age of the last change" },
   },
   operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("ls")],

@@ -8,7 +8,7 @@ export const cdCommand = defineCommand({
   name: "cd",
   family: "shell",
   usage: "[path]",
-  about: "Set the znode at which relative paths begin",
+  about: "Change the current znode, the base for relative paths",
   operands: [{ name: "path", kind: "place", optional: true, check: (word) => resolvePath(word, "/") }],
   details:
     "Without a path it goes to /, and with - back to the previous znode. In a script, paths are absolute until the first cd.",
@@ -42,7 +42,7 @@ export const pwdCommand = defineCommand({
   name: "pwd",
   family: "shell",
   usage: "",
-  about: "Print the znode at which relative paths begin",
+  about: "Print the current znode",
   examples: ["pwd"],
   needsSession: false,
   keeps: "text",

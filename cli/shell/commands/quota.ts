@@ -19,13 +19,13 @@ const keys = {
 } as const satisfies Record<string, keyof StatsTrack>;
 
 const limitFlags = {
-  count: { short: "n", value: "val", about: "Znodes: the server warns in its log when there are more" },
-  bytes: { short: "b", value: "val", about: "Bytes of data: the server warns when there are more" },
-  "count-hard": { short: "N", value: "val", about: "Znodes: with enforceQuota=true the server refuses more" },
+  count: { short: "n", value: "val", about: "Soft limit on znodes: the server logs a warning above it" },
+  bytes: { short: "b", value: "val", about: "Soft limit on bytes of data" },
+  "count-hard": { short: "N", value: "val", about: "Hard limit on znodes; needs enforceQuota=true" },
   "bytes-hard": {
     short: "B",
     value: "val",
-    about: "Bytes of data: with enforceQuota=true the server refuses more",
+    about: "Hard limit on bytes of data; needs enforceQuota=true",
   },
 } as const satisfies FlagTable;
 
@@ -34,7 +34,7 @@ export const setQuotaCommand = defineCommand({
   name: "setquota",
   family: "quota",
   usage: "-n|-b|-N|-B val path",
-  about: "Limit a subtree",
+  about: "Set a quota on a subtree",
   flags: limitFlags,
   operands: [{ name: "path", kind: "path" }],
   details:
@@ -71,7 +71,7 @@ export const listQuotaCommand = defineCommand({
   name: "listquota",
   family: "quota",
   usage: "path",
-  about: "Print a subtree's limits and what it uses",
+  about: "Print a subtree's limits and usage",
   operands: [{ name: "path", kind: "path" }],
   examples: ["listquota /a"],
   async run(call, shell) {

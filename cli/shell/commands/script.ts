@@ -12,7 +12,7 @@ export const beginCommand = defineCommand({
   usage: "",
   about: "Begin a transaction",
   details:
-    "The create, set, delete, check and import lines up to commit are sent as one multi: all are done, or none. " +
+    "The create, set, delete, check and import lines up to commit are sent as one multi: all succeed, or none. " +
     "If one of them has a mistake, commit writes nothing.",
   examples: ["begin"],
 });
@@ -21,7 +21,7 @@ export const commitCommand = defineCommand({
   name: "commit",
   family: "scripts",
   usage: "",
-  about: "Send the lines since begin: all are done, or none",
+  about: "Send the lines since begin: all succeed, or none",
   details: "Their results are printed now, and their variables set. A failure names the line at fault.",
   examples: ["commit"],
   inTransaction: "runs",
@@ -73,8 +73,8 @@ export const expectCommand = defineCommand({
     { name: "data", kind: "data" },
   ],
   details:
-    "The exit code is 0 if it has, 1 if it has other data or does not exist, and 3 if the server could not be asked. " +
-    'A znode without data has the data "". A failure shows only the size of data that not everybody may read, ' +
+    "The exit code is 0 if it does, 1 if it has other data or does not exist, and 3 if the server could not be asked. " +
+    'A znode without data has the data "". A failure shows only the size of data that is not world-readable, ' +
     "or that comes from a variable or a file.",
   examples: ["expect /config green", "expect /app/config -f config.json"],
   isQuestion: true,
@@ -108,7 +108,7 @@ export const sleepCommand = defineCommand({
   name: "sleep",
   family: "scripts",
   usage: "time",
-  about: "Do nothing for a time, and keep the session",
+  about: "Pause, keeping the session alive",
   operands: [{ name: "time", kind: [], check: waitMs }],
   details: "Write a time like 500ms, 5s or 2m. A number alone means seconds.",
   examples: ["sleep 5s"],

@@ -8,7 +8,7 @@ export const addAuthCommand = defineCommand({
   name: "addauth",
   family: "acl",
   usage: "scheme auth",
-  about: "Add an id to this session",
+  about: "Add credentials to this session",
   operands: [
     { name: "scheme", kind: ["digest"] },
     { name: "auth", kind: "data", optional: true },

@@ -115,7 +115,7 @@ class Waiting {
     const last = await within(waiting, lastLookMs);
     if (last !== undefined) return last;
     const { servers } = this.#shell.session;
-    throw failure(`Timed out: no server of ${servers} answers within ${formatTimeout(timeout!)}`, {
+    throw failure(`Timed out: no server of ${servers} answered within ${formatTimeout(timeout!)}`, {
       code: "CONNECTIONLOSS",
       path: this.#path,
     });

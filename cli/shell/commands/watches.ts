@@ -12,7 +12,7 @@ const modes: Readonly<Record<string, AddWatchMode>> = {
 function readMode({ text }: Word): AddWatchMode {
   const mode = modes[text.toUpperCase()];
   if (mode === undefined) {
-    throw wrongUsage(`The mode is one of ${Object.keys(modes).join(", ")}, not ${text}`);
+    throw wrongUsage(`The mode must be one of ${Object.keys(modes).join(", ")}, not ${text}`);
   }
   return mode;
 }
@@ -88,7 +88,7 @@ export const printWatchesCommand = defineCommand({
   name: "printwatches",
   family: "watches",
   usage: "on|off",
-  about: "Turn the printing of watch events on or off, or tell which it is",
+  about: "Turn the printing of watch events on or off, or show the setting",
   operands: [{ name: "on|off", kind: ["on", "off"], optional: true }],
   examples: ["printwatches off"],
   needsSession: false,

@@ -251,7 +251,7 @@ class Terminal implements ShellOutput {
     const start = commonStart(hits);
     if (start.length > replaced.length) return [[start], replaced];
     this.#askedAbout = line;
-    this.print(`${groupDigits(hits.length)} names begin like this; press Tab again to list them all\n`);
+    this.print(`${groupDigits(hits.length)} names match; press Tab again to list them all\n`);
     return [[], replaced];
   }
 

@@ -191,7 +191,7 @@ export class Interpreter implements LineRunner {
         line,
       });
       if (name !== null) {
-        this.#variables.set(name, { problem: "it gets one only if its transaction commits" });
+        this.#variables.set(name, { problem: "it is set only if its transaction commits" });
       }
     } else if (command.name === "redo") {
       return await this.#redo(Number(call.text(0)), line);
@@ -210,7 +210,7 @@ export class Interpreter implements LineRunner {
     const transaction = this.#transaction;
     if (shell.host.source === "words") {
       throw wrongUsage(
-        "A transaction takes several lines: put them into a script, and run it with -f FILE",
+        "A transaction takes several lines: put them in a script, and run it with -f FILE",
       );
     }
     this.#transaction = word === "begin" ? new OpenTransaction(line) : null;

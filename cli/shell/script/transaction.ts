@@ -46,7 +46,7 @@ export class OpenTransaction {
   /** @returns The steps to send. @throws {StepError} A line could not become a step. */
   complete(): readonly Step[] {
     if (this.#firstMistake === null) return this.steps;
-    throw new StepError(this.#firstMistake, failure("A line of the transaction could not be used"));
+    throw new StepError(this.#firstMistake, failure("A line of the transaction is invalid"));
   }
 }
 

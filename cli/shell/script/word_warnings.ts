@@ -9,7 +9,7 @@ import { variable, type Word } from "../words.ts";
 /** A pattern, and the warning for the text that it matches. */
 type Rule = readonly [RegExp, (found: string) => string];
 
-const asText = "for this text, put the word in single quotes";
+const asText = "if that is meant, put the word in single quotes";
 
 const expansion: Rule = [
   /\$(?:\{[^}]*\}?|[\d(@*#?$!'])|`/,
@@ -20,13 +20,13 @@ const expansion: Rule = [
 const byte: Rule = [
   /\\x(?!24|5c)[0-9a-fA-F]{2}/,
   (found) =>
-    `${found} is read as one byte; for the byte, put the word in double quotes, for the text in single ones`,
+    `${found} is read as one byte; use double quotes for the byte, or single quotes for the literal text`,
 ];
 
 const unquotedRules: readonly Rule[] = [
   expansion,
   byte,
-  [/["']/, (found) => `The ${found} inside a word stays in it; put quotes around the whole word`],
+  [/["']/, (found) => `The ${found} inside a word is taken literally; put quotes around the whole word`],
   [/\\$/, () => "The \\ at the end stays as it is, and does not join two lines"],
   [/\\(?!x[0-9a-fA-F]{2})/, () => `The \\ stays as it is; ${asText}`],
   // In the address of a member, a semicolon stands before the client port.

@@ -22,7 +22,7 @@ export const schemes: Readonly<
   world: { id: "anyone", hint: "anyone" },
   auth: { id: "", hint: "every user that this session is logged in as" },
   digest: { hint: "user:hash", help: "zoon shell digest user:password prints the hash" },
-  sasl: { hint: "user, as it logs in by SASL" },
+  sasl: { hint: "SASL user name" },
   x509: { hint: "subject of a client's certificate" },
   ip: { hint: "address, such as 10.0.0.0/8" },
 };

@@ -30,7 +30,7 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
     keepDraft(form, "base", next);
     if (!wasTyped) forgetDrafts(form);
     setBase(next);
-    setNote("Somebody else changed the ACL meanwhile. The entries have both changes: look at them again.");
+    setNote("Somebody else changed the ACL meanwhile. Both changes were merged: review the entries.");
   }, [now?.aclVersion]);
   const acl = entries.map(aclText);
   const isReady = acl.length > 0 && entries.every(({ scheme, id }) => id !== "" || scheme === "auth") &&

@@ -90,7 +90,7 @@ export function DataField({ form: owner, before, onChange }: {
         <label for="data">Data</label>
         <small role="status">
           {problem || (draft.form === "text" ? jsonNote(draft.text) : "")}
-          {draft.isPacked && " Unpacked here, and packed with gzip again when it is written."}
+          {draft.isPacked && " Shown decompressed. It is gzipped again when saved."}
         </small>
         {formatted !== null && formatted !== draft.text && (
           <button

@@ -106,13 +106,13 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
 
 /** @param clashes Null if the data is no text that can be merged. */
 function describeMerge(clashes: number | null): string {
-  if (clashes === 0) return "The text has both changes.";
+  if (clashes === 0) return "Both changes were merged.";
   const mine = "The next step shows which of their changes you would overwrite.";
   return clashes === null
-    ? `This data cannot be merged, so yours is in the field. ${mine}`
+    ? `This data cannot be merged, so the field shows your version. ${mine}`
     : `Both of you changed the same or neighbouring lines in ${
       formatCount(clashes, "place")
-    }. Yours are in the text. ${mine}`;
+    }. Your lines were kept. ${mine}`;
 }
 
 function isSame(one: Bytes, other: Bytes): boolean {
@@ -165,7 +165,7 @@ export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<
 export function PutBackForm({ change: { path, data }, now, onDone, onRefused }: FormProps<"putBack">) {
   return (
     <Steps
-      title="Put an old version back"
+      title="Restore an old version"
       ready={now === null ? null : {
         request: { op: "set", path, data: encodeBase64(data), version: now.version },
         verb: "Write",

@@ -21,7 +21,7 @@ export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<
   }, [refusals]);
   return (
     <Steps
-      title="Put back what was deleted"
+      title="Restore deleted znodes"
       ready={plan === null || plan.znodes === 0 ? null : {
         request: { op: "undelete", path, znodes: plan.znodes },
         verb: `Create ${formatCount(plan.znodes, "znode")}`,

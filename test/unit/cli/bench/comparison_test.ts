@@ -223,7 +223,7 @@ describe("--fail-if-slower 10%", () => {
       [60, 88, 120],
       "CANNOT TELL  B may or may not be more than 10 % slower than A. Measure longer, with --rounds 10.",
     ],
-    [[89, 89, 89], "longer runs cannot resolve so little: choose another limit."],
+    [[89, 89, 89], "longer runs cannot resolve such a small difference: choose another limit."],
   ])("answers for rounds of %j against 100", (rates, line) => {
     expect(judged(base, roundsOf(...rates)).answer.at(-1)!.text).toEndWith(line);
   });
@@ -252,9 +252,9 @@ describe("--fail-if-slower 10%", () => {
     expect(details.flat().at(-1)!.text).toStartWith("B does 4.0 times");
   });
 
-  test("says next to the answer that a side still got faster", () => {
+  test("says next to the answer that a side kept getting faster", () => {
     const { details } = judged(base, roundsOf(10, 20, 30));
-    expect(details[0][0].text).toStartWith("B still got faster during the run");
+    expect(details[0][0].text).toStartWith("B kept getting faster during the run");
   });
 
   test("gives no verdict while a side gains on the other, whichever it is", () => {
@@ -340,7 +340,7 @@ describe("saved runs", () => {
         ["operation  ops/s", "it is not JSON"],
         [{ ...today, results: [{}] }, "results.0.measuredMs is missing or wrong"],
         [{ ...today, clusters: [...clusters, ...clusters] }, "it is a comparison itself"],
-        [{ ...today, series: { flag: "keys" } }, "it has several loads, by keys"],
+        [{ ...today, series: { flag: "keys" } }, "it has several loads, which differ in keys"],
       ] as const
     ) expect(() => readSavedRun(fileOf(content))).toThrow(reason);
   });

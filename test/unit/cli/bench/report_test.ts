@@ -109,7 +109,7 @@ describe("remarks", () => {
       "The load asked for 50,000/s, and 110/s succeeded.",
       "2 connections were lost.",
       "1 session expired.",
-      expect.stringContaining("The generator itself stood still for 0.6 s"),
+      expect.stringContaining("The load generator itself stalled for 0.6 s"),
     ]);
   });
 
@@ -182,11 +182,11 @@ describe("the text", () => {
     expect(shown).toMatch(/^get +100 +1\.00 +1\.00 +1\.00 +1\.00 +1\.00 +-$/m);
     expect(shown).toMatch(/^all +110 .* NOAUTH 4$/m);
     expect(shown).toMatch(/^server +a:1: leader, 3\.8\.0, 100 % of the load$/m);
-    expect(shown).toContain("b:2 took no load: connection refused.");
+    expect(shown).toContain("b:2 received no load: connection refused.");
     expect(shown).toMatch(/^wrote +1,200 txns, about 250 KB of log on each server/m);
     expect(shown).toMatch(/^machine +\d+ cores? /m);
     expect(shown).toMatch(/^date +\S+ \S+ UTC, by zoon .*, seed 1$/m);
-    expect(shown).toEndWith("\n110 requests a second; the 99th percentile is 1.00 ms; 4 errors.\n");
+    expect(shown).toEndWith("\n110 requests per second; the 99th percentile is 1.00 ms; 4 errors.\n");
   });
 
   test("says so if nothing was measured", () => {
@@ -347,7 +347,7 @@ test("--against has the table of a list, and no chart that merges reads with wri
   );
   expect(pair.tables[0].rows).toEqual(list.tables[0].rows);
   expect(pair.charts.map(({ title }) => title)).toEqual([
-    "Requests a second",
+    "Requests per second",
     "Median latency of gets",
     "Median latency of sets",
   ]);
@@ -360,7 +360,7 @@ test("the answer of a search tells of lower rates that missed, and the page cros
   const round = { ...roundOf(steps[4].outcome, { highestRate: 4000 }), search };
   const { presentation } = runOf(readQuestion({ goal: goal("p99<100ms") }), [[round]]);
   expect(presentation.answer.map(({ text }) => text)).toEqual([
-    "The servers meet p99<100ms up to 4,000 requests a second. " +
+    "The servers meet p99<100ms up to 4,000 requests per second. " +
     "But not every time: 1,000/s and 2,000/s missed it in one try of two.",
   ]);
   const [latencies] = formatHtml(presentation).match(/<figure>.*?<\/figure>/s)!;

@@ -60,10 +60,10 @@ test("the quorum is explained for each state", () => {
     });
   expect(text(["leader", "follower", "follower"])).toEndWith("3 take part: one more may fail.");
   expect(text(["leader", "down", "follower"])).toEndWith("2 take part: no more may fail.");
-  expect(text(["looking", "down", "down"])).toEndWith("There is none, so nobody is served.");
+  expect(text(["looking", "down", "down"])).toEndWith("There is no quorum, so no clients are served.");
   const summary = (...servers: ServerView[]) => summarizeEnsemble({ ...nothingKnown, servers });
   expect(summary(server(1, "leader"), server(2, "down"))).toEqual({
-    text: "Server 1 leads · 1 of 2 serve",
+    text: "Server 1 leads · 1 of 2 serving",
     tone: "warn",
   });
   expect(summary(server(1, "looking")).tone).toBe("bad");
@@ -80,9 +80,9 @@ test("a quorum that serves is not denied because the page does not see all of it
   const listed = ["leader", "follower", "follower"].map((state, i) => server(i + 1, state, { part: null }));
   expect(quorumText({ ...ensemble, servers: listed })).toEndWith("3 take part: one more may fail.");
   const alone = { ...ensemble, servers: [server(1, "follower")] };
-  expect(quorumText(alone)).toContain("There is one, but");
-  expect(summarizeEnsemble(alone)).toEqual({ text: "Leader unknown · 1 of 1 serve", tone: "warn" });
-  expect(summarizeEnsemble({ ...alone, probes: [] }).text).toBe("No leader · 1 of 1 serve");
+  expect(quorumText(alone)).toContain("There is a quorum, but");
+  expect(summarizeEnsemble(alone)).toEqual({ text: "Leader unknown · 1 of 1 serving", tone: "warn" });
+  expect(summarizeEnsemble({ ...alone, probes: [] }).text).toBe("No leader · 1 of 1 serving");
 });
 
 test("news are added to what the page has, and a request that waited is replaced by its end", () => {

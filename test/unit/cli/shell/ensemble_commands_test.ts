@@ -164,7 +164,7 @@ describe("reconfig", () => {
     const mayNot = shellOn(new NoAuthError(ErrorCode.noAuth, { op: "reconfig", path: null }));
     expect(await mayNot.run("reconfig -remove 3")).toBe(1);
     expect(mayNot.seen.err).toBe(
-      "Insufficient permission : only the super user may do it (addauth digest super:…), or anybody where zoo.cfg " +
+      "Insufficient permission : only the super user may do it (addauth digest super:…), or anybody if zoo.cfg " +
         "has skipACL=yes\n",
     );
     const late = shellOn(new BadVersionError(ErrorCode.badVersion, { op: "reconfig", path: null }));

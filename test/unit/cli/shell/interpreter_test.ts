@@ -238,7 +238,7 @@ describe("a common mistake", () => {
     const { run, seen } = shellOn(new FakeTree());
     expect(await run("create /two words here")).toBe(1);
     expect(seen.err).toBe(
-      'Acl is not valid : /two\n"here" is read as an ACL; put data with blanks in quotes: create /two "words here"\n',
+      'Acl is not valid : /two\n"here" is read as an ACL; put data with spaces in quotes: create /two "words here"\n',
     );
   });
 
@@ -271,7 +271,7 @@ describe("a common mistake", () => {
     await single.interpreter.runWords(["create", "-e", "/e"]);
     expect(single.seen.err.trimEnd().split("\n")).toEqual([
       "The watch on /a ends with this command; to wait for changes: zoon watch /a",
-      "/e is ephemeral: it is deleted now, at the end of this command and its session",
+      "/e is ephemeral: it is deleted now, because the session ends with this command",
     ]);
     const script = shellOn(new FakeTree().add("/a"));
     await script.run("get -w /a");

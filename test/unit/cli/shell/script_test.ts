@@ -24,10 +24,10 @@ describe("a check of a script", () => {
     ["create /a two words", "1: Acl is not valid"],
     ["set -v x /a b", "1: -v argument must be"],
     ['set /a "b', '1: The " is never closed'],
-    ["sleep soon", '1: "soon" is not a time'],
+    ["sleep soon", '1: "soon" is not a valid time'],
     ["wait /a --gone --data x", "1: --gone and --change cannot"],
     ["x = ls /", "1: ls has no result to keep"],
-    ["x=get /a", "put blanks around ="],
+    ["x=get /a", "put spaces around ="],
     ["x = get /a\nset /b ${x.verison}", "did you mean version?"],
     ["set /b ${given.version}", "1: $given is not the result of a znode"],
     ["begin\nset /a b", "1: This begin has no commit"],
@@ -37,7 +37,7 @@ describe("a check of a script", () => {
     ["begin\ncreate -p /a/b\ncommit", "2: create --parents takes several requests"],
     [
       "begin\nx = create -s /a\nset $x b\ncommit",
-      "3: $x has no value: it gets one only if its transaction commits",
+      "3: $x has no value: it is set only if its transaction commits",
     ],
     ["set /a # the root", "# is data here"],
   ])("refuses %j", async (script, mistake) => {

@@ -81,7 +81,7 @@ describe("a warning", () => {
     ["t = echo /etc\ncd /tenants\ndeleteall $t", "is not relative to the znode set by cd"],
     ["ls /a /b", "/b was not read"],
     ["ls /a true", "deprecated"],
-    ["create /a x digest:bob:secret:r", "lets nobody in"],
+    ["create /a x digest:bob:secret:r", "matches nobody"],
     ["wait /ready\ncreate /a -f DIR/later", "Cannot read"],
   ])("is given for %j", async (script, warning) => {
     const [finding, ...others] = await findingsOf(`echo $v\n${script}`, { v: "a/b" });
@@ -127,7 +127,7 @@ test.each([
   ["set /a -f -\nset /b -f -", "2 mistake: An earlier line has read all of standard input"],
   ["x = create /a\nget /b/$x", "2 mistake: Invalid path"],
   ["x = get /a\ncreate -c -e $x", "2 mistake: -c cannot be combined"],
-  ["t = echo soon\nsleep $t", '2 mistake: "soon" is not a time'],
+  ["t = echo soon\nsleep $t", '2 mistake: "soon" is not a valid time'],
   ["close\nls /", "2 mistake: Not connected"],
   ["cd -", "1 mistake: There is no previous znode"],
   ["redo 5", "1 mistake: Command index"],
@@ -170,7 +170,7 @@ test.each([
   ["set /a $secret more", "\n"],
 ])("%s is advised to use quotes", async (line, advice) => {
   const finding = (await findingsOf(line, { secret: "hunter2" })).at(-1);
-  expect(finding).toContain(`put data with blanks in quotes${advice}`);
+  expect(finding).toContain(`put data with spaces in quotes${advice}`);
   expect(finding).not.toContain("hunter2");
 });
 
