@@ -21,13 +21,13 @@ export interface Measurement {
   readonly result: Result;
 }
 
-/** An ensemble, as a report has it. */
+/** An ensemble as described in a report. */
 export interface Cluster {
   readonly hosts: string;
   readonly servers: ServerFacts[];
   /** What preparation, warm-up and measurement have added to the log of each server. */
   readonly written: { readonly txns: number; readonly bytes: number };
-  /** Parent znodes of other runs, which are still going on or were killed. */
+  /** Parent znodes of other runs, which are still running or were killed. */
   readonly leftovers: readonly string[];
   readonly temporary?: Target["temporary"];
 }
@@ -119,7 +119,7 @@ export class Bench {
     return { outcome, result: { ...buildResult(outcome, this.facts), fsyncMs: await readFsyncMs() } };
   }
 
-  /** Creates the znodes of a load, unless those of an earlier one fit. @throws {CliError} */
+  /** Creates the znodes of a load, unless an earlier load's znodes can be reused. @throws {CliError} */
   async prepare(load: LoadPlan): Promise<BenchTree> {
     const { hosts, servers } = this.target;
     const known = this.#treesByShape.get(describeShape(load));

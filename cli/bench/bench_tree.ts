@@ -19,7 +19,7 @@ import { checkDataSize, writesInFlight } from "../lib/kit/connect/large_requests
 /** Attempts to delete the parent. Requests of broken connections may still create znodes meanwhile. */
 const removalsMax = 5;
 const removalMaxMs = 120_000;
-/** No further attempt is made if no server has given a session for this time. */
+/** Deletion is abandoned if no server has granted a session for this long. */
 const absenceMaxMs = 5_000;
 
 /** The parent znode of a run on one ensemble. */

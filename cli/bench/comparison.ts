@@ -18,7 +18,7 @@ import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./sta
 export interface Method {
   /** What a round measures. Under `--rate` all variants have the same rate, so it is the median latency. */
   readonly figure: "opsPerSecond" | "p50Ms" | "highestRate" | "pauseMs";
-  /** Where the variants come from. Those from files did not take turns. A plain run is a list of one. */
+  /** Where the variants come from. Saved runs were not interleaved. A plain run is a list of one. */
   readonly source: "list" | "against" | "files";
   /** The value of `--fail-if-slower`. */
   readonly slowerMax?: number;
@@ -29,7 +29,7 @@ export interface Rounds {
   readonly count: number;
   /** True if the duration of the load is divided among the rounds. */
   readonly isDivided: boolean;
-  /** True if {@link chooseNextStep} may add more. */
+  /** True if {@link chooseNextStep} may add more rounds. */
   readonly mayGrow: boolean;
 }
 
@@ -41,9 +41,9 @@ export interface Side extends SavedRun {
   readonly label: string;
   /** The result of all rounds together. Tables, charts and sentences all show these figures. */
   readonly total: SavedResult;
-  /** The first rounds, which are left out of `results` and `total`. */
+  /** The warm-up rounds, which are excluded from `results` and `total`. */
   readonly warmUps?: readonly SavedResult[];
-  /** The error that ended its rounds. */
+  /** The error that ended this variant's rounds. */
   readonly failure?: string;
 }
 
@@ -71,7 +71,7 @@ interface FigureEstimate extends Estimate {
   readonly operation: string;
 }
 
-/** The estimate that the answer names. */
+/** The estimate that the report's answer quotes. */
 export interface Verdict extends FigureEstimate {
   /** The estimate for all requests; then, with `--rate` or saved runs, each operation's median latency. */
   readonly estimates: readonly FigureEstimate[];
@@ -147,7 +147,7 @@ function comparePair(
     p99Ms: read(operation, "p99Ms")?.figure ?? null,
   }));
 
-  // Two runs that are too short for turns can still be compared by their parts.
+  // Two runs that are too short for alternating rounds can still be compared segment by segment.
   const hasParts = !tookTurns || (a.length === 1 && source === "against" && figure !== "highestRate");
   const { mix, rate } = sides[0].parameters;
   // The rates of two saved runs are uncertain, and a slow operation may stand out where the rate does not.
@@ -273,7 +273,7 @@ function readSeries(result: SavedResult, figure: Method["figure"], operation = "
   return result.operations.find((each) => each.operation === operation)?.mediansMs ?? [];
 }
 
-/** @returns The least and the most by which B may be slower. */
+/** @returns The lower and upper bound of B's slowdown. */
 function boundSlowdown({ low, high, figure }: FigureEstimate): number[] {
   return (isTime(figure) ? [low, high] : [high, low]).map((ratio) => toSlowdown(ratio, figure));
 }
@@ -303,7 +303,7 @@ function findUnfairness(...sides: (readonly SavedResult[])[]): number {
   return one / other;
 }
 
-/** @returns True if less of the figure is better. */
+/** @returns True if a lower value of the figure is better. */
 function isTime(figure: Method["figure"]): boolean {
   return figure.endsWith("Ms");
 }
@@ -350,7 +350,7 @@ function measureThirds({ total }: Side, figure: Method["figure"]): number[] {
   );
 }
 
-/** @returns True if a side got faster up to its end, as a fresh JVM does. */
+/** @returns True if a side kept getting faster until its end, as a fresh JVM does. */
 export function isSpeedingUp(side: Side, figure: Method["figure"]): boolean {
   const [first, second, third] = measureThirds(side, figure);
   return second > 1.05 * first && third > 1.05 * second;
@@ -379,6 +379,6 @@ export function chooseNextStep(
   if (slowerMax !== undefined && hasFailed) return "end";
   const verdicts = compare(sides, method).flatMap((found) => found?.verdict ?? []);
   if (verdicts.every((verdict) => isSettled(verdict, slowerMax))) return "end";
-  // Half of the rounds stay, as fewer would not show a slow trend.
+  // Keep half of the rounds: fewer would not reveal a slow trend.
   return verdicts.some(hasTrend) && done > (sides[0].warmUps?.length ?? 0) ? "warm up" : "measure";
 }

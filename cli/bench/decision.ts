@@ -1,5 +1,5 @@
-/** The answer to a question that a script may act on. `--json` has it as `decision`. */
+/** The verdict of a run, which a script may act on. `--json` prints it as `decision`. */
 export type Decision = "pass" | "fail" | "cannot tell" | "stopped";
 
-/** 130 is what shells give after Ctrl-C: 128 and the number of the signal. */
+/** 130 is the shells' exit code after Ctrl-C: 128 plus the signal number. */
 export const exitCodes = { "pass": 0, "fail": 1, "cannot tell": 3, "stopped": 130 } as const;

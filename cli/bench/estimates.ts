@@ -11,16 +11,18 @@ export interface Estimate {
   readonly ratio: number;
   readonly low: number;
   readonly high: number;
-  /** The interval is wider by this share than the noise demands. Longer runs do not narrow that. */
+  /** Extra width of the interval beyond noise, as a fraction. Longer runs do not reduce it. */
   readonly allowance: number;
   readonly trend: Trend;
 }
 
 /** A straight line through the logarithms of a ratio over time. */
 interface Trend {
-  /** Change in one second of measurement. */
+  /** The change per second of measurement. */
   readonly slope: number;
-  /** A slope up to this size is no trend: noise explains it, or its whole effect is within the allowance. */
+  /**
+   * The largest slope that is not a trend: noise explains it, or its total effect is within the allowance.
+   */
   readonly margin: number;
 }
 
@@ -32,9 +34,9 @@ interface Trend {
 const pairedAllowance = 0.03;
 const apartAllowance = 0.05;
 
-/** The chance that noise alone puts any interval of a run beside the true ratio, or looks like a trend. */
+/** The chance that noise alone makes any interval of a run miss the true ratio, or looks like a trend. */
 const risk = 0.02;
-/** A trend is assumed to go on for this time. */
+/** How long a trend is assumed to continue. */
 const trendSeconds = 120;
 /** A cold server is assumed to catch up with at most this time constant, in seconds of measurement. */
 const coldSeconds = 30;
@@ -87,7 +89,7 @@ function fitTrend(ratios: readonly number[], stepMs: number, allowance: number):
   return { slope, margin: Math.max(margin, allowance / (times.at(-1)! - times[0])) };
 }
 
-/** If there is a trend, the interval reaches as far as the trend would take the ratio. */
+/** If there is a trend, widen the interval to where the trend would take the ratio. */
 function estimate(ratio: number, logNoise: number, allowance: number, trend: Trend, runMs: number): Estimate {
   const factor = Math.exp(logNoise + allowance);
   // The measured ratio applies to the middle of the run.
@@ -99,9 +101,9 @@ function estimate(ratio: number, logNoise: number, allowance: number, trend: Tre
 interface PairedRun {
   /** The ratios of the rounds that were left out as warm-up. */
   readonly warmUps: readonly number[];
-  /** Ratios of each variant. One may be steady by luck, so its noise counts as at least half of the mean. */
+  /** Ratios of all variants. One may be steady by luck, so its noise is taken as at least half the mean. */
   readonly all: readonly (readonly number[])[];
-  /** Number of estimates in the run. They share the risk. */
+  /** Number of estimates in the run. The error probability is divided among them. */
   readonly count: number;
   readonly roundMs: number;
 }
@@ -128,7 +130,7 @@ export function estimateFromPairs(
     );
   const own = estimateWithTrendOf(ratios);
   if (!mayBeCatchingUp(own)) return own;
-  // Noise can hide the slow end of a warm-up. Its steep beginning shows that there was one.
+  // Noise can hide the slow tail of a warm-up, but a steep start still reveals the warm-up.
   const whole = estimateWithTrendOf([...warmUps, ...ratios]);
   return hasTrend(whole) ? whole : own;
 }

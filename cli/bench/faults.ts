@@ -1,4 +1,4 @@
-/** Causes faults while a load runs, undoes them, and reports what clients suffered. */
+/** Injects faults while a load runs, undoes them, and reports their effect on clients. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
@@ -22,7 +22,7 @@ import type { Target } from "./target.ts";
 
 export const remedies = { kill: "start", stop: "start", pause: "resume", cut: "heal", slow: "fast" } as const;
 
-/** How long the end of a run waits for a command. It may be a server that stays in the foreground. */
+/** How long to wait for a `run:` command at the end. It may be a server running in the foreground. */
 const commandWaitMs = 10_000;
 /** How long the next round waits for a server that a fault has hit. */
 const rejoinMs = 20_000;
@@ -48,7 +48,7 @@ export interface FaultEvent {
   state: string | null;
   /** When it was undone, or its command ended; null if that did not happen. */
   endedAtMs: number | null;
-  /** Why it was not carried out or undone. */
+  /** Why the fault could not be injected or undone. */
   problem: string | null;
 }
 
@@ -183,12 +183,12 @@ export class Faults {
     if (round === undefined) return undefined;
     await this.#awaitRejoin(bench);
     const faults = this.#report(round, phases.figures(), await findMissingWrites(bench, round.outcome));
-    // The next round must not find these writes, or they would stand in for its missing ones.
+    // Use new znodes in the next round. Otherwise these writes could mask writes that it loses.
     bench.retireTree(load);
     return { ...round, result: { ...round.result, ...measureOutage(faults.events), faults } };
   }
 
-  /** Waits until the servers that were hit serve again. Else the next fault might cost the quorum. */
+  /** Waits until the affected servers serve again. Otherwise the next fault might break the quorum. */
   async #awaitRejoin(bench: Bench): Promise<void> {
     const hit = this.#events.flatMap(({ node, problem }) => problem === null ? node ?? [] : []);
     for (const endMs = this.#nowMs + rejoinMs; hit.length > 0 && !bench.stopped && this.#nowMs < endMs;) {
@@ -198,7 +198,7 @@ export class Faults {
     }
   }
 
-  /** A kill or a stop without a length is over at once: the ensemble goes on without that server. */
+  /** A kill or stop without a duration ends immediately: the ensemble continues without that server. */
   get #spans(): FaultSpan[] {
     return this.#events.flatMap(({ fault, action, node, atMs, endedAtMs }) => {
       if (action !== "run" && node === null) return [];
@@ -237,7 +237,7 @@ export class Faults {
 
   async #runCommand(command: string, event: FaultEvent): Promise<void> {
     const env = { ...process.env, ...this.#env };
-    // Standard output belongs to the report.
+    // Standard output is reserved for the report.
     const child = spawn(command, { shell: true, stdio: ["ignore", 2, 2], env });
     child.unref();
     const exited = once(child, "exit").then(([code, signal]) => signal ?? code);

@@ -7,15 +7,15 @@ import { countText, milliseconds, rateText } from "./report/numbers.ts";
 import { medianOf, rounded } from "./statistics.ts";
 
 export interface Figure<Name extends string = string> {
-  /** Its field in JSON. */
+  /** The figure's field name in JSON. */
   readonly name: Name;
-  /** Its column in CSV. */
+  /** The figure's column name in CSV. */
   readonly csv: string;
-  /** Its title in a table. */
+  /** The figure's title in a table. */
   readonly title: string;
-  /** @returns Its cell in a table. */
+  /** @returns The figure's value, formatted for a table. */
   format(value: number): string;
-  /** A comparison leaves out figures with this field. So does a narrow terminal, highest number first. */
+  /** If set, comparisons omit the figure. Narrow terminals omit it too, highest number first. */
   readonly expendable?: number;
 }
 
@@ -44,7 +44,7 @@ export const rateFigure: Figure<"opsPerSecond"> = {
   format: rateText,
 };
 
-/** Figures of some requests: those of an operation, of a phase of a fault, or all. */
+/** Figures for a group of requests: one operation, one phase of a fault, or all requests. */
 export const requestFigures = [rateFigure, ...latencyFigures];
 
 /** Figures of a whole round. A round has only those that apply to it. */
@@ -91,7 +91,7 @@ export function measureRequests(tally: Tally, measuredMs: number) {
   };
 }
 
-/** @returns The round figures that any of these rounds has. */
+/** @returns The per-round figures that occur in any of these rounds. */
 export function findRoundFigures(rounds: readonly RoundFigures[]) {
   return roundFigures.filter(({ name }) => rounds.some((round) => round[name] !== undefined));
 }

@@ -13,7 +13,7 @@ export interface SizeRange {
   readonly max: number;
 }
 
-/** Most bytes of a value. From 1 MiB on, the servers need a raised `jute.maxbuffer`. */
+/** Maximum size of a value, in bytes. From 1 MiB up, the servers need a higher `jute.maxbuffer`. */
 const sizeMax = 60 * 1024 * 1024;
 export const rateMax = 10_000_000;
 /** Requests per second of `zoon bench check`: small, medium and large. */
@@ -34,7 +34,7 @@ function parseValueSize(text: string): number {
   return digits === undefined || (unit === undefined && !Number.isInteger(bytes)) ? -1 : Math.round(bytes);
 }
 
-/** @returns A reader of whole numbers from 1 to `max`, such as `500`, `2.5k` or `1m`; k means 1000. */
+/** @returns A parser of whole numbers from 1 to `max`, such as `500`, `2.5k` or `1m`; k means 1000. */
 export function count(max: number): (text: string) => number {
   return (text) => {
     const [, digits, unit] = /^([0-9]{1,15}(?:\.[0-9]{1,3})?)([km]?)$/i.exec(text) ?? [];
@@ -49,7 +49,7 @@ export function count(max: number): (text: string) => number {
 /** The values of a flag. `typed` has each as the user wrote it. */
 export type List<T> = readonly T[] & { readonly typed?: readonly string[] };
 
-/** @returns A reader of one value or several, with commas between them. */
+/** @returns A parser of one value or a comma-separated list. */
 export function list<T>(read: (text: string) => T): (text: string) => List<T> {
   return (text) => {
     const typed = text.split(",").map((each) => each.trim());
@@ -102,9 +102,9 @@ export function percent(text: string): number {
   return Number(digits) / 100;
 }
 
-/** A limit for a figure of the latencies. */
+/** A limit on a latency statistic, such as `p99<5ms`. */
 export interface Condition {
-  /** As the user wrote it. */
+  /** The condition as the user wrote it. */
   readonly text: string;
   readonly subject: OperationName | "read" | "write" | "all";
   /** A number is a percentile. */
@@ -137,7 +137,7 @@ export function goal(text: string, earlier: readonly Condition[] = []): readonly
 
 /** Something that goes wrong during a run. */
 export interface Fault {
-  /** As the user wrote it. */
+  /** The fault as the user wrote it. */
   readonly text: string;
   readonly action: "kill" | "stop" | "pause" | "cut" | "slow" | "run";
   /** For `slow`: the delay added to each fsync; undefined for the default. */

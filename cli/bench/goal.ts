@@ -118,12 +118,12 @@ const lowestRate = 10;
 /** The search ends when a rate that misses the goal is at most this much above one that meets it. */
 const precision = 1.04;
 
-/** Where a search has ended. */
+/** The outcome of a search for the highest rate. */
 export interface Found {
   /** The highest rate that met the goal, and the next higher one that missed it; null if there is none. */
   readonly rate: number | null;
   readonly missedRate: number | null;
-  /** False if the search was stopped before these two were close to each other. */
+  /** False if the search was stopped before its two bounds had converged. */
   readonly isPrecise: boolean;
 }
 

@@ -23,7 +23,7 @@ export class Interruption implements Disposable {
     this.#controller.abort();
   }
 
-  /** Adds messages about what the run has not put back yet, such as its znodes. */
+  /** Registers messages about what the run has not cleaned up yet, such as its znodes. */
   leftover(messages: () => readonly string[]): void {
     this.#leftovers.push(messages);
   }

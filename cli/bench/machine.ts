@@ -26,7 +26,7 @@ export interface CpuUse {
   readonly cores: number;
   /** Total use of all cores, including time that the host of a virtual machine gave to others. */
   readonly busy: number;
-  /** CPU use of the servers on this machine. Null if the system does not tell which processes they are. */
+  /** CPU use of the servers on this machine. Null if their processes cannot be identified. */
   readonly servers: number | null;
   /** The part of the servers' CPU use that is spent in the kernel. */
   readonly serversKernel: number;
@@ -41,7 +41,7 @@ export async function findLocalProcesses(servers: readonly ServerAddress[]): Pro
     if (!addresses.some((address) => own.has(address) || address.startsWith("127."))) continue;
     const pid = findPortOwner(port)?.pid;
     if (pid === undefined) return null;
-    // With `zoon server --workers` any process of the family may own the port.
+    // With `zoon server --workers`, the main process or any worker may own the port.
     const parent = Number(readProcessStat(pid)[1]);
     const isWorker = systemFile(`/proc/${parent}/cmdline`).split("\0").slice(1, 3).includes("server");
     const head = isWorker ? parent : pid;
@@ -80,14 +80,14 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
   };
 }
 
-/** @returns CPU time of all threads of a process so far; NaN if the system does not tell. */
+/** @returns CPU time of all threads of a process so far; NaN if the system does not report it. */
 export function readCpuMs(pid: number): { readonly all: number; readonly kernel: number } {
   const [user, kernel] = [11, 12].map((field) => Number(readProcessStat(pid)[field]) * 10);
   return { all: user + kernel, kernel };
 }
 
 function idleMs(): number {
-  // Linux counts waiting for a disk apart from other idle time.
+  // Linux counts I/O wait separately from other idle time.
   const [, idle, waiting] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(systemFile("/proc/stat")) ?? [];
   if (idle !== undefined) return (Number(idle) + Number(waiting)) * 10;
   return cpus().reduce((sum, { times }) => sum + times.idle, 0);

@@ -1,4 +1,4 @@
-/** Looks for the acknowledged writes of a run on each server. `load/ledger.ts` tells how they are counted. */
+/** Checks each server for a run's acknowledged writes. `load/ledger.ts` explains how they are counted. */
 import type { Stat, ZooKeeper } from "../../mod.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
 import { connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";

@@ -41,7 +41,7 @@ export const slowerOption = () =>
 
 export type BenchFlags = Readonly<ReturnType<ReturnType<typeof defineFlags>["opts"]>>;
 
-/** `question.ts` has the defaults, as some depend on the question. */
+/** The defaults are in `question.ts`, because some depend on other flags. */
 export function defineFlags() {
   return withTlsFlags(new CommandWithHints("bench"))
     .description("Benchmark any ZooKeeper server.")

@@ -108,7 +108,7 @@ export class Outcome {
     return this.measuredMs === 0 ? 0 : done * 1000 / this.measuredMs;
   }
 
-  /** @returns The greatest of a figure of all workers. */
+  /** @returns The maximum of a figure over all workers. */
   findMax(figure: (end: WorkerEnd) => number): number {
     return maxOf(this.ends.map(figure));
   }
@@ -142,7 +142,7 @@ export class Outcome {
     if (all.length === 0) return null;
     const waits = this.ends.map(({ writeWaits }) => writeWaits);
     if (this.load.rate === null) {
-      // While a closed loop stands still, its next writes wait behind the reads in flight.
+      // While a closed loop is stalled, its next writes wait behind the reads in flight.
       const standstill = this.longestSilence(fromMs, toMs);
       waits.push([standstill.fromMs, standstill.fromMs + standstill.ms]);
     }

@@ -54,7 +54,7 @@ export function readQuestion(flags: BenchFlags): Question {
   checkFlags(flags, lists.map(({ flag }) => flag), isSearch);
 
   const lastFaultMs = maxOf(flags.fault?.map(({ atMs }) => atMs) ?? []);
-  // Many short rounds tell more than a few long ones.
+  // Many short rounds are more informative than a few long ones.
   const isBrief = isSearch || (against !== undefined && flags.rounds === undefined);
   const durationMs = flags.duration ?? (isBrief ? 3_000 : Math.max(10_000, lastFaultMs + 5_000));
   const seed = flags.seed ?? systemRandom().uint32();
@@ -111,7 +111,7 @@ export function readQuestion(flags: BenchFlags): Question {
   };
 }
 
-/** The bench itself writes 4,500 for one number. @param prefix What the user wrote before the values. */
+/** Warns if a list looks like one number, such as 4,500. @param prefix The text before the values. */
 function remarkOnCommas(prefix: string, labels: readonly string[]): string[] {
   if (!/^[1-9]\d{0,2}(,\d{3})+(ms)?$/.test(labels.join())) return [];
   const list = `${prefix}${labels.join()} is a list of ${joinWords(labels)}`;
@@ -119,14 +119,14 @@ function remarkOnCommas(prefix: string, labels: readonly string[]): string[] {
 }
 
 function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: Method["figure"]): Rounds {
-  // A fault has its time within the duration, so that cannot be divided.
+  // A fault is scheduled within the duration, so the duration cannot be split into rounds.
   if (flags.rounds !== undefined || variants.length === 1 || figure === "pauseMs") {
     return { count: flags.rounds ?? 1, isDivided: false, mayGrow: false };
   }
   const mayGrow = figure !== "highestRate" && (flags.against ?? flags.failIfSlower) !== undefined;
   if (mayGrow && flags.against !== undefined) return { count: 3, isDivided: false, mayGrow };
   const counts = variants.map(({ load: { durationMs, ops, rate, connections, inFlight, ensemble } }) => {
-    // A round must hold ten requests in a row, and take longer than opening its sessions.
+    // A round must fit ten sequential requests, and last longer than opening its sessions.
     const shortestMs = Math.max(
       200,
       10_000 / (rate ?? Infinity),
@@ -139,15 +139,15 @@ function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: M
   return { count: Math.max(1, Math.floor(Math.min(10, ...counts))), isDivided: true, mayGrow };
 }
 
-/** @returns The load of one round, from 1 on. */
+/** @returns The load of one round. Rounds are numbered from 1. */
 export function planRound(load: LoadPlan, { count, isDivided }: Rounds, round: number): LoadPlan {
   if (!isDivided) return load;
   // The shares of `count` rounds add up to the whole.
   const share = (whole: number) => Math.floor((whole + (round - 1) % count) / count);
-  // Whole ticks keep the time axis of the charts true.
+  // Rounding to whole ticks keeps the charts' time axis accurate.
   const unitMs = load.durationMs % tickMs === 0 && load.durationMs >= 2 * tickMs * count ? tickMs : 1;
   const durationMs = unitMs * share(load.durationMs / unitMs);
-  // Later rounds find the servers warm, and only let their new sessions settle.
+  // In later rounds the servers are already warm, so the warm-up only lets new sessions settle.
   const warmUpMs = round === 1 ? load.warmUpMs : Math.round(load.warmUpMs / count);
   return { ...load, warmUpMs, durationMs, ops: load.ops && share(load.ops) };
 }

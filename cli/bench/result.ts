@@ -9,20 +9,20 @@ import { rounded, sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
 import { formatCount } from "../lib/kit/text/quantities.ts";
 
-/** If a worker uses this share of a core, it may have been the limit. */
+/** A worker that uses this fraction of a core may have been the bottleneck. */
 const saturatedShare = 0.9;
 /** A machine counts as saturated if this share of its cores is busy. */
 const busyShare = 0.8;
-/** Other work counts as a limit if it takes this share. Less may be the kernel's work for the load itself. */
+/** Other work is a bottleneck from this CPU share up. Less may be kernel work for the load itself. */
 const othersShare = 0.25;
 /** An open loop has kept its schedule if this share of its rate succeeded. */
 export const keptShare = 0.95;
 /** Shorter silences and stalls are not remarked on. */
 const remarkableMs = 500;
-/** CPU times come in steps of 10 ms, so shorter runs tell too little. */
+/** CPU times have a resolution of 10 ms, so shorter runs are too imprecise. */
 const cpuMinMs = 250;
 
-/** Errors that the bench itself gives to a request. All others are replies of a server. */
+/** Errors that the bench itself assigns to a request. All others come from a server. */
 const withoutReply = new Set([
   "NOTSENT",
   "NOTANSWERED",
@@ -118,7 +118,7 @@ function silenceMinMs(load: LoadPlan): number {
   return remarkableMs + findDiskWaitMs(load) + (load.rate === null ? 0 : 1000 * load.workers / load.rate);
 }
 
-/** @returns Why the figures do not describe servers that work; null if they do. */
+/** @returns Why the figures do not reflect working servers; null if they do. */
 function findProblem(outcome: Outcome, all: Tally): string | null {
   if (outcome.isStopped) return `it was stopped after ${secondsText(outcome.measuredMs)}`;
   const early = outcome.ends.find(({ problem }) => problem !== null)?.problem;
@@ -137,7 +137,7 @@ function serviceRemarks(outcome: Outcome, all: Tally): string[] {
   const remarks: string[] = [];
   const { rate, inFlight } = outcome.load;
   const { fromMs, ms } = outcome.longestSilence();
-  // A generator that stands still hears nothing either.
+  // A stalled load generator receives no replies either.
   if (ms >= silenceMinMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
     const from = secondsText(Math.max(0, fromMs - outcome.ends[0].beganMs));
     remarks.push(`No request succeeded for ${secondsText(ms)}, from ${from} on.`);

@@ -47,7 +47,7 @@ export interface Preset {
 export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
   const question = preset?.question ?? readQuestion(flags);
   checkPage(flags);
-  // CSV has its remarks on standard error anyway.
+  // With CSV output, remarks go to standard error anyway.
   if (!flags.csv) { for (const remark of question.remarks) writeErr(`zoon: ${remark}\n`); }
   using interruption = new Interruption();
   const run = new Run(question, flags, interruption);
@@ -56,7 +56,7 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
   const stopped = interruption.signal.aborted;
   let decision: Decision | undefined;
   try {
-    // An error must not cost the figures that were measured before it.
+    // An error must not discard the figures measured before it.
     const hasRounds = entries.some(({ rounds }) => rounds.length > 0);
     if (hasRounds || (errors.length === 0 && entries.length === question.variants.length)) {
       const { report, sides } = buildReport(entries, question, { stopped, hasFailover: flags.killLeader });

@@ -31,7 +31,7 @@ export function runCheck(
       `max<=${profile.slowestMaxMs}ms,deviation<=${profile.deviationMaxMs}ms`,
   );
   const valueSize = [{ min: valueBytes, max: valueBytes }];
-  // Enough in flight for a server's pause: requests are then late, not unsent.
+  // Allow enough requests in flight to ride out a server pause: they are then late, not unsent.
   const load = { connections: [connections], keys: [keys], valueSize, rate: [rate], inFlight: [1000] };
   return runBench(flags, {
     question: { ...readQuestion({ ...flags, ...load }), goal: { conditions, rateMin } },

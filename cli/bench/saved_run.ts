@@ -116,7 +116,7 @@ const check = z.object({
 export type SavedResult = z.infer<typeof result>;
 export type SavedRun = z.infer<typeof run>;
 
-/** @throws {CliError} The file cannot be read, or does not have one load on one ensemble. */
+/** @throws {CliError} The file cannot be read, or is not a run of one load on one ensemble. */
 export function readSavedRun(file: string): SavedRun {
   const refuse = (reason: string) => wrongUsage(`${file} cannot be compared: ${showText(reason)}`);
   const text = decodeText(readNamedFile(file)).trim();
@@ -153,7 +153,7 @@ function markStoppedRuns(saved: SavedRun): SavedRun {
   return { ...saved, results, stopped: results.length === 0 || results.some(({ stopped }) => stopped) };
 }
 
-/** @returns One result for the rounds of a saved run. A file lacks their samples, so it has their means. */
+/** @returns One result for all rounds of a saved run. Files have no samples, so it uses means. */
 export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
   const average = (parts: readonly z.infer<typeof figures>[]) => {
     const mean = (name: keyof typeof parts[number]) =>

@@ -1,6 +1,6 @@
-/** Sums up several measurements. */
+/** Summary statistics for measurements. */
 
-/** The middle of several measurements, and how far they spread. */
+/** The median and spread of several measurements. */
 export interface Spread {
   readonly median: number;
   readonly min: number;
@@ -41,7 +41,7 @@ export function maxOf(values: readonly number[]): number {
   return values.reduce((most, value) => Math.max(most, value), 0);
 }
 
-/** @returns The value with three decimals, as JSON has it. */
+/** @returns The value rounded to three decimals, as in the JSON output. */
 export function rounded(value: number): number {
   return Number(value.toFixed(3));
 }

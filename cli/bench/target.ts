@@ -4,7 +4,7 @@ import { examineServer } from "../lib/servers/server_evidence.ts";
 import { ratesBetween } from "../lib/servers/server_rates.ts";
 import { medianOf, rounded } from "./statistics.ts";
 
-/** The ensemble that is loaded. */
+/** The ensemble under test. */
 export interface Target {
   /** Connection string, chroot included. */
   readonly hosts: string;
@@ -23,16 +23,16 @@ export async function resolveTarget(text: string): Promise<Target> {
   return { hosts, servers: await distinctServers(servers), chroot };
 }
 
-/** What a server reports about itself. Words that it may not answer are left out. */
+/** What a server reports about itself. Replies to disallowed four-letter words are omitted. */
 export interface ServerFacts {
   readonly server: string;
-  /** Why it does not answer or serve. */
+  /** Why the server does not answer or serve. */
   readonly problem?: string;
   readonly mode?: string;
   readonly version?: string;
-  /** Its reply to `conf`. */
+  /** The server's reply to `conf`. */
   readonly configuration?: Readonly<Record<string, string>>;
-  /** Its reply to `envi`: runtime and system. */
+  /** The server's reply to `envi`: runtime and system. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Duration of its fsyncs since the start: average and 99th percentile, if it reports them. */
   readonly syncMs?: { readonly average: number; readonly p99: number | null };
@@ -40,7 +40,7 @@ export interface ServerFacts {
 
 const timeoutMs = 2_000;
 
-/** Asks a server. Never rejects. */
+/** Fetches a server's facts. Never rejects. */
 export async function fetchServerFacts(address: ServerAddress): Promise<ServerFacts> {
   const evidence = await examineServer(address, timeoutMs, ["srvr", "conf", "envi", "mntr"]);
   const { server, problem, isServing, report, conf, environment, figures } = evidence;

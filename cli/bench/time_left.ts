@@ -5,7 +5,7 @@ import { planRound, type Question } from "./question.ts";
 import type { TimeLeft } from "./report/live_line.ts";
 import { meanOf, orderForRound } from "./statistics.ts";
 
-/** If the bench chooses the number of rounds, it adds none after one of these limits. */
+/** If the bench chooses the number of rounds, it stops adding rounds at either of these limits. */
 const growthMax = { rounds: 30, ms: 180_000 };
 
 /** @returns The time limit of a search: 24 steps without pauses, which is 84 s with the defaults. */
@@ -22,7 +22,7 @@ export class RunClock {
   roundsMin: number;
   readonly #question: Question;
   readonly #now: () => number;
-  /** For each turn that has ended: the time that it took beyond its plan. */
+  /** For each finished turn, how much longer it took than planned. */
   readonly #extrasMs: number[] = [];
   #beganMs: number | undefined;
   #turnBeganMs = 0;
@@ -79,7 +79,7 @@ export class RunClock {
     return { least, most: Math.max(least, Math.min(limitMs, sumTurns(growthMax.rounds, turnMs))) };
   }
 
-  /** The current turn, from 0 on. */
+  /** Index of the current turn, from 0. */
   get #turn(): number {
     return this.#extrasMs.length;
   }

@@ -16,7 +16,7 @@ export function bundlePage(): PageBundle {
 }
 
 function bundle(name: string): string {
-  // In a process of its own: a macro cannot call the bundler, which is waiting for the macro.
+  // Bundle in a separate process: a macro cannot call the bundler, which is waiting for the macro.
   const { success, stdout, stderr } = Bun.spawnSync([
     process.execPath,
     ...["build", "--minify", "--target=browser", "--define", 'process.env.NODE_ENV="production"'],

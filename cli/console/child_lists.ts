@@ -25,7 +25,7 @@ interface ChildList {
   readonly isFollowed: boolean;
 }
 
-/** Belongs to one session: its watches end with it. */
+/** A cache of child lists. It belongs to one session, because its watches end with that session. */
 export class ChildLists {
   readonly #client: ZooKeeper;
   readonly #onChange: () => void;

@@ -15,7 +15,7 @@ export class ClientProbe {
   readonly #onChange: () => void;
   #probes: readonly Probe[] = [];
   #sentMs: number | null = null;
-  /** Counts starts, so that the loop of an earlier one ends. */
+  /** Incremented on each start, so that the loop of an earlier start exits. */
   #round = 0;
   #isRunning = false;
 

@@ -47,7 +47,7 @@ export class ConsoleSession {
     this.#show({ state: client.state, server: null, reason: null });
     client.onState(({ state, server, reason }) => {
       if (this.#open !== open) return;
-      // This client is finished: the next request opens a new one.
+      // This client is closed for good: the next request opens a new one.
       if (state === "expired" || state === "authFailed") this.#open = null;
       this.#show({ state, server, reason });
       this.#events.onTree();

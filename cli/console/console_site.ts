@@ -1,4 +1,4 @@
-/** What all pages with the same credentials share: one session and one watch on the servers' states. */
+/** What all pages with the same credentials share: one session and one monitor of the servers' states. */
 import type { ClientOptions } from "../../mod.ts";
 import {
   type ConnectionTarget,
@@ -185,7 +185,7 @@ export class ConsoleSite {
   }
 }
 
-/** The state of the console's session in words. On the page it shows what clients notice of an election. */
+/** Describes the state of the console's session. This shows how an election affects clients. */
 function connectionText({ state, server }: ConnectionView): string {
   switch (state) {
     case "connected":

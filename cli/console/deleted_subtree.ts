@@ -15,7 +15,7 @@ import type { ServerFiles } from "./znode_history.ts";
 import type { ZnodeContent } from "../lib/subtrees/subtree.ts";
 
 const timeMaxMs = 60_000;
-/** Largest subtree: all its znodes are in memory at once. */
+/** Maximum number of znodes in the subtree: all of them are in memory at once. */
 const znodesMax = 100_000;
 
 const line = z.object({

@@ -9,7 +9,7 @@ export type ServerAction = "kill" | "start" | "pause" | "resume" | "cut" | "heal
 export interface ServerView {
   /** `host:port` */
   readonly server: string;
-  /** Its number in the local ensemble; null if it belongs to none. */
+  /** The server's number in the local ensemble; null if it is not part of one. */
   readonly node: number | null;
   /** Whether it has a vote, by the ensemble's list of members; null if it is not on the list. */
   readonly part: "voter" | "observer" | null;
@@ -18,7 +18,7 @@ export interface ServerView {
   /** True while no other server reaches it. */
   readonly isCut: boolean;
   readonly problem: string | null;
-  /** A fault that does not stop the server. `text` has the remedy, too. */
+  /** A fault that does not stop the server. `text` includes the remedy. */
   readonly sickness: { readonly cause: "disk" | "standstill" | "port"; readonly text: string } | null;
   readonly zxid: string | null;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
@@ -53,11 +53,11 @@ export interface Sample extends Figures {
 export interface Figures {
   /** Packets received from clients per second. */
   readonly requestsPerSecond: number | null;
-  /** Mean latency of the requests since the sample before. */
+  /** Mean request latency since the previous sample. */
   readonly latencyMs: number | null;
-  /** Mean time of the fsyncs since the sample before. */
+  /** Mean fsync time since the previous sample. */
   readonly fsyncMs: number | null;
-  /** Txns that the leader had and this server did not. */
+  /** Number of txns by which this server lags behind the leader. */
   readonly behind: number | null;
   readonly connections: number | null;
   /** Sessions of the whole ensemble, as this server knows them. */
@@ -76,7 +76,7 @@ export interface Probe {
 /** An entry in the page's list of events. */
 export interface Happening {
   readonly atMs: number;
-  /** A server, the console for its own session, or the epoch of an election. */
+  /** The subject of the event: a server, the console's own session, or an election's epoch. */
   readonly who: string;
   readonly text: string;
 }

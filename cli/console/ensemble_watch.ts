@@ -1,4 +1,4 @@
-/** Asks all servers for their state and figures again and again while a page is open. */
+/** Polls all servers for their state and figures while a page is open. */
 import { electionText, readElection } from "../../src/admin/election_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
@@ -25,7 +25,7 @@ const quietMs = 1_000;
 const busyMs = 40;
 /** How long the short interval lasts after a change. */
 const watchfulMs = 4_000;
-/** Sizes on disk change slowly. */
+/** Disk usage changes slowly, so it is polled less often. */
 const diskMs = 10_000;
 const samplesMax = 180;
 
@@ -33,13 +33,13 @@ interface Watched extends Member {
   view: ServerView;
   /** The previous reading, for computing rates; undefined if the server did not serve then. */
   last: { readonly atMs: number; readonly evidence: ServerEvidence } | undefined;
-  /** Its last answer, which may correct the advice of the others. */
+  /** The server's last reply, which may affect the advice given for other servers. */
   answered: ServerEvidence;
   samples: Sample[];
   diskAskedMs: number;
   /** When its last poll began, in ms since 1970. */
   polledMs: number;
-  /** The epoch of its last election that is in the list of events. */
+  /** The epoch of this server's last election in the list of events. */
   explainedEpoch?: number;
   isRemoved: boolean;
 }
@@ -62,7 +62,7 @@ export class EnsembleWatch {
   readonly #happenings = new Happenings();
   #nodes: ReadonlyMap<string, NodeView> = new Map();
   #watchfulUntilMs = 0;
-  /** Counts starts, so that the loops of an earlier one end. */
+  /** Incremented on each start, so that the loops of an earlier start exit. */
   #round = 0;
   #isRunning = false;
 
@@ -83,7 +83,7 @@ export class EnsembleWatch {
     this.setMembers({ members: servers.map((address) => ({ address, part: null })), quorum: null });
   }
 
-  /** Servers that are asked now. */
+  /** The servers that are currently polled. */
   get addresses(): readonly ServerAddress[] {
     return this.#servers.map(({ address }) => address);
   }
@@ -156,7 +156,7 @@ export class EnsembleWatch {
     this.#onChange();
   }
 
-  /** Asks more often for a while, since states are about to change. */
+  /** Polls more often for a while, since states are about to change. */
   watchClosely(): void {
     this.#watchfulUntilMs = performance.now() + watchfulMs;
   }
@@ -169,7 +169,7 @@ export class EnsembleWatch {
     const round = this.#round;
     while (this.#isRunning && round === this.#round && !isOver()) {
       await work();
-      // A change that another poll finds ends the long pause, too.
+      // A change found by another server's poll also ends this long pause.
       const dueMs = performance.now() + quietMs;
       do await Bun.sleep(busyMs); while (
         performance.now() < dueMs && performance.now() >= this.#watchfulUntilMs
@@ -211,7 +211,7 @@ export class EnsembleWatch {
     const election = report.mode === "leader" && figures && readElection(figures);
     if (election && server.explainedEpoch !== epochIn(report.zxid)) {
       server.explainedEpoch = epochIn(report.zxid);
-      // At the first look, the election may be long past.
+      // At the first poll, the election may be long past.
       const isFirst = server.view.state === nothingKnown.state;
       const who = isFirst ? "Earlier" : `Epoch ${server.explainedEpoch}`;
       const happening = { atMs: Date.now(), who, text: electionText(election) };

@@ -11,7 +11,7 @@ import { hex } from "../lib/kit/text/hex.ts";
 
 const visitsMax = 20_000;
 const timeMaxMs = 5_000;
-/** Znodes whose children are examined at once. That may read a megabyte for each. */
+/** Number of znodes whose children are listed concurrently. Each list may be a megabyte. */
 const parentsAtOnce = 32;
 const recipesMax = 200;
 const membersMax = 20;

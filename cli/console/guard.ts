@@ -8,11 +8,11 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 
 export interface GuardSettings {
-  /** Names that the Host header may have, beside those of loopback. */
+  /** Allowed names in the Host header, in addition to loopback names. */
   readonly hostNames: readonly string[];
   /** The token that the page sends with each POST. */
   readonly token: string;
-  /** Null lets everybody in. */
+  /** The required password; null lets everybody in. */
   readonly password: string | null;
 }
 
@@ -84,7 +84,7 @@ export function parseBasicAuth(headers: GuardedRequest["headers"]): Login | null
   return colon < 0 ? null : { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
-/** Compares secrets in a time that does not depend on where they differ. */
+/** Compares secrets in constant time. */
 function isSame(one: string, other: string): boolean {
   const digest = (text: string) => createHash("sha256").update(text).digest();
   return timingSafeEqual(digest(one), digest(other));

@@ -9,7 +9,7 @@ import type { Happening } from "./ensemble_messages.ts";
 
 /** The steps of a failover, in their order. */
 export const Stage = {
-  /** The election before the console began to watch. */
+  /** An election that took place before the console began to watch. */
   earlier: 0,
   /** A command of the user. An event that is found later is never sorted before it. */
   order: 1,

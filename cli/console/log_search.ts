@@ -19,7 +19,7 @@ export type LoggedChange = z.infer<typeof change>;
 
 const timeMaxMs = 20_000;
 
-/** @returns The messages of another `zoon` as sentences; "" if there are none. */
+/** @returns The messages of a `zoon` subprocess as sentences; "" if there are none. */
 export async function readMessages(stderr: ReadableStream<Uint8Array>): Promise<string> {
   const lines = (await new Response(stderr).text()).split("\n").map((line) =>
     line.replace(/^zoon: /, "").trim()

@@ -12,7 +12,7 @@ import { letsEverybodyRead } from "./past_rights.ts";
 import type { Login } from "./guard.ts";
 
 const loginsMax = 50;
-/** Logins that are checked at once: each opens a session. */
+/** Maximum number of logins checked concurrently: each opens a session. */
 const checksMax = 8;
 /**
  * How long a login is trusted. After that it is checked again, with the next request or while a page is open.
@@ -90,7 +90,7 @@ export class Logins {
           continue;
         }
       } catch {
-        // No server answers, so nobody can read anything. The page shows when that ends.
+        // No server answers, so nobody can read anything. The page shows when servers are back.
         continue;
       }
       this.#visitors.delete(key);
@@ -129,7 +129,7 @@ async function mayRead(client: ZooKeeper, path: string): Promise<boolean> {
   }
 }
 
-/** Checks that not everybody may log in. @throws {CliError} */
+/** Checks that the login znode is not open to everybody. @throws {CliError} */
 export async function checkLoginPath(path: string, anonymous: ZooKeeper): Promise<void> {
   let problem: string;
   try {

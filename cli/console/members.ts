@@ -47,7 +47,7 @@ export async function resolveMembers(
   const members = [...others];
   for (const { addresses, client, observer } of membership.servers) {
     const part = observer ? "observer" : "voter";
-    // Without an address for clients in the list, the port is most likely that of the others.
+    // If the member list has no client address, assume the same port as the other servers.
     const host = client === undefined || everywhere.has(client.host) ? addresses[0].host : client.host;
     const address = { host, port: client?.port ?? named[0].port };
     const own = await addressesOf(address);

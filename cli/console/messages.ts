@@ -19,14 +19,14 @@ export interface RowInfo {
   readonly children: number;
   readonly dataBytes: number;
   readonly kind: ZnodeKind;
-  /** The console may not read it, so the rest is not known. */
+  /** True if the console may not read the znode. The other fields are then unknown. */
   readonly isHidden: boolean;
 }
 
-/** "lasting" is any kind but ephemeral. Apache's servers do not tell which one. */
+/** "lasting" is any kind but ephemeral. Apache's servers do not report the exact kind. */
 export type ZnodeKind = "lasting" | "persistent" | "ephemeral" | "container" | "ttl";
 
-/** Asks for a part of the tree as it looks with these znodes open. */
+/** Requests a range of the tree's lines, given which znodes are expanded. */
 export interface RowsRequest {
   readonly open: readonly string[];
   readonly from: number;
@@ -36,7 +36,7 @@ export interface RowsRequest {
 }
 
 export interface RowsReply {
-  /** Lines of the whole tree with these znodes open. */
+  /** Total number of lines with these znodes expanded. */
   readonly total: number;
   readonly from: number;
   readonly rows: readonly TreeRow[];
@@ -75,7 +75,7 @@ export interface ZnodeStat {
   readonly numChildren: number;
 }
 
-/** What the servers tell of a session; null where it is not known. */
+/** What the servers report about a session. Unknown fields are null. */
 export interface SessionView {
   /** `host:port` of the client. */
   readonly client: string | null;
@@ -84,7 +84,7 @@ export interface SessionView {
   readonly timeoutMs: number | null;
   /** Time until it expires if its client stays silent. */
   readonly expiresInMs: number | null;
-  /** Ephemeral znodes that end with it. */
+  /** Ephemeral znodes that the session owns. */
   readonly ephemerals: number;
   /** Why its client is not known; null if it is. */
   readonly problem: string | null;
@@ -94,7 +94,7 @@ export interface SessionView {
 export interface WatchersReply {
   readonly watchers: readonly Watcher[];
   readonly more: number;
-  /** Why some may be missing; null if none are. */
+  /** Why some watchers may be missing; null if none are. */
   readonly problem: string | null;
 }
 
@@ -111,7 +111,7 @@ export interface Watcher {
 /** Changes of a znode, the newest first. */
 export interface HistoryReply {
   readonly changes: readonly HistoryEntry[];
-  /** How many older ones are not listed. */
+  /** Number of older changes that are not listed. */
   readonly older: number;
   /** How far the logs reach, or why something may be missing; null if there is nothing to say. */
   readonly note: string | null;
@@ -130,7 +130,7 @@ export interface HistoryEntry {
   readonly data: string | null;
 }
 
-/** Znodes that do not exist any more, the last deleted first. */
+/** Deleted znodes, most recently deleted first. */
 export interface DeletedReply {
   readonly znodes: readonly DeletedZnode[];
   readonly more: boolean;
@@ -157,7 +157,7 @@ export type SearchLine =
 export interface RecipeView {
   readonly path: string;
   readonly kind: RecipeKind;
-  /** The participants, in the order of the line. */
+  /** The participants, in queue order. */
   readonly members: readonly RecipeMember[];
   /** Number of further members that are not listed. */
   readonly more: number;
@@ -175,15 +175,15 @@ export type RecipeKind =
 
 export interface RecipeMember {
   readonly name: string;
-  /** The data as text, cut: an id or an address. */
+  /** The data as truncated text: an id or an address. */
   readonly label: string;
   readonly state: "holds" | "waits" | "member";
-  /** When it joined the line, in ms since 1970. */
+  /** When the participant joined the queue, in ms since 1970. */
   readonly sinceMs: number;
   readonly session: string;
 }
 
-/** A znode that was written lately. */
+/** A recently written znode. */
 export interface RecentChange {
   readonly path: string;
   readonly atMs: number;
@@ -216,7 +216,7 @@ export type WriteRequest =
   | { readonly op: "deleteAll"; readonly paths: readonly string[]; readonly znodes: number }
   /** Copies or moves the whole subtree. */
   | { readonly op: "copy" | "move"; readonly path: string; readonly to: string }
-  /** Includes all that was below it. Refused unless exactly this many znodes are missing. */
+  /** Restores a deleted znode and its subtree. Refused unless exactly this many znodes are missing. */
   | { readonly op: "undelete"; readonly path: string; readonly znodes: number };
 
 /** Size of the subtrees that a change would affect. */
@@ -224,12 +224,12 @@ export interface SubtreeSize {
   readonly znodes: number;
 }
 
-/** What putting a deleted znode back would do. */
+/** What restoring a deleted znode would do. */
 export interface UndeletePlan {
-  /** How many znodes would be created, with the first of their paths. */
+  /** Number of znodes that would be created. `paths` lists the first few. */
   readonly znodes: number;
   readonly paths: readonly string[];
-  /** How many exist again, and would stay as they are. */
+  /** Number of znodes that exist again, and would be left unchanged. */
   readonly kept: number;
 }
 

@@ -3,7 +3,7 @@ import type { PageEvents } from "./messages.ts";
 
 /** An event waits this long, so that later ones with the same key can replace it. */
 const sendDelayMs = 80;
-/** An empty comment is sent this often. A page that closed leaves them unread, and its stream ends. */
+/** Interval of keep-alive comments. A closed page leaves them unread, which ends its stream. */
 const heartbeatMs = 15_000;
 /** How many events a page may leave unread before its stream ends. The browser then opens another one. */
 const unreadMax = 200;
@@ -27,7 +27,7 @@ export class PageStreams {
     return this.#streams.size;
   }
 
-  /** @param greeting What the page gets first. */
+  /** @param greeting The first events sent to the page. */
   open(greeting: () => readonly string[]): ReadableStream<Uint8Array> {
     let own: ReadableStreamDefaultController<Uint8Array>;
     return new ReadableStream({

@@ -13,7 +13,7 @@ export type PastRights = (acl: readonly Acl[]) => boolean;
 
 /** @param options The options with which the session was opened. */
 export async function readPastRights(client: ZooKeeper, { auth = [] }: ClientOptions): Promise<PastRights> {
-  // A server tells only the user's name of a digest, and ACLs have its hash, too.
+  // For a digest id the server reports only the user name, but ACLs also contain the hash.
   const digests = auth.filter(({ scheme }) => scheme === "digest").flatMap(({ auth: login }) => {
     const text = typeof login === "string" ? login : new TextDecoder().decode(login);
     return algorithms.map((algorithm) => ({ scheme: "digest", id: digestId(systemHasher, algorithm, text) }));
@@ -29,7 +29,7 @@ export async function letsEverybodyRead(client: ZooKeeper, acl: readonly Acl[]):
   return letsRead(acl, (await fetchIdentities(client)).filter(({ scheme }) => scheme === "ip"));
 }
 
-/** The name of a user as ACLs have it. */
+/** A user's name as it appears in ACLs. */
 interface Id {
   readonly scheme: string;
   readonly id: string;
@@ -48,7 +48,7 @@ async function fetchIdentities(client: ZooKeeper): Promise<Id[]> {
   try {
     return (await client.whoAmI()).map(({ scheme, user }) => ({ scheme, id: user }));
   } catch (error) {
-    // Servers before 3.7 do not tell.
+    // Servers before 3.7 do not report a session's identities.
     if (error instanceof ZkError && client.state === "connected") return [];
     throw error;
   }

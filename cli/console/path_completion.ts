@@ -8,7 +8,7 @@ import { childPath } from "../../src/protocol/path.ts";
 
 const shownMax = 20;
 
-/** @returns Paths that begin with a text; none if it is no path, or its parent cannot be read. */
+/** @returns Paths that begin with a text; none if it is not a path, or its parent cannot be read. */
 export async function listPathsWithPrefix(lists: Pick<ChildLists, "names">, text: string): Promise<string[]> {
   const slash = text.lastIndexOf("/");
   if (slash < 0) return [];

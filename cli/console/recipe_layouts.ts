@@ -7,9 +7,9 @@ import type { RecipeKind } from "./messages.ts";
 export interface RecipeName {
   readonly name: string;
   readonly kind: RecipeKind;
-  /** The place in the line; null in groups, which have none. */
+  /** Position in the queue; null in groups, which are unordered. */
   readonly number: number | null;
-  /** True if several of this kind can hold at the same time. */
+  /** True if several participants of this kind can hold the lock at once. */
   readonly isShared: boolean;
 }
 
@@ -34,10 +34,10 @@ export function parseRecipeName(name: string): RecipeName | null {
   return null;
 }
 
-/** A line of participants below one znode. */
+/** A queue of participants below one znode. */
 export interface RecipeLine {
   readonly kind: RecipeKind;
-  /** The participants, in the order of the line. */
+  /** The participants, in queue order. */
   readonly members: readonly (RecipeName & { readonly state: "holds" | "waits" | "member" })[];
 }
 
@@ -57,7 +57,7 @@ const pathWords: readonly (readonly [RegExp, RecipeKind])[] = [
 export function recognizeRecipe(names: readonly string[], path: string = ""): RecipeLine | null {
   const members = names.map(parseRecipeName).filter((each) => each !== null);
   if (members.length === 0) return null;
-  // kazoo's read-write lock names its writers as its lock does.
+  // kazoo's read-write lock gives writers the same znode names as its plain lock.
   const named = members.find((each) => each.kind === "read-write lock")?.kind ?? members[0].kind;
   const kind = named === "lock"
     ? pathWords.find(([word]) => word.test(path))?.[1] ?? "lock or election"
@@ -67,7 +67,7 @@ export function recognizeRecipe(names: readonly string[], path: string = ""): Re
   return {
     kind,
     members: members.map((member, place) => {
-      // No znode tells how many may hold a semaphore.
+      // A semaphore's capacity is not stored in any znode.
       if (kind === "group" || kind === "semaphore") return { ...member, state: "member" };
       const holds = place === 0 || (member.isShared && (firstExclusive < 0 || place < firstExclusive));
       return { ...member, state: holds ? "holds" : "waits" };
@@ -75,7 +75,7 @@ export function recognizeRecipe(names: readonly string[], path: string = ""): Re
   };
 }
 
-/** Children of a semaphore of Curator and Zoon: the places that are taken, and who waits. */
+/** The children of a Curator or Zoon semaphore: one holds the leases, the other the waiters. */
 export const semaphoreParts = { places: "leases", queue: "locks" } as const;
 
 /**

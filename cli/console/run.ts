@@ -111,7 +111,7 @@ function errorResponse(error: unknown): Response {
   return problem(500, `This is a bug in zoon: ${(error as Error).message}`);
 }
 
-/** Somebody who opens an address reads a refusal as a sentence; the page gets it as JSON. */
+/** A browser navigation gets a refusal as plain text; the page's own requests get it as JSON. */
 async function toReadableRefusal(request: Request, response: Response): Promise<Response> {
   if (response.ok || request.headers.get("accept")?.includes("text/html") !== true) return response;
   const { problem } = await response.json() as { problem: string };

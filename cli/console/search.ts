@@ -8,7 +8,7 @@ const visitsMax = 200_000;
 const timeMaxMs = 15_000;
 const foundMax = 500;
 const progressEveryMs = 100;
-/** Reads of data in flight at once. Each may be a megabyte. */
+/** Maximum number of data reads in flight. Each may return a megabyte. */
 const readsInFlight = 32;
 const excerptCharacters = 120;
 

@@ -1,4 +1,4 @@
-/** Keeps a search of a tree of any size within a number of znodes and a time. */
+/** Limits a search by number of znodes and by time, whatever the size of the tree. */
 import { NoNodeError, ZkError, type ZooKeeper } from "../../mod.ts";
 import { type Visited, walk } from "../lib/subtrees/walk.ts";
 
@@ -56,7 +56,7 @@ export async function walkWithin(
   return { znodes, unread, limit: null };
 }
 
-/** A limit in time. It ends at once when `outer` does. */
+/** A time limit. It also aborts as soon as `outer` does. */
 export class WalkTime extends AbortController implements Disposable {
   readonly #timer: ReturnType<typeof setTimeout>;
 

@@ -27,7 +27,7 @@ export async function findServers(
   };
 }
 
-/** @returns How to find the logs of a server; null if there are none on this machine. */
+/** @returns A function that finds a server's logs; null if there are none on this machine. */
 export function createFileFinder(
   { logDir, snapshotDir }: ConsoleFlags,
   ensembleDir: string | null,

@@ -24,7 +24,7 @@ export async function openSites({ login: path }: ConsoleFlags, options: SiteOpti
     return { of: () => Promise.resolve(site), close: () => site.close() };
   }
   const { hosts } = options;
-  // The console's certificate would give its rights to everybody who logs in.
+  // Using the console's certificate would grant its permissions to everybody who logs in.
   const { tls } = options.client;
   const shared = {
     ...options.client,
@@ -57,7 +57,7 @@ export async function openSites({ login: path }: ConsoleFlags, options: SiteOpti
       await client.close();
     }
   }, ({ user, password }) =>
-    // ZooKeeper's rights say nothing about the processes of a local ensemble.
+    // ZooKeeper's permissions do not cover control of a local ensemble's processes.
     new ConsoleSite({ ...options, client: clientOf(user, password), user, ensembleDir: null }));
   return {
     async of(request) {

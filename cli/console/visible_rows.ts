@@ -1,4 +1,4 @@
-/** Which lines of a tree are visible, without making the list of all lines: it may have millions. */
+/** Computes the visible lines of a tree without listing all lines: there may be millions. */
 
 export interface OpenZnode {
   /** Names of its children, sorted. */
@@ -14,7 +14,7 @@ export interface Line {
   readonly isOpen: boolean;
 }
 
-/** @returns How many lines stand below an open znode. */
+/** @returns The number of lines below an expanded znode. */
 export function linesBelow({ names, open }: OpenZnode): number {
   return open.reduce((sum, [, znode]) => sum + linesBelow(znode), names.length);
 }
@@ -66,7 +66,7 @@ function addLines(
   addUntil(names.length);
 }
 
-/** @returns The place of a name in a sorted list, or the place where it belongs. */
+/** @returns The index of a name in a sorted list, or the index at which to insert it. */
 export function findSortedIndex(names: readonly string[], name: string): number {
   let low = 0;
   let high = names.length;

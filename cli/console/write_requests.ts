@@ -11,7 +11,7 @@ import { undelete } from "./undelete.ts";
 import type { LogPlace } from "./znode_history.ts";
 import { checkDataSize } from "../lib/kit/connect/large_requests.ts";
 
-/** Znodes of one copy: all of them are in memory at once. */
+/** Maximum number of znodes in one copy: all of them are in memory at once. */
 const copyMax = 100_000;
 
 export const znodePath = z.string().max(10_000).refine((text) => {
@@ -106,14 +106,14 @@ async function deleteAll(
   for (const path of withoutNested(paths)) await deleteSubtree(client, path, { signal });
 }
 
-/** @returns How many znodes stand at these paths and below. A path below another one is not counted twice. */
+/** @returns The number of znodes in these subtrees. Nested paths are not counted twice. */
 export async function measureSubtrees(client: ZooKeeper, paths: readonly string[]): Promise<SubtreeSize> {
   const outer = withoutNested(paths);
   const counts = await Promise.all(outer.map((path) => client.getAllChildrenNumber(path)));
   return { znodes: counts.reduce((sum, count) => sum + count, outer.length) };
 }
 
-/** @returns The paths that do not stand below another one of them. */
+/** @returns The paths that are not descendants of another path in the list. */
 export function withoutNested(paths: readonly string[]): string[] {
   const all = new Set(paths);
   return [...all].filter((path) => {

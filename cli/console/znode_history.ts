@@ -17,11 +17,11 @@ const deletedMax = 200;
 export interface ServerFiles {
   /** dataLogDir, or dataDir if it has the logs, too. */
   readonly logs: string;
-  /** dataDir */
+  /** The server's dataDir. */
   readonly snapshots: string;
 }
 
-/** Where the logs are, and what the paths of this session start with there. */
+/** The location of the logs, and this session's path prefix in them. */
 export interface LogPlace {
   readonly files: ServerFiles;
   /** Prefix of all paths; "" for none. */
@@ -35,7 +35,7 @@ export async function readHistory(client: ZooKeeper, place: LogPlace, path: stri
   const isThere = await checkRead(client, path);
   const changes: { readonly entry: HistoryEntry; readonly isReadable: boolean | undefined }[] = [];
   let count = 0;
-  /** Undefined until the logs tell an ACL: they may begin after the znode was created. */
+  /** Undefined until the logs contain an ACL: they may begin after the znode was created. */
   let isReadable: boolean | undefined;
   const note = await searchLogs(place.files.logs, toServerPath(place, path), [], (change) => {
     count++;
@@ -114,9 +114,9 @@ class NameRights {
   readonly #mayRead: PastRights;
   /** Whether each path is readable, as far as the logs tell. */
   readonly #isReadable = new Map<string, boolean>();
-  /** Znodes above a deleted one whose ACL was not known then. */
+  /** Ancestors of a deleted znode whose ACL was unknown at the time of the deletion. */
   readonly #unknown = new Map<string, readonly string[]>();
-  /** Znodes whose ACL may not be what it was. */
+  /** Znodes whose ACL may have changed since. */
   readonly #changed = new Set<string>();
 
   /** @param top The znode below which names are searched. */
@@ -176,7 +176,7 @@ class NameRights {
   }
 }
 
-/** @returns Deleted subtrees by their highest znode, in the order of their deletion. */
+/** @returns Deleted subtrees, keyed by their root, in order of deletion. */
 export function groupBySubtree(deleted: ReadonlyMap<string, DeletedZnode>): DeletedZnode[] {
   const counts = new Map<string, number>();
   for (const path of deleted.keys()) {

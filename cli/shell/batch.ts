@@ -8,7 +8,7 @@ import { currentScreen } from "./screen.ts";
 import type { RunnerSession } from "./shell_command.ts";
 import type { ShellHost, ShellState } from "./shell_state.ts";
 
-/** After Ctrl-C, how long a reader may take for the last output, in ms. */
+/** How long after Ctrl-C to wait for the reader to take the remaining output, in ms. */
 const lastOutputMs = 1_000;
 
 /** After a signal, how long the server may take to close the session, in ms. */
@@ -39,7 +39,7 @@ export async function runBatch(
   let signalExit: number | undefined;
   for (const signal of stopSignals()) {
     process.on(signal, () => {
-      // SIGTERM has the exit code of Ctrl-C.
+      // SIGTERM exits with the same code as Ctrl-C.
       const exitCode = signalExit ??= exitCodeAfter(signal === "SIGTERM" ? "SIGINT" : signal);
       shell.interrupt();
       void shell.idle.then(() => stopped.resolve(exitCode));
@@ -50,7 +50,7 @@ export async function runBatch(
     return signalExit ?? exitCode;
   } finally {
     void output.flush();
-    // After a signal, a server that hangs must not keep the process.
+    // After a signal, a hung server must not keep this process alive.
     const ended = end(shell.session);
     await Promise.race([ended, stopped.promise.then(() => within(ended, lastCloseMs))]);
     await Promise.race([output.flush(), stopped.promise.then(() => within(output.flush(), lastOutputMs))]);

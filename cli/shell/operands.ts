@@ -6,10 +6,10 @@ import { parseDuration } from "../lib/kit/flags.ts";
 import { fromBase64, toBase64, utf8Text } from "../lib/kit/text/show.ts";
 import type { Word } from "./words.ts";
 
-/** The longest time that a timer takes: 24 days, in ms. */
+/** The longest delay that a timer supports: 24 days, in ms. */
 const waitMsMax = 24 * 86_400_000;
 
-/** @param what Names the flag or operand in the error. @returns A reader of 32-bit integers. */
+/** @param what Names the flag or operand in the error. @returns A parser of 32-bit integers. */
 export function wholeNumber(what: string, least = -0x80000000): (word: Word) => number {
   return ({ text }) => {
     const value = /^[+-]?\d{1,10}$/.test(text) ? Number(text) : Number.NaN;
@@ -30,7 +30,7 @@ export function waitMs({ text }: Word): number {
   );
 }
 
-/** @param of What has the version, such as "its data". */
+/** @param of What the version belongs to, such as "its data". */
 export function versionFlag(of: string) {
   const about = `Only if ${of} has this version`;
   return { short: "v", value: "version", read: wholeNumber("-v"), about } as const satisfies FlagSpec;

@@ -18,7 +18,7 @@ export interface ShellOutput {
 /** Every pipe has room for this many bytes, so that writing them never blocks for long. */
 const pipeBytes = 4096;
 
-/** A reader that is this many characters behind makes the shell wait. */
+/** The shell waits once its reader is this many characters behind. */
 const backlogMax = 64 * 1024;
 
 /** How long to wait if a full pipe refuses a write, in ms. */

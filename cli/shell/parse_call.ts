@@ -17,11 +17,11 @@ const shellFlags =
 
 /** The context in which the words of a call are parsed. */
 export interface CallContext {
-  /** The shell itself was started with `--json`. */
+  /** True if the shell itself was started with `--json`. */
   readonly json?: boolean;
-  /** Where relative paths begin; absent if there are none. */
+  /** The base for relative paths; absent if relative paths are not allowed. */
   readonly place?: string | null;
-  /** The words come from a line, which may end in a comment. */
+  /** True if the words come from a line, which may end in a comment. */
   readonly isLine?: boolean;
 }
 
@@ -244,7 +244,7 @@ function findFlagName(flags: FlagTable, word: string): string | null {
 
 const absent = new WeakMap<ShellCommand, Call["flags"]>();
 
-/** @returns The values of a command's flags if none is given. */
+/** @returns The values that a command's flags have when no flag is given. */
 function absentFlags(command: ShellCommand): Call["flags"] {
   if (!absent.has(command)) {
     const values = Object.entries(command.flags).map((

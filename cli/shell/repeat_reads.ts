@@ -5,7 +5,7 @@ import { OpCode } from "../../src/protocol/op_code.ts";
 /** How long a read waits for the next connection, in ms. */
 const reconnectMs = 5_000;
 
-/** The read itself may be what breaks the connection. */
+/** Retries are limited, because the read itself may be what breaks the connection. */
 const attemptsMax = 3;
 
 const reads: ReadonlySet<PropertyKey> = new Set<keyof ZooKeeper>([

@@ -18,12 +18,12 @@ import type { Word } from "./words.ts";
 export interface FlagSpec {
   /** Apache's name after one `-`: a letter or a word such as `file`. */
   readonly short?: string;
-  /** Name of its value in the help. Absent: the flag takes no value. */
+  /** Name of the flag's value in the help; absent if the flag takes no value. */
   readonly value?: string;
   /** Turns the value into what the command needs (default: its text). @throws {CliError} */
   readonly read?: (word: Word) => unknown;
   readonly about: string;
-  /** Values to offer at Tab. */
+  /** Values that Tab completion offers. */
   readonly choices?: readonly string[];
   /** True if the flag may be repeated. Its values are joined by commas. */
   readonly repeats?: boolean;
@@ -34,9 +34,9 @@ export type FlagTable = Readonly<Record<string, FlagSpec>>;
 
 /** Kind of an operand. It tells the parser what to check, and Tab what to offer. */
 export type OperandKind =
-  /** The path of a znode. It may be relative to the place of `cd`. */
+  /** The path of a znode. It may be relative to the current znode (`cd`). */
   | "path"
-  /** A path that the command reads itself. */
+  /** A path that the command resolves itself. */
   | "place"
   /** A connection string, which may end in a chroot. */
   | "servers"
@@ -51,9 +51,9 @@ export interface OperandSpec {
   readonly name: string;
   readonly kind: OperandKind;
   readonly optional?: boolean;
-  /** A path that is left out means the place of `cd`. */
+  /** True if an omitted path means the current znode (`cd`). */
   readonly here?: boolean;
-  /** The last operand may be given several times. */
+  /** True if the last operand may be given several times. */
   readonly repeats?: boolean;
   /** @throws {CliError} The operand is wrong. */
   readonly check?: (word: Word) => unknown;
@@ -99,7 +99,7 @@ export interface Kept {
 export interface Answer {
   /** The text to print, followed by a line feed; null prints nothing. */
   readonly text: string | Uint8Array | null;
-  /** The text gets no line feed after it. */
+  /** True to print the text without a trailing line feed. */
   readonly isExact?: boolean;
   /** Called only for `--json`. Absent if the command has printed that itself. */
   readonly json?: () => Json;
@@ -111,7 +111,7 @@ export interface Answer {
   readonly incomplete?: string;
 }
 
-/** Groups of the help, in its order. */
+/** The command groups, in the order in which the help lists them. */
 export const families = {
   znodes: "Znodes",
   scripts: "Scripts",
@@ -135,10 +135,10 @@ export interface RunnerSession {
    * @throws {CliError} The session is closed, or no server can be reached.
    */
   client(): Promise<ZooKeeper>;
-  /** Closes the session and opens another; null: with the same servers. @throws {CliError} */
+  /** Closes the session and opens another. Null means the same servers. @throws {CliError} */
   connect(servers: string | null): Promise<void>;
   close(): Promise<void>;
-  /** Adds an id to this session and, if it expires, to the next ones. @throws {AuthFailedError} */
+  /** Adds credentials to this session, and to those that replace it on expiry. @throws {AuthFailedError} */
   addAuth(scheme: string, auth: Uint8Array): Promise<void>;
 }
 
@@ -157,7 +157,7 @@ export interface Shell {
   readonly session: RunnerSession;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;
-  /** A command that must not be cut off delays this. After Ctrl-C, the next command gets a fresh one. */
+  /** Lets a command defer Ctrl-C while it must not be cut off. Replaced after each Ctrl-C. */
   readonly interruption: Interruption;
   /** Null if the results go to a pipe or file. */
   readonly screen: Screen | null;
@@ -165,9 +165,9 @@ export interface Shell {
   readonly isPrompt: boolean;
   /** Lines that were run, including the current one. */
   readonly history: readonly string[];
-  /** Relative paths begin here. Null in a script before its first `cd`: then all paths are absolute. */
+  /** The current znode. Null in a script before its first `cd`: all paths are then absolute. */
   place: string | null;
-  /** The place before the last `cd`. */
+  /** The current znode before the last `cd`. */
   formerPlace: string | null;
   printWatches: boolean;
   /** Mode of addWatch calls without `-m`. */
@@ -192,7 +192,7 @@ export interface Shell {
    *   on them.
    */
   checkEphemerals(): void;
-  /** To be called after a fault of a server: the session may have lost its connection and not know it yet. */
+  /** Call after a server fault: the session may have lost its connection without noticing yet. */
   onFault(): void;
   /** Ends the shell after this command. */
   quit(): void;
@@ -224,9 +224,9 @@ export interface DryRun extends Shell {
   peekInput(file: string): Promise<Uint8Array | null>;
   /** True if the line will find this local file or directory as it is now. */
   isSettled(file: string): boolean;
-  /** A line will write this local file or directory. @throws {CliError} It cannot be written. */
+  /** Records that a line will write this local file or directory. @throws {CliError} It is not writable. */
   willWrite(file: string): void;
-  /** A line will wait, and other programs may write files meanwhile. */
+  /** Records that a line will wait, during which other programs may write files. */
   willWait(): void;
 }
 
@@ -241,13 +241,13 @@ export type StepSpec<F extends FlagTable> =
     add(call: Call<F>, multi: Transaction, shell: Shell): void;
     answer(call: Call<F>, result: TransactionResult, shell: Shell): Answer;
   } | {
-    /** Reads what it needs, and adds any number of operations. @returns What to call after the commit. */
+    /** Does any reads it needs, then adds its operations. @returns A function to call after the commit. */
     join(call: Call<F>, multi: PendingWrites, shell: Shell): Promise<() => Promise<Answer>>;
   });
 
 export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly name: string;
-  /** Further names. Tab does not offer them. */
+  /** Alternative names. Tab does not offer them. */
   readonly aliases?: readonly string[];
   readonly family: keyof typeof families;
   /** The usage line after the command's name, as in Apache's shell. Flags that it leaves out are appended. */
@@ -258,7 +258,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly operands: readonly OperandSpec[];
   /** A paragraph of the help: rules that the usage line does not show. */
   readonly details?: string;
-  /** Complete command lines. */
+  /** Example command lines for the help. */
   readonly examples: readonly string[];
   /** False if the command works without a server, or connects by itself. */
   readonly needsSession: boolean;
@@ -268,7 +268,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly literal?: boolean;
   /** True if the command answers yes or no. Exit code 1 means no, and 3 that it could not ask. */
   readonly isQuestion?: boolean;
-  /** What `name = command` keeps: a text, or the data or path of a znode with its Stat. Absent: nothing. */
+  /** What `name = command` stores: text, or a znode's data or path with its Stat. Absent if nothing. */
   readonly keeps?: "text" | "data" | "path";
   /**
    * What it does between `begin` and `commit`: become a step, or run at once. Absent: it is refused there.

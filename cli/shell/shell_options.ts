@@ -12,16 +12,16 @@ export interface ShellOptions {
   /** True if `--timeout` was given. */
   readonly hasTimeoutFlag: boolean;
   readonly readOnly: boolean;
-  /** Waits for a server as long as the session timeout (default: 5 s). */
+  /** True to wait for a server up to the session timeout, instead of 5 s. */
   readonly waitForConnection: boolean;
-  /** Added to each session with these servers. */
+  /** Credentials that are added to each session with these servers. */
   readonly auth: readonly Credentials[];
   /** The user who logs in to these servers by SASL. */
   readonly sasl?: ClientOptions["sasl"];
   readonly json: boolean;
-  /** A script continues after a failure. */
+  /** True if a script continues after a failure. */
   readonly keepGoing: boolean;
-  /** With `keepGoing`: lines with `-p` or `-v` are sent ahead, too. */
+  /** With `keepGoing`: true to pipeline lines with `-p` or `-v`, too. */
   readonly isPipeline: boolean;
   /** The scripts of `-f`. */
   readonly files: readonly string[];
@@ -31,7 +31,7 @@ export interface ShellOptions {
   readonly isStrict: boolean;
   /** The values of `--var`. */
   readonly variables: ReadonlyMap<string, string>;
-  /** Reads and prints as Apache's zkCli.sh does. */
+  /** True to parse and print as Apache's zkCli.sh does. */
   readonly isZkCli: boolean;
 }
 
@@ -62,7 +62,7 @@ const valueFlags: ReadonlySet<string> = new Set([
 /** Flags for which `zkCli.sh` behaves as `zoon shell` does. */
 const scriptFlags = /^(?:-f|--(?:file|var|check|strict|json|pipeline))(?:=|$)/;
 
-/** Our flags with one dash: alone, as in `-rk`, or with a value, as in `-szk1:2181`. `-force` is none. */
+/** Our one-dash flags: combined, as in `-rk`, or with a value, as in `-szk1:2181`. Not `-force`. */
 const shortFlags = /^-(?:[rk]+|[sfh]|[sf].*[^A-Za-z].*)$/;
 
 /**
@@ -119,7 +119,7 @@ export function fromApacheFlags(
 /** @param words The words after `-c`: a whole line, as for bash or psql, or a command and its words. */
 function commandAdvice([first = "COMMAND", ...rest]: readonly string[]): string {
   const line = [first, ...rest.map(shellWord)].join(" ");
-  // A password must not be repeated in a log.
+  // Do not echo a password: the message may end up in a log.
   if (/addauth|digest/i.test(line) || /[;\n]/.test(line)) {
     return "A command needs no flag: zoon shell COMMAND. For several, use a file with one per line: zoon shell -f FILE";
   }

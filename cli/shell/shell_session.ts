@@ -30,14 +30,14 @@ const stateNames: Readonly<Record<ClientState, string>> = {
   closed: "CLOSED",
 };
 
-/** No server gave a session in time, so the command has sent nothing. */
+/** Thrown if no server granted a session in time. The command has sent nothing. */
 export class NoServerError extends CliError {
   constructor(problem: string) {
     super(ExitCode.failed, problem, { code: "CONNECTIONLOSS" });
   }
 }
 
-/** What a session needs of its shell. */
+/** What a session needs from its shell. */
 export interface SessionHost {
   /**
    * True for an interactive shell: it also reports successful connections, and opens another session at once
@@ -46,7 +46,7 @@ export interface SessionHost {
   readonly interactive: boolean;
   /** Prints a notice of one or more lines. */
   onNotice(text: string): void;
-  /** The state that the prompt shows may have changed. */
+  /** Called when the state that the prompt shows may have changed. */
   onState?(change: StateChange): void;
 }
 
@@ -61,7 +61,7 @@ export class ShellSession {
   #stopListening: (() => void) | null = null;
   /** True after `close` or a failed authentication: only `connect` opens another session. */
   #closed = false;
-  /** True after this client was connected once. */
+  /** True once this client has connected. */
   #served = false;
   /** Credentials of this session. They are also added to the sessions that follow it. */
   #credentials: Credentials[];

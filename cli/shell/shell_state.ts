@@ -25,7 +25,7 @@ import { checkDataSize, isLarge } from "../lib/kit/connect/large_requests.ts";
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;
 
-/** After the second interruption, how long a command may take to say what it leaves, in ms. */
+/** After a second interruption, how long a command gets to report what it left undone, in ms. */
 const lastWordsMs = 1_500;
 
 /** The environment in which a shell runs. */
@@ -65,10 +65,10 @@ export class ShellState implements Shell {
   quitting = false;
   /** True if a watch was set: its events may then come between any two results. */
   hasWatched = false;
-  /** True from a fault of a server until the connection has been tested. */
+  /** True from a server fault until the connection has been tested. */
   mayBeDisconnected = false;
   interruption = new Interruption((line) => this.warn(line));
-  /** Resolves when the running command has ended, or is not waited for any more. */
+  /** Resolves when the running command has ended or been abandoned. */
   idle: Promise<void> = Promise.resolve();
   /** The session's client, and the one that commands use. */
   #client: { readonly plain: ZooKeeper; readonly used: ZooKeeper } | null = null;
@@ -156,13 +156,13 @@ export class ShellState implements Shell {
       }
       return await command.run!(call, this);
     } catch (error) {
-      // The advice names the present version. A line that was sent ahead may have changed it.
+      // The advice reports the current version, which a pipelined line may have changed.
       const isOutdated = error instanceof BadVersionError && writesSent !== this.#writesSent;
       throw await explainRefusal(error, isOutdated ? null : this.session.ready);
     }
   }
 
-  /** Waits for `work` until an interruption that it has not delayed. It may then go on in the background. */
+  /** Awaits `work`, or an interruption that it has not deferred. `work` may then go on in the background. */
   async perform<T>(work: () => Promise<T>): Promise<T> {
     if (this.signal.aborted) this.interruption = new Interruption((line) => this.warn(line));
     const { interruption, interruption: { signal, abandon } } = this;
@@ -198,7 +198,7 @@ export class ShellState implements Shell {
       this.mayBeDisconnected = signal.aborted;
       this.#use(await this.session.client());
     }
-    // A command that was interrupted while it waited for a server must not run when one comes.
+    // A command interrupted while waiting for a server must not run once a server appears.
     if (signal.aborted) throw interrupted();
     this.checkEphemerals();
   }
@@ -327,7 +327,7 @@ export class ShellState implements Shell {
 
   #use(plain: ZooKeeper | null): void {
     if (plain === null || plain === this.#client?.plain) return;
-    // Apache's shell repeats nothing.
+    // Apache's shell never retries a request.
     const used = this.host.isZkCli === true ? plain : withRepeatedReads(plain, () => this.#writesSent);
     this.#client = { plain, used };
   }

@@ -21,7 +21,7 @@ export interface Value {
   readonly data: Uint8Array | null;
   /** True while a script is checked, if only a server can tell the value. `data` is a placeholder then. */
   readonly isPending?: boolean;
-  /** The name of an empty variable that went into this value, as in `path = echo /$tenant`. */
+  /** The name of an empty variable that this value was built from, as in `path = echo /$tenant`. */
   readonly emptyPart?: string;
   /** True if it is the path of a znode that an earlier line has named. */
   readonly isPath?: boolean;
@@ -36,7 +36,7 @@ export interface Use {
   readonly value: Value;
   /** The value as text. */
   readonly text: string;
-  /** True if the word begins with it. */
+  /** True if the variable is at the start of the word. */
   readonly isFirst: boolean;
 }
 
@@ -86,18 +86,18 @@ export class Word {
     return this.source.uses.length > 0 || this.source.problem !== null;
   }
 
-  /** The word for a message. The value of a variable may be a secret, so it has only the name. */
+  /** The word as shown in messages. A variable appears by name only, as its value may be secret. */
   get quoted(): string {
     const [use] = this.source.uses;
     return use === undefined ? JSON.stringify(this.text) : `the word with $${use.name}`;
   }
 
-  /** True if its text has a placeholder for a value that is not known yet. */
+  /** True if the word contains a placeholder for a value that is not known yet. */
   get isPending(): boolean {
     return this.source.uses.some(({ value }) => value.isPending === true);
   }
 
-  /** The name of a variable in it that is empty or blank; undefined if there is none. */
+  /** The name of an empty or blank variable in the word; undefined if there is none. */
   get emptyPart(): string | undefined {
     const use = this.source.uses.find(({ text, value }) =>
       text.trim() === "" || value.emptyPart !== undefined
@@ -273,7 +273,7 @@ class Splitter {
     this.#at += 2;
   }
 
-  /** Takes the characters that a pattern allows, perhaps none. */
+  /** Consumes the characters that match a pattern, if any. */
   #run(pattern: RegExp): string {
     const start = pattern.lastIndex = this.#at;
     pattern.test(this.#line);

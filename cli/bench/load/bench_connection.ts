@@ -50,13 +50,13 @@ export interface ConnectionOptions {
   readonly sessionTimeoutMs: number;
   /** Extra time for opening a session on a slow disk (default: 0). */
   readonly diskWaitMs?: number;
-  /** Most requests in flight. */
+  /** Maximum number of requests in flight. */
   readonly inFlightMax: number;
-  /** Number of all connections of the run. */
+  /** Total number of connections in the run. */
   readonly connections: number;
   /** Counts the txns that the connections cause. */
   readonly written: Written;
-  /** Counts what they have lost. */
+  /** Counts lost connections and sessions. */
   readonly lost: { connections: number; sessions: number };
   /** True to begin with a sync. A server that lags behind may not have the znodes of the load yet. */
   readonly syncsFirst?: boolean;
@@ -108,7 +108,7 @@ export class BenchConnection {
   /** The last ConnectResponse. */
   #session = invalidSessionResponse(false);
   #login: SaslLogin | null = null;
-  /** Credentials and sync that the server has not answered yet. */
+  /** Number of outstanding replies to the initial auth and sync requests. */
   #repliesLeft = 0;
   /** The zxid of the last reply. */
   #zxid = 0;
@@ -236,21 +236,21 @@ export class BenchConnection {
     if (isTxn(out.dataView.getInt32(this.#frameStart + 8))) this.#options.written.add(bytes);
   }
 
-  /** Writes as much of the requests to the socket as it takes now. */
+  /** Writes as much of the buffered requests as the socket accepts now. */
   flush(): void {
     const out = this.#out;
     if (out.length === 0 || this.#raw === null) return;
     const written = this.#raw.write(out.bytes, this.#sentBytes, out.length - this.#sentBytes);
     this.#sentBytes += Math.max(0, written);
     this.#spokeMs = this.#nowMs;
-    // Moving the rest only when it is the smaller part keeps the cost linear.
+    // Compact the buffer only when the unsent part is the smaller one, which keeps the cost linear.
     if (2 * this.#sentBytes < out.length) return;
     if (this.#sentBytes < out.length) out.bytes.copyWithin(0, this.#sentBytes, out.length);
     out.length -= this.#sentBytes;
     this.#sentBytes = 0;
   }
 
-  /** To be called a few times a second: sends pings, and leaves servers that are silent. */
+  /** Call a few times per second: sends pings, and disconnects from silent servers. */
   onTime(nowMs: number): void {
     switch (this.#state) {
       case "dialling":

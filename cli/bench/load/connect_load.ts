@@ -13,7 +13,7 @@ const pauseMs = 50;
  * covers connecting and opening, not closing.
  */
 export class ConnectLoad extends Load {
-  /** Connections that open or close a session, and when they began. */
+  /** Start times of the connections that are opening or closing a session. */
   readonly #busy = new Map<BenchConnection, number>();
   readonly #options = this.optionsFor(1);
 
@@ -47,7 +47,7 @@ export class ConnectLoad extends Load {
     }
   }
 
-  /** Opens and closes a session. @returns False if there was none. */
+  /** Opens and closes a session. @returns False if no session could be opened. */
   async #session(turn: number, begunMs: number): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<string | null>();
     const connection = new BenchConnection(turn, this.#options, {
@@ -68,7 +68,7 @@ export class ConnectLoad extends Load {
       if (this.done(tagOf.connect, begunMs, nowMs)) this.served[serverIndex]++;
       await connection.close();
     } else {
-      // A refusal at once is a reply, not a wait.
+      // An immediate refusal counts as a reply, not as a wait.
       this.failed(tagOf.connect, error, begunMs, nowMs - begunMs < overdueMs ? undefined : nowMs);
     }
     clearTimeout(timeout);

@@ -4,7 +4,7 @@ import type { BenchConnection } from "./bench_connection.ts";
 
 /** How often connections check their timeouts. */
 const sweepMs = 100;
-/** Connecting fails if no further session was opened for this time. */
+/** Connecting fails if no new session has been opened for this long. */
 const connectTimeoutMs = 15_000;
 /**
  * Connections opened at the same time. More would overflow the server's accept queue, and the kernel retries
@@ -14,7 +14,7 @@ const dialsMax = 200;
 /** Time limit for closing sessions. */
 const closeTimeoutMs = 3_000;
 
-/** Open files of a process beside its connections. */
+/** Number of files that a process has open in addition to its connections. */
 const otherFilesMax = 50;
 
 /** @returns Why one process cannot open this number of connections; null if it can. */

@@ -12,9 +12,9 @@ import { isLock, type OperationName } from "./operations.ts";
 const keysPerDirectory = 100;
 /** Keys have seven digits. */
 export const keyCountMax = 10_000_000;
-/** Directories over which created znodes are spread, so that a list of children fits into a reply. */
+/** Created znodes are spread over this many directories, so that a child list fits in a reply. */
 const createDirectories = 256;
-/** Numbers of connections have five digits in the names of created znodes. */
+/** A connection's number has five digits in the names of created znodes. */
 export const connectionsMax = 99_999;
 
 export function keyPath(root: string, depth: number, key: number): string {
@@ -25,7 +25,7 @@ export function keyDirectory(root: string, depth: number, key: number): string {
   return `${root}/k${"/0".repeat(depth - 1)}/${digits(Math.floor(key / keysPerDirectory), 5)}`;
 }
 
-/** @returns Path of the znode that a connection creates as its `number`th. @param number At most 10^9. */
+/** @returns Path of the nth znode that a connection creates. @param number n, at most 10^9. */
 export function createdPath(root: string, kind: "c" | "e", connection: number, number: number): string {
   const directory = createDirectory(root, kind, chooseDirectory(connection, number));
   return `${directory}/${digits(connection, 5)}-${digits(number, 9)}`;

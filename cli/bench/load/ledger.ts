@@ -16,7 +16,7 @@ export function toCounterId(kind: keyof typeof CounterKind, index: number): numb
   return 4 * index + CounterKind[kind];
 }
 
-/** Stands for a counter where a request changes none. */
+/** Placeholder counter for a request that changes no counter. */
 export const noCounter = -1;
 
 export interface LedgerShare {

@@ -23,7 +23,7 @@ export interface Worker {
   connect(): Promise<void>;
   /** Runs the load to its end. */
   run(onTick: (tick: Tick) => void): Promise<WorkerEnd>;
-  /** Takes messages from other workers. Only watch loads have any. */
+  /** Receives messages from other workers. Only watch loads exchange messages. */
   hear?(cue: Cue): void;
   /** Ends a run or an attempt to connect early. */
   stop(): void;
@@ -37,7 +37,7 @@ const drainQuietMs = 2_000;
 const drainMaxMs = 15_000;
 /** A run with `--ops` ends after this time without a reply. */
 const quietMaxMs = 30_000;
-/** If the user stops a run, requests that are younger than this are no errors. */
+/** If the user stops a run, pending requests younger than this do not count as errors. */
 export const overdueMs = 1_000;
 
 /** Times are those of `performance.now()`. */
@@ -57,7 +57,7 @@ export abstract class Load implements Worker {
   protected inFlight = 0;
   /** Start of the measurement. */
   protected beganMs = Infinity;
-  /** Time since the end of the measurement. Like `#quietMs` it counts turns of the timer. */
+  /** Time since the end of the measurement. Like `#quietMs`, it is counted in timer ticks. */
   protected drainedMs = 0;
   readonly #connections = new Connections();
   readonly #lost = { connections: 0, sessions: 0 };
@@ -66,7 +66,7 @@ export abstract class Load implements Worker {
   /** End of the current phase or interval: on the clock, and from the start of the measurement. */
   #nextMs = Infinity;
   #nextAtMs = 0;
-  /** Time without a reply. It counts turns of the timer, so that a stall of this process adds nothing. */
+  /** Time without a reply, counted in timer ticks so that a stall of this process adds nothing. */
   #quietMs = 0;
   #timerMs = 0;
   #stallMs = 0;
@@ -198,7 +198,7 @@ export abstract class Load implements Worker {
   /** Counts a success. @returns False if it is not measured. */
   protected done(tag: number, sentMs: number, nowMs: number): boolean {
     if (!this.#counts(sentMs)) return false;
-    // A closed loop's rate is that of the measured time alone.
+    // In a closed loop, replies that arrive while draining do not count toward the rate.
     if (this.phase === "draining" && this.share.rate === null) this.counters.waited(tag, nowMs - sentMs);
     else this.counters.done(tag, nowMs - sentMs);
     this.silences.addSuccess(sentMs, nowMs);
@@ -240,7 +240,7 @@ export abstract class Load implements Worker {
     if (this.inFlight === 0 && this.isCounting && !this.maySend) this.stop();
   }
 
-  /** Passes the ends of all intervals and phases up to this time. */
+  /** Finishes all intervals and phases that end by this time. */
   protected advance(nowMs: number): void {
     while (nowMs >= this.#nextMs && this.phase !== "ended") {
       const [ms, atMs] = [this.#nextMs, this.#nextAtMs];

@@ -23,7 +23,7 @@ import { tagOf } from "./operations.ts";
 import { anyVersion } from "./request_mix.ts";
 import type { WorkerEnd } from "./tick.ts";
 
-/** A connection, and how far it is on its way to the lock. */
+/** A connection and its progress in acquiring the lock. */
 interface Contender {
   readonly connection: BenchConnection;
   /** The contender's last request, or "wait" while it waits for a watch event. */
@@ -98,7 +98,7 @@ export class LockLoad extends Load implements ConnectionHost {
   }
 
   protected conclude(nowMs: number): Partial<WorkerEnd> {
-    // Waiting is no error while the lock changes hands. But a connection that starves must show in `max`.
+    // Waiting is not an error while the lock changes hands. But a starved connection must show in `max`.
     const waitedMs = nowMs - this.oldestMs();
     if (nowMs - this.#handedOverMs >= overdueMs + this.diskWaitMs) {
       for (const { askedMs } of this.#contenders) this.unanswered(this.#tag, askedMs, nowMs);

@@ -14,7 +14,7 @@ import { auxiliary, RequestMix } from "./request_mix.ts";
 import { Schedule } from "./schedule.ts";
 import type { WorkerEnd } from "./tick.ts";
 
-/** Requests that were never sent are counted in about this number of groups, as there may be billions. */
+/** Unsent requests are counted in about this many batches, as there may be billions. */
 const unsentGroups = 10_000;
 /** After the measurement an open loop has this long to send requests that were due before its end. */
 const lastCallMs = 250;
@@ -53,7 +53,7 @@ export class MixLoad extends Load implements ConnectionHost {
     super(plan, share);
     this.#ledger = plan.keepsLedger ? new Ledger() : null;
     this.#mix = new RequestMix(plan, this.random, this.#ledger);
-    // Each request may have an auxiliary one beside it.
+    // Each request may be accompanied by an auxiliary one.
     const connections = this.addConnections(this, share.connections, 2 * plan.inFlight + 2);
     const fresh = { inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
     this.#clients = connections.map((connection, index) => ({ connection, index, ...fresh }));
@@ -124,7 +124,7 @@ export class MixLoad extends Load implements ConnectionHost {
     }
     if (this.#schedule === null) return;
     this.left = this.share.ops ?? Math.ceil(this.plan.durationMs * this.share.rate! / 1000);
-    // What the warm-up could not send is dropped. Else the measurement would begin with its backlog.
+    // Drop what the warm-up could not send. Otherwise the measurement would start with a backlog.
     this.#schedule.restart(atMs, this.left);
   }
 
@@ -160,7 +160,7 @@ export class MixLoad extends Load implements ConnectionHost {
     };
   }
 
-  /** Connections are dealt to the workers in turn. */
+  /** Connections are assigned to workers round-robin. */
   #clientOf({ number }: BenchConnection): Client {
     return this.#clients[Math.floor(number / this.plan.workers)];
   }

@@ -26,7 +26,7 @@ export interface LoadPlan {
   readonly depth: number;
   /** Total number of connections of all workers. */
   readonly connections: number;
-  /** Most requests in flight on each connection. */
+  /** Maximum number of requests in flight on each connection. */
   readonly inFlight: number;
   readonly warmUpMs: number;
   /** Length of the measurement, if `ops` does not end it. */
@@ -65,7 +65,7 @@ export interface BenchPlan extends LoadPlan {
 export interface Share {
   /** 0 for the first. */
   readonly index: number;
-  /** Numbers of its connections, among those of all workers. */
+  /** This worker's connection numbers, which are unique across all workers. */
   readonly connections: readonly number[];
   readonly ops: number | null;
   readonly rate: number | null;

@@ -55,7 +55,7 @@ export class RemoteLoad implements Worker {
 
   #send(order: Order): void {
     const { stdin } = this.#child;
-    // If the worker has ended, the end of its output tells that.
+    // If the worker has exited, the end of its output reveals that.
     Promise.try(() => Promise.all([stdin.write(`${JSON.stringify(order)}\n`), stdin.flush()])).catch(
       () => {},
     );

@@ -1,11 +1,11 @@
-/** Writes the paths and values of requests. A path is a copy of an encoded one with other digits. */
+/** Writes the paths and values of requests. Each path is a pre-encoded template with its digits replaced. */
 import { type Random, randomBelow } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { keyPicker } from "./key_picker.ts";
 import { chooseDirectory, createdPath, keyDirectory, keyPath } from "./layout.ts";
 import type { BenchPlan } from "./plan.ts";
 
-/** All values are pieces of one array of random bytes, and begin at one of this many places. */
+/** Values are slices of one array of random bytes. This is the number of possible start offsets. */
 const valueStarts = 4096;
 
 export class RequestFields {

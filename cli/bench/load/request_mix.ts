@@ -32,7 +32,7 @@ export class RequestMix {
   readonly #plan: BenchPlan;
   readonly #fields: RequestFields;
   readonly #random: Random;
-  /** Tags of the operations, and the sums of their weights up to each of them. */
+  /** Tags of the operations, and their cumulative weights. */
   readonly #tags: readonly number[];
   readonly #upTo: readonly number[];
   readonly #own = new Map<BenchConnection, OwnZnodes>();
@@ -48,7 +48,7 @@ export class RequestMix {
     this.#tags = plan.mix.map(({ operation }) => tagOf[operation]);
   }
 
-  /** No connection has used this number or a higher one for a znode. */
+  /** The lowest number above all that the connections have used in znode names. */
   get nextNumber(): number {
     return this.#own.values().reduce((most, { c, e }) => Math.max(most, c.next, e.next), 0);
   }

@@ -11,7 +11,7 @@
  * stall of the bench, and counts.
  */
 const timerLagMaxMs = 2;
-/** The timer alone is never this late. */
+/** Timer jitter alone never causes a delay this long. */
 const behindMs = 1.5;
 
 /** The part of a schedule that belongs to one connection. */
@@ -46,7 +46,7 @@ export class Schedule {
     for (const [index, lane] of this.lanes.entries()) lane.next = index;
   }
 
-  /** True if the lanes get their turns later than the timer explains. */
+  /** True if the lanes are served later than timer jitter can explain. */
   isBehind(nowMs: number): boolean {
     return nowMs - this.dueMs(this.#offered) > behindMs;
   }

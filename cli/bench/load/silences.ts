@@ -13,7 +13,7 @@ import { machineMs } from "./cue.ts";
  */
 export type PeriodTimes = readonly number[];
 
-/** Shortest period that is recorded, in ms, and the most that are recorded: the longest ones. */
+/** The shortest period recorded, in ms, and the maximum number of periods. The longest are kept. */
 const shortestMs = 1;
 const keptMax = 8192;
 

@@ -4,7 +4,7 @@ import { maxOf, rounded, sumOf } from "../statistics.ts";
 /** The content of a {@link Tally}, which processes send each other as JSON. */
 export type TallyShare = Pick<Tally, "done" | "errors"> & { readonly latenciesUs: SummaryShare };
 
-/** Requests of some operations, or of some time. Figures of the latencies are null without samples. */
+/** Summary of the requests of some operations or some period. Latencies are null without samples. */
 export class Tally {
   /** Successful requests. */
   done = 0;

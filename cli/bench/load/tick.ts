@@ -40,11 +40,11 @@ export interface WorkerEnd {
   readonly served: readonly number[];
   readonly lostConnections: number;
   readonly lostSessions: number;
-  /** Counted only by the locks. */
+  /** Number of watch events. Only lock loads count them. */
   readonly watchEvents: number;
   /** The first number that no connection has used in the name of a znode. */
   readonly nextNumber: number;
-  /** Null unless the plan asks for it. */
+  /** The ledger of writes; null unless the plan asks for it. */
   readonly ledger: LedgerShare | null;
   /** What the worker added to the txn log, including the warm-up. */
   readonly written: { readonly txns: number; readonly bytes: number };

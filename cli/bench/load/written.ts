@@ -1,4 +1,4 @@
-/** Bytes of a txn in the log beside those of its request: checksum, a longer header, and the digest. */
+/** Bytes that a logged txn adds to its request: checksum, a longer header, and the digest. */
 const txnExtraBytes = 45;
 /** Bytes of a request that opens or closes a session, or creates a znode, without path and data. */
 export const bareBytes = { session: 14, create: 52 };

@@ -105,7 +105,7 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
   });
 }
 
-/** @returns What a reader must know beside the highest rate of a single search. */
+/** @returns Caveats to print with the highest rate of a single search. */
 function describeMisses({ results, goal }: Report): string {
   const tries = Map.groupBy(results.filter(({ stopped }) => !stopped), ({ parameters }) => parameters!.rate!);
   const spell = (count: number) => ["no", "one", "two", "three"][count] ?? count;
@@ -144,7 +144,7 @@ function describeDoubts(sides: readonly Side[], verdicts: Verdicts, method: Meth
   return [...doubts, ...failures.map((text) => `${text}.`)];
 }
 
-/** @returns What fails a run whatever its speed, and whether it meets its goal. */
+/** @returns Failures that do not depend on speed, and whether the run meets its goal. */
 function ruleOnRun(sides: readonly Side[], { figure, source }: Method, report?: Report): Ruling[] {
   const { goal, faults, results = [] } = report ?? {};
   const failures = sides.flatMap((side) => {
@@ -215,7 +215,7 @@ function describeFailures({ name, results, faults }: Side): string[] {
   ];
 }
 
-/** @returns What narrows the interval. */
+/** @returns Advice on how to narrow the confidence interval. */
 function suggestRemedy(sides: readonly Side[], { source, figure }: Method): string {
   const [{ results, parameters }] = sides;
   if (source !== "files") {

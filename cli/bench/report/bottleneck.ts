@@ -6,7 +6,7 @@ import { causesFsyncs, isLock } from "../load/operations.ts";
 import { joinWords } from "./names.ts";
 import { milliseconds } from "./numbers.ts";
 
-/** The disk limits a write that takes little more than two fsyncs: the one in progress, and its own. */
+/** A write is disk-bound if it takes little more than two fsyncs: the one in progress, and its own. */
 const fsyncsPerWriteMax = 3;
 
 interface Bottleneck {
@@ -39,7 +39,7 @@ function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefi
       advice: "Try more --workers.",
     };
   }
-  // If the system does not tell which processes are the servers, they count as other work.
+  // If the servers' processes cannot be identified, they count as other work.
   const isShared = cpu?.saturated && cpu.servers !== 0 &&
     cpu.generator + (cpu.servers ?? cpu.others) >= cpu.cores / 2;
   if (!isShared) return findSlowDisk(side, sides);

@@ -99,7 +99,7 @@ export function chartVariants(sides: readonly Side[], figure: Method["figure"]):
   return [...chartRounds(sides, figure), chartRates(sides), ...latencies].filter(hasValues);
 }
 
-/** @returns The share of the requests, in percent, for each quarter of a doubling of the latency. */
+/** @returns The percentage of requests in each latency bucket, with four buckets per doubling. */
 function findDistribution({ histogram: all = [] }: SavedResult): Point[] {
   if (all.length === 0) return [];
   const ranges = Map.groupBy(all, ({ upToMs }) => Math.round(4 * Math.log2(upToMs / 0.016)));
@@ -136,7 +136,9 @@ export function chartSteps(
   return [chart].filter(hasValues);
 }
 
-/** @returns The judged figure of each round, if it is a round figure. The others have a chart over time. */
+/**
+ * @returns A chart of the judged figure by round, if it is per-round. Other figures are charted over time.
+ */
 function chartRounds(sides: readonly Side[], figure: Method["figure"]): Chart[] {
   const { title } = roundFigures.find(({ name }) => name === figure) ?? {};
   if (title === undefined || sides[0].results.length < 2) return [];
@@ -171,7 +173,7 @@ function buildScale({ isLog, ticks: given }: Axis, values: readonly number[]) {
 const box = { width: 400, height: 170 };
 const letterWidth = 6.5;
 
-/** @returns A `<figure>`. Names stay text. */
+/** @returns A `<figure>`, with names escaped. */
 export function chartHtml({ title, x, y, lines, marks = [], conditions = [], hasDots }: Chart): string {
   const text = Bun.escapeHTML;
   const all = lines.flatMap(({ points }) => points);
@@ -216,7 +218,7 @@ export function chartHtml({ title, x, y, lines, marks = [], conditions = [], has
     if (name !== "all") legend.push(`<li><i class="s${at % 7}"></i>${text(name)}</li>`);
   }
   if (all.some(([, , isMissed]) => isMissed)) legend.push(`<li><b class="missed">×</b>missed the goal</li>`);
-  // Limits may be equal or close, so their names stand side by side.
+  // Limits may be equal or close, so their labels are placed side by side.
   let nameLeft = 4;
   for (const { limitMs, text: limit } of conditions) {
     if (nameLeft + limit.length * letterWidth > box.width) nameLeft = 4;

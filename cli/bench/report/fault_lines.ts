@@ -51,7 +51,7 @@ export function describeFaults(
   const lines = events.map((event): Line => {
     const { fault, problem } = event;
     if (problem !== null) return { style: "red", text: `--fault ${fault} failed: ${problem}.` };
-    // The outage of a single fault in a single round is the answer.
+    // With one fault and one round, the report's answer already states the outage.
     const outage = hasRounds || events.length > 1 ? ` ${describeOutage([measureOutage([event])])}` : "";
     return { text: eventText(event, durationMs!) + outage };
   });

@@ -14,7 +14,7 @@ import type { Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
 
-/** @returns The text without anything that a terminal would act on. */
+/** @returns The text on one line, without terminal control characters. */
 export function oneLine(text: string): string {
   return showText(text.replace(/\r?\n/g, " "));
 }
@@ -27,7 +27,7 @@ function joinBlocks(blocks: readonly (readonly string[])[]): string {
   return blocks.filter((lines) => lines.length > 0).map((lines) => `${lines.join("\n")}\n`).join("\n");
 }
 
-/** A comparison of many variants continues below itself if it is too wide. */
+/** A comparison table that is too wide is split into parts, one below the other. */
 function formatTable({ columns, rows, isComparison }: Table, options: Required<TableOptions>): string[] {
   const layOut = (places: readonly number[], width: number) =>
     tableLines(

@@ -52,7 +52,7 @@ export function formatHtml(
   const element = (tag: string) => ({ text: raw, style }: Line) =>
     `<${tag}${style === undefined ? "" : ` class="${style}"`}>${text(raw)}</${tag}>`;
   const paragraphs = (lines: readonly string[]) => each(lines, (line) => element("p")({ text: line }));
-  // The table of a few variants is no wider than a chart, and stands beside the first one.
+  // A table with few variants is no wider than a chart, so it goes beside the first chart.
   const isNarrow = tables.some(({ isComparison, columns }) => isComparison && columns.length <= 5);
   const tablesHtml = each(tables, tableHtml);
   return `<!doctype html>

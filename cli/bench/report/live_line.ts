@@ -10,10 +10,10 @@ import { bar } from "./plots.ts";
 
 const barRoom = 12;
 const redrawMs = 200;
-/** Rate and percentile cover this time. A request that has waited longer is shown. */
+/** The window for the live rate and percentile. A request that has waited longer is shown. */
 const recentMs = 1_000;
 
-/** How long a run will still take, in ms. The two differ if the bench chooses the number of rounds. */
+/** Bounds on the remaining time of a run, in ms. They differ if the bench chooses the number of rounds. */
 export interface TimeLeft {
   readonly least: number;
   readonly most: number;

@@ -23,7 +23,7 @@ function nameListValue(flag: string, label: string): string {
   return /^(fsync-delay|in-flight|value-size|rate)$/.test(flag) ? `--${flag} ${label}` : `${flag}=${label}`;
 }
 
-/** Equal values are told apart by their places. */
+/** Equal values are distinguished by their position in the list. */
 export function nameListValues(flag: string, labels: readonly string[]): string[] {
   return labels.map((label) => nameListValue(flag, label)).map((name, at, all) =>
     all.indexOf(name) === all.lastIndexOf(name) ? name : `${name} (#${at + 1})`
@@ -49,7 +49,7 @@ export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: re
   });
 }
 
-/** @returns Product and version of the servers, such as `Zoon 0.2.0`; "" if none has told them. */
+/** @returns Product and version of the servers, such as `Zoon 0.2.0`; "" if no server reported them. */
 export function nameProduct({ clusters: [{ servers }] }: Pick<SavedRun, "clusters">): string {
   const names = servers.flatMap(({ version = "" }) =>
     version.replace(/.*-zoon-/, "Zoon ").replace(/^\d/, "Apache ZooKeeper $&") || []

@@ -1,12 +1,12 @@
 /** Numbers in reports. */
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
-/** @returns A whole number with its thousands in groups. */
+/** @returns A whole number with thousands separators. */
 export function countText(value: number): string {
   return groupDigits(Math.round(value));
 }
 
-/** A rate below 1 keeps two decimals, so that it does not look like none. */
+/** A rate below 1 keeps two decimals, so that it does not look like zero. */
 export function rateText(perSecond: number): string {
   return perSecond > 0 && perSecond < 1 ? perSecond.toFixed(2) : countText(perSecond);
 }
@@ -32,7 +32,7 @@ export function timeText(ms: number): string {
   return `${Number(value.toPrecision(3))} ${unit}`;
 }
 
-/** @param beside The ratio that decides on the decimals. @returns `0.042`, `0.83`, `1.04`, `1.6`, `19`. */
+/** @param beside The ratio that sets the precision. @returns `0.042`, `0.83`, `1.04`, `1.6`, `19`. */
 export function ratioText(ratio: number, beside = ratio): string {
   if (ratio < 0.001) return "under 0.001";
   if (ratio >= 1000) return countText(ratio);

@@ -1,4 +1,4 @@
-/** What a report means, in parts that text, Markdown and HTML all can show. */
+/** The content of a report, in parts that text, Markdown and HTML can all show. */
 import { bytesText, formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
@@ -33,11 +33,11 @@ export interface Presentation {
   readonly remarks: readonly string[];
   /** Paragraphs that lead to the answer. The last one belongs next to it. */
   readonly details: readonly (readonly Line[])[];
-  /** The first lines of a page, and the last in a terminal. */
+  /** The answer. It comes first on an HTML page, and last in a terminal. */
   readonly answer: readonly Line[];
   /** What limited the run; "" if the bench cannot tell. */
   readonly bottleneck: string;
-  /** Undefined if the run was to judge nothing, and nothing went wrong. */
+  /** Undefined if no verdict was requested and nothing went wrong. */
   readonly decision: Decision | undefined;
 }
 
@@ -144,9 +144,9 @@ export function machineFacts({ machine, date, parameters: { seed } }: SavedRun, 
   ];
 }
 
-/** @returns The remarks of several runs. If some differ only in their numbers, the first stands for all. */
+/** @returns The remarks of several runs. Of those that differ only in numbers, the first is kept. */
 export function collectRemarks(runs: readonly { name: string; result: SavedResult }[]): string[] {
-  // The answer tells of a run that is not complete, and of the connections that a fault broke.
+  // The answer already mentions an incomplete run, and the connections that a fault broke.
   const isTold = (text: string, { pauseMs }: SavedResult) =>
     text.startsWith(notComplete) || (pauseMs !== undefined && text.endsWith(" lost."));
   const all = runs.flatMap(({ name, result }) =>

@@ -26,7 +26,7 @@ export interface Measured extends Pick<Side, "name" | "label"> {
   readonly rounds: Round[];
   /** Number of first rounds that are left out of the figures. */
   warmUpRounds: number;
-  /** The error that ended its rounds. */
+  /** The error that ended this variant's rounds. */
   failure?: string;
 }
 
@@ -56,7 +56,7 @@ export interface Report extends Partial<Comparison> {
   readonly stopped: boolean;
   /** One for each value of a list, or each step of a single search. Else the rounds, as they ran. */
   readonly results: ReportedResult[];
-  /** The flag that has a list, or the key of `--vary`. Else a search is a series of rates. */
+  /** The flag that has a list, or the key of `--vary`. Without either, a search is a series of rates. */
   readonly series?: { readonly flag: string };
   readonly variants: readonly {
     readonly name: string;

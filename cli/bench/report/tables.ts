@@ -48,7 +48,7 @@ function chooseRoundFields(results: readonly Result[]): Field<Result>[] {
       : goal.passed
       ? { text: "met", style: "green" }
       : { text: "missed", style: "red" };
-  // The highest rate tells more than whether its step met the goal.
+  // The highest rate is more informative than whether its step met the goal.
   const hasGoal = results.some(({ goal, highestRate }) => goal && highestRate === undefined);
   return [
     ...hasGoal ? [{ title: "goal", right: true, cell: showGoal } as const] : [],

@@ -4,7 +4,7 @@ import { loginHeaders } from "./login.ts";
 
 let token = document.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? "";
 
-/** Takes the token of a console that was started anew. */
+/** Adopts the new token after the console has restarted. */
 export async function renewToken(): Promise<void> {
   const page = new DOMParser().parseFromString(
     await (await send("/", { headers: { accept: "text/html" } })).text(),
@@ -26,18 +26,18 @@ export function isUnanswered(error: unknown): boolean {
   return error instanceof Refused && error.status === 0;
 }
 
-/** Reads something. @throws {Error} With the server's explanation. */
+/** Sends a GET request. @throws {Error} With the server's explanation. */
 export function get<T>(path: string, query: Record<string, string> = {}, signal?: AbortSignal): Promise<T> {
   return readResponse(send(`/api/${path}?${new URLSearchParams(query)}`, { signal }));
 }
 
-/** Asks with a body, or changes something. @throws {Error} With the server's explanation. */
+/** Sends a POST request. @throws {Error} With the server's explanation. */
 export function post<T>(path: string, body: unknown): Promise<T> {
   const headers = { "content-type": "application/json" };
   return readResponse(send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body) }));
 }
 
-/** Like `fetch`, with a message for people if there is no answer. */
+/** Like `fetch`, but fails with a readable message if there is no answer. */
 async function send(
   url: string,
   init?: {
@@ -106,14 +106,14 @@ export async function listen(
         });
       }
     } catch {
-      // It ended. The next try tells whether the console still runs.
+      // The stream has ended. The next attempt shows whether the console is still running.
     }
     onContact("lost", "");
     await new Promise((done) => setTimeout(done, retryMs));
   }
 }
 
-/** Reads texts that end with `end`. */
+/** Splits a response stream into parts, each terminated by `end`. */
 async function readParts(
   body: ReadableStream<Uint8Array<ArrayBuffer>>,
   end: string,

@@ -18,7 +18,7 @@ export interface Pause {
   readonly ms: number;
 }
 
-/** @returns The pauses. Each lasts from a request that was not answered at once to the next answer. */
+/** @returns The pauses. Each lasts from a request that was not answered promptly to the next answer. */
 export function findPauses(probes: readonly Probe[]): Pause[] {
   const pauses: Pause[] = [];
   let atMs: number | null = null;
@@ -32,7 +32,7 @@ export function findPauses(probes: readonly Probe[]): Pause[] {
   return pauses;
 }
 
-/** @returns The longest one, the newest of equals; undefined if there was none. */
+/** @returns The longest pause, or the newest in a tie; undefined if there was none. */
 export function findLongestPause(pauses: readonly Pause[]): Pause | undefined {
   return pauses.toSorted((one, other) => other.ms - one.ms || other.atMs - one.atMs)[0];
 }

@@ -11,10 +11,10 @@ export interface DataShape {
   readonly text: string;
 }
 
-/** What data can be shown as; the best form first. */
+/** The possible views of some data, best first. */
 export interface ReadableData {
   readonly views: readonly DataShape[];
-  /** How the data was packed; null if it was not. */
+  /** How the data was compressed; null if it was not. */
   readonly packing: string | null;
   /** Bytes after unpacking. */
   readonly bytes: number;
@@ -22,7 +22,7 @@ export interface ReadableData {
   readonly isCut: boolean;
 }
 
-/** Most bytes that are shown as hex. */
+/** Maximum number of bytes shown as hex. */
 const hexBytesMax = 16 * 1024;
 
 export function decodeBase64(base64: string): Uint8Array<ArrayBuffer> {
@@ -44,7 +44,7 @@ export function decodeUtf8(bytes: Uint8Array, isCut = false): string | null {
   }
 }
 
-/** @returns False for text with control characters, which no text for people has. */
+/** @returns False if the text has control characters, and so is not meant for people. */
 export function isReadable(text: string): boolean {
   return !/[\0-\x08\x0e-\x1a\x1c-\x1f]/.test(text);
 }
@@ -65,7 +65,7 @@ export async function readData(packed: Uint8Array<ArrayBuffer>): Promise<Readabl
   return { views, packing, bytes: bytes.length, isCut };
 }
 
-/** @returns Objects and lists with indents, and dates beside times; null if it is none of these. */
+/** @returns Indented JSON, with dates beside timestamps; null unless it is an object or array. */
 function jsonView(text: string): string | null {
   if (!/^\s*[[{]/.test(text)) return null;
   let value: unknown;
@@ -82,7 +82,7 @@ function jsonView(text: string): string | null {
   );
 }
 
-/** @returns The date that a number stands for, from 2001 to 2100, after two blanks; else nothing. */
+/** @returns Two spaces and the date, if the number is a timestamp from 2001 to 2100; else "". */
 function dateNote(text: string): string {
   const digits = text.trim();
   if (!/^(?:\d{10}|\d{13})$/.test(digits)) return "";

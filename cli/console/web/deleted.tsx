@@ -4,10 +4,10 @@ import { get } from "./api.ts";
 import { toHref } from "./place.ts";
 import { ago, amount, dateTime, visible } from "./text.ts";
 
-/** Znodes that were deleted below this one. Their own page shows what they were. */
+/** Lists the znodes deleted below this one. Each one's own page shows its former content. */
 export function Deleted({ path, onPutBack }: {
   readonly path: string;
-  /** Null if the page only reads. */
+  /** Null if the page is read-only. */
   readonly onPutBack: ((path: string) => void) | null;
 }) {
   const [reply, setReply] = useState<DeletedReply | null>(null);

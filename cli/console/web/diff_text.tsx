@@ -9,7 +9,7 @@ interface Texts {
   readonly texts: readonly [before: string, after: string];
 }
 
-/** Removed and added lines, with a sign beside the colour. */
+/** Shows removed and added lines, marked by a sign as well as by colour. */
 export function DiffText({ texts }: Texts) {
   return useMemo(() => {
     const lines = changedLines(...texts);

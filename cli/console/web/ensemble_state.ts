@@ -6,7 +6,7 @@ const probesMax = 720;
 
 export const nothingKnown: EnsembleView = { servers: [], quorum: null, probes: [], happenings: [] };
 
-/** @returns The new state, with the samples that came before. */
+/** @returns The new state, including the earlier samples. */
 export function applyUpdate(before: EnsembleView, next: EnsembleView): EnsembleView {
   const samplesOf = new Map(before.servers.map(({ server, samples }) => [server, samples]));
   const firstMs = next.probes[0]?.atMs ?? Infinity;
@@ -39,7 +39,7 @@ export function isServed({ probes }: EnsembleView): boolean {
   return probes.at(-1)?.result === "answered";
 }
 
-/** @returns The ensemble in a few words. */
+/** @returns A short summary of the ensemble's state. */
 export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: string; readonly tone: string } {
   const { servers } = ensemble;
   if (servers.length === 0 || servers.some(({ state }) => state === "not asked yet")) {
@@ -62,7 +62,7 @@ export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: stri
   return { text: `${formatServerName(leader)} leads · ${up} of ${servers.length} serving`, tone };
 }
 
-/** @returns What the quorum means at the moment. */
+/** @returns A description of the quorum's current state. */
 export function quorumText(ensemble: EnsembleView): string {
   const { servers, quorum } = ensemble;
   if (quorum === null) return "";

@@ -1,6 +1,6 @@
 /** Packs and unpacks data with gzip. */
 
-/** Most bytes that are unpacked. A small gzip can unpack to gigabytes. */
+/** Maximum number of bytes to decompress. A small gzip file can expand to gigabytes. */
 const bytesMax = 1024 * 1024;
 
 export interface Unpacked {

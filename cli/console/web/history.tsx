@@ -18,9 +18,9 @@ type Bytes = Uint8Array<ArrayBuffer>;
 
 export function History({ path, isOpen = false, onPutBack }: {
   readonly path: string;
-  /** Searches the logs at once. */
+  /** True to search the logs immediately, without a click. */
   readonly isOpen?: boolean;
-  /** Null if the page only reads. */
+  /** Null if the page is read-only. */
   readonly onPutBack: ((data: Bytes) => void) | null;
 }) {
   const [reply, setReply] = useState<HistoryReply | null>(null);

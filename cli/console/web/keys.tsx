@@ -12,7 +12,7 @@ const keys: readonly (readonly [keys: string, does: string])[] = [
   ["?", "show this list"],
 ];
 
-/** A button, and the key `?`, for the list of keys. */
+/** The list of keyboard shortcuts, opened by a button or by the `?` key. */
 export function Keys() {
   const box = useRef<HTMLDialogElement>(null);
   useEffect(() => {

@@ -2,13 +2,13 @@
 import { diffArrays } from "diff";
 import { visibleLines } from "./text.ts";
 
-/** A line that was removed, added or, near one of these, kept. */
+/** A diff line: removed, added, or unchanged context. */
 export interface DiffLine {
   readonly sign: "-" | "+" | " ";
   readonly text: string;
 }
 
-/** Kept lines that are shown before and after a change. */
+/** Number of context lines shown before and after a change. */
 const around = 3;
 /**
  * The page stands still during a comparison. After this time, all from the first changed line to the last
@@ -56,13 +56,13 @@ function diffMiddle(old: string[], now: string[]): DiffLine[] {
     [...markLines("-", old), ...markLines("+", now)];
 }
 
-/** Two lines that stand beside each other; null where one side has none. */
+/** A row of a side-by-side diff. A side without a line is null. */
 export interface LinePair {
   readonly before: DiffLine | null;
   readonly after: DiffLine | null;
 }
 
-/** Puts removed lines beside those that came in their place. */
+/** Pairs removed lines with the lines that replaced them. */
 export function linePairs(lines: readonly DiffLine[]): LinePair[] {
   const pairs: LinePair[] = [];
   let removed: DiffLine[] = [];

@@ -30,7 +30,7 @@ function App() {
   /** Why the console wants a login. */
   const [reason, setReason] = useState("");
   const listening = useRef(() => {});
-  /** Counts changes of the tree, and of the znode that is looked at. */
+  /** Counts changes of the tree and of the selected znode. */
   const [treeChanges, setTreeChanges] = useState(0);
   const [znodeChange, setZnodeChange] = useState({ path: "", count: 0 });
   /** Counts reconnects. Changes during an interruption were not reported. */
@@ -39,7 +39,7 @@ function App() {
   useEffect(() => {
     addEventListener("hashchange", () => {
       const next = parsePlace(location.hash);
-      // The other views keep the znode, to come back to it.
+      // The other views remember the selected znode, so that the user can return to it.
       setPlace((before) => next.view === "tree" ? next : { ...next, path: before.path });
     });
     let last: PageEvents["hello"] | null = null;
@@ -57,7 +57,7 @@ function App() {
           const before = last;
           last = next;
           if (before !== null && before.started !== next.started) {
-            // A different version of the console needs its own page.
+            // If the console's version has changed, reload to get the matching page.
             if (before.version !== next.version && !hasDrafts()) return location.reload();
             await renewToken().catch(() => {});
           }

@@ -10,7 +10,7 @@ export interface Place {
   readonly path: string;
 }
 
-/** @returns The root if the address names no place. */
+/** @returns The view and znode that a URL names; the root if it names none. */
 export function parsePlace(hash: string): Place {
   if (hash === "#servers" || hash === "#locks") return { view: hash.slice(1) as View, path: "/" };
   try {
@@ -31,7 +31,7 @@ export function goTo(path: string): void {
   location.hash = toHref(path);
 }
 
-/** @returns The path of the znode above; the root's is the root. */
+/** @returns The parent's path. The root is its own parent. */
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/")) || "/";
 }

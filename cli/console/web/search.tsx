@@ -6,7 +6,7 @@ import { amount, visible } from "./text.ts";
 
 type Found = Extract<SearchLine, { kind: "found" }>;
 
-/** A field that goes to a path or searches, and what was found. */
+/** The search field, which also jumps to a path, and its results. */
 export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean) => void }) {
   const box = useRef<HTMLDivElement>(null);
   const field = useRef<HTMLInputElement>(null);

@@ -90,12 +90,12 @@ function Facts({ server }: { readonly server: ServerView }) {
   );
 }
 
-/** Snapshots and log in one directory are counted twice by the server. */
+/** The server counts snapshots and logs twice if they share a directory. */
 function sumDiskBytes({ log, snapshots }: DiskView): number {
   return log === snapshots ? log : log + snapshots;
 }
 
-/** The states of the last minutes. The word beside the server's name tells the newest one. */
+/** The server's states in the last few minutes. The label beside its name shows the newest. */
 function listStateRuns({ samples }: ServerView, { endMs }: TimeSpan): Run[] {
   return mergeRuns(samples.map(({ atMs, state }, i) => ({
     tone: chooseStateTone(state),

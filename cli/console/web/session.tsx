@@ -4,7 +4,7 @@ import { get } from "./api.ts";
 import { duration } from "./text.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
-/** A session, and on request the client behind it. */
+/** Shows a session and, on request, its client. */
 export function Session({ id }: { readonly id: string }) {
   const [view, setView] = useState<SessionView | null>(null);
   const [problem, setProblem] = useState<string | null>(null);

@@ -2,11 +2,11 @@ import { positionInSpan, type TimeSpan } from "../../lib/kit/text/chart_lines.ts
 import type { Run } from "./runs.ts";
 
 const width = 300;
-/** Least width of a fault, so that a short one is visible. */
+/** Minimum width of a fault, so that a short one is visible. */
 const troubleWidth = 2.5;
 const calm: ReadonlySet<string> = new Set(["good", "lead"]);
 
-/** States over time as a strip of colours. Words beside it say the same. */
+/** Shows states over time as a coloured strip. Text beside it gives the same information. */
 export function Strip({ runs, span }: { readonly runs: readonly Run[]; readonly span: TimeSpan }) {
   const inOrder = [
     ...runs.filter(({ tone }) => calm.has(tone)),

@@ -14,12 +14,12 @@ function escapeCharacter(character: string): string {
     : `\\u${code.toString(16).padStart(4, "0")}`;
 }
 
-/** @returns One line with escapes for what could not be seen. */
+/** @returns The text on one line, with invisible characters escaped. */
 export function visible(text: string): string {
   return text.replace(hidden, escapeCharacter);
 }
 
-/** Like {@link visible}, but keeps tabs and ends of lines. */
+/** Like {@link visible}, but keeps tabs and line breaks. */
 export function visibleLines(text: string): string {
   return text.replace(/\r\n/g, "\n").replace(hiddenInText, escapeCharacter);
 }

@@ -1,4 +1,4 @@
-/** The tree: a list of which only the visible lines exist. The server knows the others. */
+/** The tree as a virtual list: only visible lines are rendered, and others are fetched on demand. */
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
 import { get, post } from "./api.ts";
@@ -14,7 +14,7 @@ const heightMax = 8_000_000;
 /** Counts of children and sizes in the visible lines are read again at this interval. */
 const refreshMs = 3_000;
 
-/** Letters belong to one name if they follow each other within this time. */
+/** Keys pressed within this time of each other count as one typed name. */
 const typingMs = 800;
 
 /** Znodes that are marked, to change several at once. */
@@ -25,7 +25,7 @@ export interface Marks {
 
 const nothing: RowsReply = { total: 1, from: 0, rows: [], found: null };
 
-/** True if lines stand nearer to each other on the scroll bar than in the list. */
+/** True if the list exceeds the maximum height, so that scrolling is scaled. */
 function isScaled({ total }: RowsReply): boolean {
   return total * rowHeight > heightMax;
 }
@@ -47,7 +47,7 @@ class Loader {
     this.#show = show;
   }
 
-  /** Of several calls during a request, only the last one is carried out. */
+  /** If called several times during a request, only the last call is carried out. */
   load(from: number, count: number, find?: string): void {
     const pending = this.#wanted?.find;
     this.#wanted = { open: [...this.open], from, count, find: find ?? pending };
@@ -62,7 +62,7 @@ class Loader {
       try {
         this.#show(await post<RowsReply>("rows", wanted));
       } catch {
-        // The banner tells of lost connections. The next refresh tries again.
+        // The banner reports lost connections. The next refresh tries again.
       }
     }
     this.#isBusy = false;
@@ -71,10 +71,10 @@ class Loader {
 
 export function Tree({ selected, isShown, changes, marks }: {
   readonly selected: string;
-  /** While it is hidden, nothing is read. */
+  /** While the tree is hidden, it loads nothing. */
   readonly isShown: boolean;
   readonly changes: number;
-  /** Null if the page only reads. */
+  /** Null if the page is read-only. */
   readonly marks: Marks | null;
 }) {
   const box = useRef<HTMLDivElement>(null);
@@ -102,7 +102,7 @@ export function Tree({ selected, isShown, changes, marks }: {
   const viewHeight = () => box.current?.clientHeight || 600;
   const visibleCount = () => Math.ceil(viewHeight() / rowHeight);
   const heightOf = (total: number) => Math.min(total * rowHeight, heightMax);
-  /** The line at the top, with a fraction. */
+  /** Index of the top line; may be fractional. */
   const topLine = () => {
     const { total } = latest.current;
     const way = heightOf(total) - viewHeight();
@@ -267,7 +267,7 @@ function Name({ text }: { readonly text: string }) {
   );
 }
 
-/** The deepest levels stand closer together: names must keep some room. */
+/** The deepest levels are indented less, to leave room for names. */
 function computeIndent(depth: number): string {
   return `min(${6 + Math.min(depth, 8) * 16 + Math.max(0, depth - 8) * 5}px, 55%)`;
 }

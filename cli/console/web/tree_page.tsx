@@ -21,7 +21,7 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
   readonly znodeChange: { readonly path: string; readonly count: number };
   readonly ensemble: EnsembleView;
   readonly isLocal: boolean;
-  /** Rises when the page is connected again. */
+  /** Incremented each time the page reconnects. */
   readonly returns: number;
 }) {
   const [isSearching, setIsSearching] = useState(false);

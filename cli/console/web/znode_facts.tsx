@@ -7,7 +7,7 @@ import { Session } from "./session.tsx";
 import { ago, amount, dateTime, duration, visible } from "./text.ts";
 import { Watchers } from "./watchers.tsx";
 
-/** Ages in the text are not older than this. */
+/** Refresh interval of the displayed ages. */
 const refreshMs = 10_000;
 
 export function ZnodeFacts({ details }: { readonly details: ZnodeDetails }) {

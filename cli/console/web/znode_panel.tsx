@@ -31,7 +31,7 @@ export interface Abilities {
 export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes, onDeleted, children }: {
   readonly path: string;
   readonly abilities: Abilities;
-  /** Rises when the znode changes. */
+  /** Incremented when the znode changes. */
   readonly changes: number;
   readonly onDeleted: (paths: readonly string[]) => void;
   /** Content shown above the data. */
@@ -52,7 +52,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
         setShown({ details, bytes, data });
         setProblem(null);
       } catch (error) {
-        // What is shown stays, and a banner tells of the lost connection.
+        // Keep the current content. A banner reports the lost connection.
         if (!own.signal.aborted && !(isUnanswered(error) && shown !== null)) setProblem(error as Error);
       }
     })();

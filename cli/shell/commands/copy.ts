@@ -108,7 +108,7 @@ export const moveCommand = defineCommand({
   },
 });
 
-/** Moves a quota, or says why not. */
+/** Moves a quota to the new path, or warns why it cannot be moved. */
 async function takeQuota(from: string, to: string, shell: Shell): Promise<void> {
   const notMoved = (why: string) => shell.warn(`The quota of ${from} was not moved to ${to}: ${why}`);
   if (shell.client.chroot !== "") return notMoved("use setquota and delquota without a chroot");

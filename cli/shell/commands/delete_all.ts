@@ -65,7 +65,7 @@ export const deleteAllCommand = defineCommand({
   },
 });
 
-/** @returns How many znodes were deleted. */
+/** @returns The number of deleted znodes. */
 function remove(path: string, batch: number | undefined, shell: Shell): Promise<number> {
   const progress = shell.progress();
   return deleteSubtree(shell.client, path, {
@@ -104,7 +104,7 @@ function summary(
   ].join("\n");
 }
 
-/** @returns The paths that are not below another one of them. */
+/** @returns The paths that are not descendants of another path in the list. */
 function outermost(paths: readonly string[]): string[] {
   const all = new Set(paths);
   const isCovered = (path: string): boolean =>

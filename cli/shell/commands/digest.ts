@@ -18,7 +18,7 @@ export const digestCommand = defineCommand({
     const credentials = call.text(0);
     const colon = credentials.indexOf(":");
     if (colon <= 0) throw wrongUsage("digest takes user:password");
-    // Loaded at the first use, as it makes the start of every command slower.
+    // Imported lazily, because it would slow down the start of every command.
     const { createHash } = process.getBuiltinModule("node:crypto");
     const hash = createHash("sha1").update(credentials).digest("base64");
     const id = `${credentials.slice(0, colon)}:${hash}`;

@@ -176,7 +176,7 @@ interface ReconfigFlags {
   readonly remove: string | undefined;
 }
 
-/** @throws {CliError} In Apache's words. */
+/** @throws {CliError} With Apache's message. */
 function checkReconfig(flags: ReconfigFlags): void {
   const { file, members, add, remove } = flags;
   const whole = file !== undefined || members !== undefined;

@@ -62,7 +62,7 @@ export const exportCommand = defineCommand({
     noteEphemerals(all.length - nodes.length, shell);
     noteQuotas(path, await findQuotas(client, path), shell);
     if (namesDirectory(file)) return await exportDirectory(call, nodes, shell);
-    // Loaded at the first use, as its schemas make the start of every command slower.
+    // Imported lazily, because its schemas would slow down the start of every command.
     const text = (await import("../../lib/subtrees/subtree_json.ts")).subtreeToJson(path, nodes);
     const incomplete = hiddenAclText(path, nodes) ?? undefined;
     if (file === "" || file === "-") return { text, json: () => JSON.parse(text), incomplete };
@@ -82,7 +82,7 @@ export function namesDirectory(file: string): boolean {
   try {
     return file !== "-" && statSync(file).isDirectory();
   } catch {
-    // Reading or writing it as a file reports the problem.
+    // The error is reported later, when the path is read or written as a file.
     return false;
   }
 }
@@ -126,7 +126,7 @@ async function exportDirectory(
   };
 }
 
-/** Says what a directory cannot hold. */
+/** Warns about everything that an export to a directory loses. */
 function noteLosses(
   root: string,
   nodes: readonly ZnodeContent[],

@@ -66,7 +66,7 @@ function commandNamed(name: string, commands: readonly ShellCommand[]): ShellCom
 /** The commands that `help` describes on a terminal. */
 const common = ["ls", "get", "set", "create", "delete", "tree", "addWatch", "status", "ensemble", "quit"];
 
-/** Fits a terminal of 80 × 24, with the prompts before and after it. */
+/** The short help. It fits an 80 × 24 terminal, including the prompts before and after it. */
 function shortLines(commands: readonly ShellCommand[]): string[] {
   const others = commands.filter(({ name }) => !common.includes(name));
   const row = (first: string, second: string) => `  ${first.padEnd(10)}${second}`;

@@ -24,7 +24,7 @@ import { type Answer, type Call, defineCommand, type FlagTable, type Shell } fro
 import { namesDirectory } from "./export.ts";
 import { loadPlanId, noteDryRun, reportChanges, reportTo, reviewFlags } from "./plan_report.ts";
 
-/** Loaded at the first use, as they make the start of every command slower. */
+/** Imported lazily, because they would slow down the start of every command. */
 const loadJson = () => import("../../lib/subtrees/subtree_json.ts");
 const loadDirectory = () => import("../../lib/subtrees/subtree_directory.ts");
 const loadPlanText = () => import("../../lib/subtrees/show_plan.ts");
@@ -43,7 +43,7 @@ const flags = {
 type ImportCall = Call<typeof flags>;
 
 interface Source {
-  /** Parents before their children. */
+  /** The znodes, with parents before their children. */
   readonly znodes: readonly ZnodeContent[];
   readonly isDirectory: boolean;
 }
@@ -142,7 +142,7 @@ async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
   return { znodes, isDirectory: true };
 }
 
-/** Plans the import, and says what it will not do. @throws {CliError} @throws {ZkError} */
+/** Plans the import, and warns of what it skips. @throws {CliError} @throws {ZkError} */
 async function makePlan(
   call: ImportCall,
   source: Source,
@@ -188,7 +188,7 @@ function alreadyExists(path: string): CliError {
   });
 }
 
-/** @throws {CliError} Says what was written. */
+/** @throws {CliError} Its message says what was already written. */
 async function writePlan(
   call: ImportCall,
   source: Source,
@@ -230,7 +230,7 @@ async function planRest(
   const unwritten = plan.changes.slice(state.done).filter(isWrite);
   const allowed = new Set(unwritten.filter(({ path }) => path !== cause.cause.path).map(identify));
   if (allowed.size === unwritten.length) return null;
-  // If this fails, the refusal is the better message.
+  // If this comparison fails, the original error is the more useful one to report.
   const rest = await compare(call, source, shell, { existing: "update" }).catch(() => null);
   return rest?.changes.filter(isWrite).every((change) => allowed.has(identify(change))) ? rest : null;
 }
@@ -261,7 +261,7 @@ function explainStop(
   });
 }
 
-/** Runs an apply, and reports it. A terminal gets the summary as the result. */
+/** Applies a plan and reports it. On a terminal, the result is the summary. */
 async function answer(
   call: ImportCall,
   shell: Shell,
@@ -328,7 +328,7 @@ async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise
   };
 }
 
-/** @returns Why an apply would refuse the plan; undefined if it would not. */
+/** @returns Why applying the plan would be refused; undefined if it would not. */
 async function findRefusal(plan: Plan, shell: Shell): Promise<string | undefined> {
   try {
     await checkPlan(shell.client, plan);

@@ -5,7 +5,7 @@ import type { ChildList } from "../../lib/subtrees/child_list.ts";
 /** A piece is yielded once it has this many characters. */
 const pieceChars = 16 * 1024;
 
-/** A longer list gets a line for each name: nobody reads it in columns. */
+/** A longer list is printed with one name per line: columns would be unreadable. */
 const columnNamesMax = 10_000;
 
 const gap = 2;
@@ -30,7 +30,7 @@ export function* joinInChunks(
   yield piece + end;
 }
 
-/** @returns A name for a terminal. Quotes show where one with blanks ends. */
+/** @returns A name formatted for a terminal. A name with spaces is quoted. */
 export function shownName(name: string): string {
   return /\s/.test(name) ? JSON.stringify(name) : showText(name);
 }

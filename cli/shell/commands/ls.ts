@@ -65,7 +65,7 @@ export const lsCommand = defineCommand({
   },
 });
 
-/** @returns What to say about the znodes whose children could not be listed; undefined if there are none. */
+/** @returns The message about znodes whose children could not be listed; undefined if there are none. */
 export function forbiddenText(paths: readonly string[]): string | undefined {
   if (paths.length === 0) return undefined;
   const shown = paths.map(showText);
@@ -109,7 +109,7 @@ async function listAll(root: string, watch: WatchListener | undefined, isJson: b
     onError: collectForbidden(forbidden),
   };
   if (isJson) {
-    // The count comes before the paths, so they are kept until the end, compressed.
+    // The count is printed before the paths, so the paths are buffered, compressed, until the end.
     let count = 0;
     const packed: Uint8Array<ArrayBuffer>[] = [];
     const show = (path: string) => `${count++ === 0 ? "" : ","}${JSON.stringify(path)}`;

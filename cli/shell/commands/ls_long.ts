@@ -13,7 +13,7 @@ const batchSize = 1_000;
 
 interface Entry {
   readonly name: string;
-  /** Null if it may not be read, or was deleted meanwhile. */
+  /** Null if the znode is not readable, or was deleted meanwhile. */
   readonly stat: Stat | null;
   /** Null if the server does not report the kind. */
   readonly kind: string | null;

@@ -8,7 +8,7 @@ const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-
 /** Words that scripts for ZooKeeper 3.4 use to set a watch. That shell accepts any word. */
 const watchWords = /^(?:true|false|watch|\d)$/i;
 
-/** ZooKeeper 3.4 has a second operand in place of `-w`. Most people who write one mean a second path. */
+/** ZooKeeper 3.4 takes a second operand instead of `-w`. Most users who pass one mean a second path. */
 export function oldWatchOperand(name: keyof typeof newForms): OperandSpec {
   const warning = ({ text }: Word) => {
     if (watchWords.test(text)) return oldWatchWarning(name);

@@ -1,4 +1,4 @@
-/** What the commands that write subtrees share: their flags for a review, and their report on stderr. */
+/** Shared by the commands that write subtrees: the flags to review a plan, and the report on stderr. */
 import type { Interruption } from "../../lib/kit/process/interruption.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 import type { ApplyOptions } from "../../lib/subtrees/apply_plan.ts";
@@ -6,7 +6,7 @@ import { isWrite } from "../../lib/subtrees/plan.ts";
 import { ApplyReport, describeDryRun } from "../../lib/subtrees/plan_text.ts";
 import type { FlagTable, Shell } from "../shell_command.ts";
 
-/** Loaded at the first use, as it makes the start of every command slower. */
+/** Imported lazily, because it would slow down the start of every command. */
 export const loadPlanId = () => import("../../lib/subtrees/plan_id.ts");
 
 export const reviewFlags = {
@@ -60,7 +60,7 @@ export function reportTo(
   };
 }
 
-/** A plan looks the same for any servers, so a dry run names them. */
+/** Prints which servers a dry run used, because the plan itself does not show them. */
 export function noteDryRun(shell: Shell): void {
   shell.warn(describeDryRun(shell.session.servers, shell.client.chroot));
 }

@@ -83,7 +83,7 @@ export const ensembleCommand = defineCommand({
   },
 });
 
-/** @returns A reader of times. A number alone means milliseconds, as outside the shell. */
+/** @returns A parser of durations. A bare number means milliseconds, as outside the shell. */
 function durationParser(maxMs: number): (word: Word) => number {
   return ({ text }) => {
     const ms = parseDuration(text, "ms");

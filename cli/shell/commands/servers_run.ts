@@ -54,7 +54,7 @@ export async function runOrder(order: Order, isJson: boolean, shell: Shell): Pro
  * @throws {CliError} The shell talks to other servers, so a test of a failover would pass without one.
  */
 async function findOwnEnsemble(server: string, named: string | undefined): Promise<string> {
-  // A stopped ensemble in this directory is the one that the user means, as for `zoon ensemble kill`.
+  // If the default directory holds a stopped ensemble, use that one, as `zoon ensemble kill` does.
   if (named === undefined && (await readEnsemble(defaultDataDir))?.isRunning === false) return defaultDataDir;
   const dataDir = await (await chooseTarget({ server, dataDir: named })).findEnsemble();
   if (dataDir === undefined) {

@@ -38,7 +38,7 @@ export const setCommand = defineCommand({
       throw wrongUsage("-p cannot be combined with -v: a znode that is missing has no version");
     }
   },
-  // After a wrong version the error message names the present one. Lines sent ahead could have changed it.
+  // A bad-version error reports the current version, which pipelined lines could have changed.
   sendsAtOnce: ({ flags }, isPipeline) =>
     !flags["if-different"] && (isPipeline || (!flags.parents && flags.version === undefined)),
   writes: true,

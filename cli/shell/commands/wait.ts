@@ -20,7 +20,7 @@ import { compareData } from "./compare_data.ts";
 import { nounFor } from "../../lib/kit/text/quantities.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
-/** At the timeout, the server has this long to confirm that the answer is no, in ms. */
+/** After the timeout, how long to wait for a last check of the condition, in ms. */
 const lastLookMs = 1_000;
 
 const flags = {

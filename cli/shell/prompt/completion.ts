@@ -52,11 +52,11 @@ export async function complete(
     const list = async (parent: string) => await listChildren(resolvePath(new Word(parent || "."), place));
     return offer(await pathsFor(typed, list).catch(() => []), "");
   }
-  // Nothing is typed yet, and every path begins with a slash.
+  // Nothing has been typed yet, and every path begins with a slash.
   return isPath && typed === "" ? { hits: ["/"], replaced } : { hits: [], replaced };
 }
 
-/** @returns Paths that begin with `typed`. If that is only `typed` itself, its children. */
+/** @returns Paths that begin with `typed`. If `typed` itself is the only match, its children. */
 async function pathsFor(typed: string, listChildren: ListChildren): Promise<string[]> {
   const slash = typed.lastIndexOf("/");
   const prefix = typed.slice(0, slash + 1);

@@ -9,7 +9,7 @@ import type { Interface, Key } from "node:readline";
 
 type KeyListener = (text: string | undefined, key: Key) => void;
 
-/** A long paste arrives in pieces. It is over when no key has come for this time, in ms. */
+/** A long paste arrives in pieces. It counts as finished after this many ms without a key. */
 const pasteEndMs = 200;
 
 /** The terminal functions that the extra keys need. */
@@ -35,14 +35,14 @@ export function setRowsAbove(editor: Interface, rows = editor.getCursorPos().row
 
 interface Search {
   query: string;
-  /** Place in the history of the line that is shown; -1 before the first match. */
+  /** History index of the line that is shown; -1 before the first match. */
   at: number;
-  /** The line before the search. */
+  /** The line as it was before the search began. */
   readonly original: string;
 }
 
 export class ExtraKeys {
-  /** The prompt of a search that is going on; null if there is none. */
+  /** The prompt of the active search; null if there is none. */
   prompt: string | null = null;
   readonly #editor: Editor;
   readonly #held: { readonly key: Key; readonly press: () => void }[] = [];
@@ -107,7 +107,7 @@ export class ExtraKeys {
     this.#wasCutting = isCutting;
   }
 
-  /** Keeps what the editor cuts. Cuts that follow each other add up, as in other shells. */
+  /** Saves the text that the editor cuts. Consecutive cuts accumulate, as in other shells. */
   #onCut(text: string | undefined, key: Key): void {
     const { line, cursor } = this.#editor;
     this.#toEditor(text, key);
@@ -137,7 +137,7 @@ export class ExtraKeys {
     return true;
   }
 
-  /** Shows the first line from this place of the history on that contains the query. */
+  /** Shows the first history line that contains the query, searching from this index. */
   #show(search: Search, from: number): void {
     const { query } = search;
     const history = this.#host.history();

@@ -68,7 +68,7 @@ class Terminal implements ShellOutput {
   /** True while another program has the terminal. */
   #isLent = false;
   #ended = false;
-  /** True if the last output did not end its line, as that of `get --raw`. The prompt would overwrite it. */
+  /** True if the last output has no final newline, as with `get --raw`. The prompt would overwrite it. */
   #endsInLine = false;
   readonly #end = Promise.withResolvers<void>();
   readonly #signalled = Promise.withResolvers<void>();
@@ -77,7 +77,7 @@ class Terminal implements ShellOutput {
   /** Line for which the shell asked whether to print a long list of completions. */
   #askedAbout: string | null = null;
 
-  /** Earlier lines as the editor has them, the newest first. */
+  /** The editor's history, newest line first. */
   #lines = this.#history.load().reverse();
 
   constructor(options: ShellOptions) {
@@ -209,7 +209,7 @@ class Terminal implements ShellOutput {
     this.#prompt(false);
   }
 
-  /** Ctrl-Z. As a terminal would, it stops the whole job, so also a script that has started this shell. */
+  /** Handles Ctrl-Z. Like a terminal, it stops the whole job, including a script that started this shell. */
   #suspend(): void {
     if (process.platform === "win32") return;
     process.stdin.setRawMode(false);
@@ -222,7 +222,7 @@ class Terminal implements ShellOutput {
   /** The user's shell has reset the terminal while this process was stopped. */
   #takeTerminal(): void {
     if (this.#isLent || this.#ended) return;
-    // The runtime skips a change to the mode that it has set last.
+    // Toggle raw mode: the runtime ignores a request for the mode that it set last.
     process.stdin.setRawMode(false);
     process.stdin.setRawMode(true);
     this.#redraw();
@@ -266,7 +266,7 @@ class Terminal implements ShellOutput {
     };
   }
 
-  /** Draws the line from the cursor's row on, below what was printed. */
+  /** Redraws the line starting at the cursor's row, below the printed output. */
   #promptHere(): void {
     setRowsAbove(this.#readline, 0);
     this.#prompt(true);

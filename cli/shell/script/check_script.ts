@@ -39,7 +39,7 @@ export async function checkScripts(
       const number = index + 1;
       const { line, failure } = await interpreter.runLine({ number, text });
       for (const message of shell.warnings.splice(0)) add(message, number);
-      // A commit that fails names a line that was reported before.
+      // A failed commit refers to a line that has already been reported.
       if (failure !== undefined && line.number === number) add(failure.message, number, true);
       // The lines after a quit are checked, but never run.
       if (shell.quitting || number === lines.length) withoutCommit ??= interpreter.begin?.number ?? 0;

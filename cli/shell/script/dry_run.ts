@@ -122,7 +122,7 @@ export class DryRunShell extends ShellState implements DryRun {
     return { text: null, value: this.#placeholder(command, call) };
   }
 
-  /** Each result gets a placeholder of its own, so that no two count as equal. */
+  /** Each result gets a unique placeholder, so that no two compare as equal. */
   #placeholder({ keeps }: ShellCommand, call: Call): Kept {
     const unknown = `<value ${++this.#placeholders}>`;
     if (keeps !== "path") {

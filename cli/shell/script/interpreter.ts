@@ -20,11 +20,11 @@ export interface InterpreterOptions {
   readonly isStrict?: boolean;
   /** Receives a warning and its line number. By default the warning is printed unchanged. */
   readonly onWarning?: (message: string, line: number | null) => void;
-  /** Called before a line runs, unless it is sent ahead. */
+  /** Called before a line runs, unless the line is pipelined. */
   readonly onRun?: (statement: Statement, line: Line) => void;
 }
 
-/** Prints the result of a line that was sent ahead. */
+/** Prints the result of a pipelined line. */
 export type Report = () => Outcome;
 
 /** Runs the language of `zoon shell`: commands, variables and transactions. */
@@ -122,7 +122,7 @@ export class Interpreter implements LineRunner {
     );
   }
 
-  /** A `quit` or a transaction ends with its script. The session and the variables pass on to the next. */
+  /** A `quit` or a transaction ends with its script. The session and variables carry over to the next. */
   beginScript(): void {
     this.shell.quitting = false;
     this.#transaction = null;
@@ -223,7 +223,7 @@ export class Interpreter implements LineRunner {
     return { text, json: () => ({ committed: steps.length }) };
   }
 
-  /** Runs a line of the history, which takes the place of the `redo` there. */
+  /** Runs a line from the history. That line replaces the `redo` in the history. */
   async #redo(index: number, line: Line): Promise<Outcome> {
     const { history } = this.shell;
     if (index >= history.length - 1) throw wrongUsage("Command index out of range");
@@ -258,7 +258,7 @@ export class Interpreter implements LineRunner {
     shell.warn(isStep ? `${message}\n${error.message}` : message);
     if (statement.name !== null) this.#variables.set(statement.name, makeFailedEntry(line));
     if (statement.command !== null) shell.onFailure(statement.command, described);
-    // With --keep-going, the lines after a begin with a mistake must not be written one by one.
+    // With --keep-going, the lines after an invalid begin must not run outside a transaction.
     if (statement.command?.name === "begin" && shell.isScript) {
       this.#transaction ??= new OpenTransaction(line);
     }
@@ -275,7 +275,7 @@ export class Interpreter implements LineRunner {
     return { exitCode: isUnanswered ? ExitCode.unknown : exitCode, line, failure: described, foundNoServer };
   }
 
-  /** Says once that results could not be written. @returns True if it did so now. */
+  /** Reports, only once, that results could not be written. @returns True if this call reported it. */
   #isOutputNewlyLost(): boolean {
     const { problem } = this.shell.host.output;
     if (problem === null || this.#hasToldOfOutput) return false;

@@ -31,7 +31,7 @@ export class ParentsAhead {
       return await client.create(path, data, options);
     } catch (error) {
       if (!(error instanceof NoNodeError)) throw error;
-      // The deepest refusal is the cause. Refusals above it may be for parents that exist.
+      // The deepest error is the cause. Errors above it may concern parents that already exist.
       const isCause = (each: unknown) =>
         each !== null && !(each instanceof NoNodeError || each instanceof NodeExistsError);
       throw (await Promise.all(parents)).findLast(isCause) ?? error;

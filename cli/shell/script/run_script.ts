@@ -56,7 +56,7 @@ export async function runAll(
 ): Promise<number> {
   const { shell } = interpreter;
   let result = 0;
-  // A commit names the line that spoiled its transaction, which may have failed before.
+  // A commit reports the line that broke its transaction. That line may already have failed.
   const failed = new Set<number>();
   const note = ({ exitCode, failure, line }: Outcome) => {
     if (exitCode === 0) return;
@@ -122,17 +122,17 @@ export async function runAll(
   return result || leftUndone;
 }
 
-/** @returns Such as `line 3 of a.zk`. */
+/** @returns Text such as `line 3 of a.zk`. */
 function placeText({ number }: Line, name: string | undefined): string {
   return `line ${number}${name === undefined ? "" : ` of ${name}`}`;
 }
 
-/** @returns Such as `line 3 of a.zk: get /a`, without secrets. */
+/** @returns Text such as `line 3 of a.zk: get /a`, without secrets. */
 function lineText({ commands }: Shell, line: Line, name: string | undefined): string {
   return `${placeText(line, name)}: ${cut(withoutSecret(commands, line.text).trim(), 100)}`;
 }
 
-/** Prints the results of lines that were sent ahead, in their order. */
+/** Prints the results of pipelined lines, in order. */
 class Pipeline {
   /** Resolves when the results of all lines so far are printed. */
   printed: Promise<unknown> = Promise.resolve();

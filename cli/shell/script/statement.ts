@@ -25,7 +25,7 @@ export interface Statement {
 
 /** A line that cannot run. */
 export interface Mistake {
-  /** The variable that was to get the result. */
+  /** The variable that would have received the result. */
   readonly name: string | null;
   /** Null if the line names no command. */
   readonly command: ShellCommand | null;

@@ -17,7 +17,7 @@ export interface Step extends Statement {
   readonly line: Line;
 }
 
-/** A transaction wrote nothing because of one of its lines. */
+/** Thrown when one of its lines makes a transaction fail. Nothing was written. */
 export class StepError extends Error {
   override name = "StepError";
   readonly line: Line;
@@ -28,7 +28,7 @@ export class StepError extends Error {
   }
 }
 
-/** The lines after a `begin`. Nothing is sent before `commit`, and then all is one `multi`. */
+/** The lines after a `begin`. Nothing is sent until `commit`, which sends them as one `multi`. */
 export class OpenTransaction {
   readonly begin: Line;
   readonly steps: Step[] = [];
@@ -59,7 +59,7 @@ export class OpenTransaction {
 export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<Answer[]> {
   const { signal } = shell;
   const multi = new PendingWrites(shell.client);
-  /** For each step: the number of operations up to its last one, and how it gets its answer. */
+  /** For each step: the index after its last operation, and the function that builds its answer. */
   const added: { end: number; finish: (results: TransactionResult[]) => Promise<Answer> | Answer }[] = [];
   for (const { spec, call, line } of steps) {
     const start = multi.size;
@@ -124,6 +124,6 @@ async function explainStep({ spec }: Step, { code, cause }: MultiError, shell: S
     };
     return failure(`${cause.path}: ${race}`, details);
   }
-  // The advice for a missing parent is `create -p`, which a transaction does not take.
+  // The usual advice for a missing parent is `create -p`, which is not allowed in a transaction.
   return code === ErrorCode.noNode ? cause : await explainRefusal(cause, shell.session.ready);
 }

@@ -61,7 +61,7 @@ export class Variables {
     return [...this.#unused.values()];
   }
 
-  /** Takes note of the variables in the words of a line. */
+  /** Marks the variables that occur in a line's words as used. */
   use(words: readonly Word[]): void {
     if (this.#unused.size === 0) return;
     for (const { name } of words.flatMap(({ source }) => source.uses)) {

@@ -16,7 +16,7 @@ const expansion: Rule = [
   (found) => `${found} stays as it is, since only $name and \${name} are replaced; ${asText}`,
 ];
 
-/** Tab types `$` and `\` as `\x24` and `\x5c`. */
+/** Tab completion inserts `$` and `\` as `\x24` and `\x5c`. */
 const byte: Rule = [
   /\\x(?!24|5c)[0-9a-fA-F]{2}/,
   (found) =>
@@ -29,7 +29,7 @@ const unquotedRules: readonly Rule[] = [
   [/["']/, (found) => `The ${found} inside a word is taken literally; put quotes around the whole word`],
   [/\\$/, () => "The \\ at the end stays as it is, and does not join two lines"],
   [/\\(?!x[0-9a-fA-F]{2})/, () => `The \\ stays as it is; ${asText}`],
-  // In the address of a member, a semicolon stands before the client port.
+  // In a member's address, a semicolon precedes the client port.
   [
     /;(?!\d)|[|&<>]/,
     (found) => `${found} stays as it is: a line has one command, and no redirection; ${asText}`,
@@ -45,7 +45,7 @@ const quotedRules: readonly Rule[] = [expansion, [/\\\$/, () => `The \\ before $
 const special = /[$`\\"';|&<>{~]/;
 const variables = new RegExp(variable.source, "g");
 
-/** A quick test. If it is false, {@link wordWarnings} has none. */
+/** A quick pre-check. If it returns false, {@link wordWarnings} finds nothing. */
 export function mayNeedWarning({ source: { quoted, unquoted } }: Word): boolean {
   return special.test(unquoted) || special.test(quoted);
 }

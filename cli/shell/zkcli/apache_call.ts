@@ -19,7 +19,7 @@ export class Uncaught extends CliError {
   }
 }
 
-/** @param words Those after the command's name. @throws {CliError} In Apache's words. */
+/** @param words The words after the command's name. @throws {CliError} With Apache's message. */
 export function apacheCall(
   command: ShellCommand,
   apache: ApacheCommand,
@@ -60,11 +60,11 @@ export function apacheCall(
     ([letter, value]) => value === null ? `-${letter}` : `-${letter}=${value}`,
   );
   const operands = call.operands.slice(0, apache.operands[1]);
-  // Flags that do not go together are refused before all else.
+  // Incompatible flags are rejected first.
   if (name === "create") ownCall(command, [...flags, "/"]);
   const aclAt = command.operands.findIndex((operand) => operand.name === "acl");
   if (aclAt in operands) operands[aclAt] = validAcl(name, call, operands[aclAt], shell);
-  // `setAcl -R` goes on without any valid entry.
+  // `setAcl -R` continues even if no ACL entry is valid.
   const unchecked = name === "setAcl" ? { ...command, check: undefined } : command;
   return ownCall(unchecked, [...flags, "--", ...operands]);
 }
@@ -85,7 +85,7 @@ function checkAsApache(
     throw new Uncaught("java.lang.IllegalArgumentException: Illegal base64 data");
   }
   if (flags.has("v")) javaInt(flags.get("v")!);
-  // Without a batch size, our command would use one request of its own, which needs other permissions.
+  // Without a batch size, our command would use a single delete request, which needs other permissions.
   if (name === "deleteall" && !flags.has("b")) flags.set("b", "1000");
   if (name === "removewatches") {
     for (const letter of [..."cdpra"].filter((each) => flags.has(each)).slice(1)) flags.delete(letter);

@@ -127,7 +127,7 @@ async function deleteRoot(call: Call, shell: Shell): Promise<Answer | null> {
   });
 }
 
-/** Sets each ACL before it lists what is below, so an ACL without `r` ends it. A refused ACL does not. */
+/** Sets each ACL before listing the children, so an ACL without `r` stops it. A rejected ACL does not. */
 async function setAclsInTurn(call: Call, shell: Shell): Promise<null> {
   const { client } = shell;
   const { acl } = parseAcl(call.text(1));

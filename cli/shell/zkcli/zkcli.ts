@@ -23,7 +23,7 @@ const notFound = 127;
 /** Commands that run even if the session is closed. */
 const withoutSession = ["connect", "history", "printwatches", "quit", "redo"];
 
-/** Our commands that stay unknown here, besides those of the script language. */
+/** Our commands that zkCli mode treats as unknown, in addition to the scripting commands. */
 const notForZkCli = ["cd", "pwd", "clear", "help", "status", "ensemble"];
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -47,7 +47,7 @@ export class ZkCli implements LineRunner {
     }
   }
 
-  /** Waits for the first connection. Without `-waitforconnection` it is no failure if there is none. */
+  /** Waits for the first connection. Failing to connect is an error only with `-waitforconnection`. */
   async start(): Promise<void> {
     await this.#guard(null, () => this.#awaitConnection(this.shell.session.client()));
   }
@@ -104,7 +104,7 @@ export class ZkCli implements LineRunner {
     const { shell } = this;
     if (answer === null) return;
     const { text, value, incomplete } = answer;
-    // A terminal gets escapes in place of the characters that it would act on.
+    // On a terminal, control characters are escaped.
     const isPlainGet = name === "get" && !flags.hex && !flags.base64 && !flags.raw &&
       shell.host.screen === null;
     if (name === "create" && text !== null) shell.warn(String(text));

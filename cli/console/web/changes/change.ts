@@ -21,10 +21,10 @@ export type Change =
     readonly path: string;
     readonly data: Bytes;
   }
-  /** A deleted znode comes back, with all that was below it. */
+  /** Restores a deleted znode and its subtree. */
   | { readonly op: "undelete"; readonly path: string };
 
-/** What the znode is now. It may have changed since a form was opened. */
+/** The znode's current state. It may have changed since the form was opened. */
 export interface Present {
   readonly data: Bytes;
   readonly version: number;
@@ -37,9 +37,9 @@ export interface FormProps<Op extends Change["op"]> {
   /** The znode's current state; null if it does not exist, or if the change affects several znodes. */
   readonly now: Present | null;
   readonly onDone: () => void;
-  /** These znodes were deleted, with all below them. */
+  /** Called when these znodes and their subtrees have been deleted. */
   readonly onDeleted: (paths: readonly string[]) => void;
-  /** The servers refused the change, so what the form knows may be old. */
+  /** Called when the servers refuse the change: the form's data may be stale. */
   readonly onRefused: () => void;
 }
 
@@ -48,7 +48,7 @@ export interface ReadyChange {
   /** Label of the button. */
   readonly verb: string;
   readonly isDangerous?: boolean;
-  /** The znode to show afterwards; null stays where it is. */
+  /** The znode to show afterwards; null keeps the current selection. */
   readonly then: string | null;
   readonly onWritten?: () => void;
 }

@@ -20,7 +20,7 @@ export interface Draft {
   readonly form: Form;
   readonly text: string;
   readonly isPacked: boolean;
-  /** Length of a counter, which it keeps; 0 for other data. */
+  /** Length of a counter in bytes, which editing preserves; 0 for other data. */
   readonly counterBytes: number;
 }
 
@@ -146,7 +146,7 @@ function encodeDraft({ form, text, counterBytes }: Draft): Uint8Array<ArrayBuffe
   }
 }
 
-/** @returns JSON with indents; null if it is none, or has numbers that would change. */
+/** @returns Indented JSON; null if the text is not JSON, or has numbers that would change. */
 function formattedJson(text: string): string | null {
   if (!/^\s*[[{]/.test(text) || /(?<![\w."])-?\d{16,}(?![\w"])/.test(text)) return null;
   try {
@@ -156,7 +156,7 @@ function formattedJson(text: string): string | null {
   }
 }
 
-/** Says if text looks like JSON, and whether it is. */
+/** A note on whether text that looks like JSON is valid. */
 function jsonNote(text: string): string {
   if (!/^\s*[[{]/.test(text)) return "";
   try {

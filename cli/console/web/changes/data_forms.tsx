@@ -1,4 +1,4 @@
-/** Creates a znode, changes its data, or puts an old version back. */
+/** Forms to create a znode, change its data, or restore an old version. */
 import { useEffect, useState } from "preact/hooks";
 import { encodeBase64, readData } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
@@ -26,7 +26,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   const [data, setData] = useState<Bytes | null>(base.data);
   const [note, setNote] = useState("");
   const isNew = now !== null && (now.version !== base.version || !isSame(now.data, base.data));
-  // After a write, the newest version is the user's own until the form closes.
+  // Between a write and the closing of the form, the newest version is the user's own.
   const isForeign = isNew && isTyped(form) && (data === null || !isSame(now.data, data));
   const startFrom = (next: Version, text: string) => {
     if (isTyped(form)) keepDraft(form, "base", next);
@@ -46,7 +46,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   const isChanged = data !== null && !isSame(data, base.data);
   return (
     <Steps
-      // What was merged is read first, then reviewed.
+      // A merge resets the form to its first step, so that the user sees the merged text.
       key={base.version}
       form={form}
       title="Edit the data"
@@ -104,7 +104,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   );
 }
 
-/** @param clashes Null if the data is no text that can be merged. */
+/** @param clashes Number of conflicts; null if the data is not mergeable text. */
 function describeMerge(clashes: number | null): string {
   if (clashes === 0) return "Both changes were merged.";
   const mine = "The next step shows which of their changes you would overwrite.";

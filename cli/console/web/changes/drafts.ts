@@ -11,7 +11,7 @@ addEventListener("beforeunload", (event) => {
   if (drafts.size > 0) event.preventDefault();
 });
 
-/** True if something was typed into any form, and is neither written nor thrown away. */
+/** True if any form has input that has been neither saved nor discarded. */
 export function hasDrafts(): boolean {
   return drafts.size > 0;
 }
@@ -35,7 +35,7 @@ export function forgetDrafts(form: string): void {
   drafts.delete(form);
 }
 
-/** Like `useState` for a field of a form. The start value itself is no draft. */
+/** Like `useState` for a form field. The initial value does not count as a draft. */
 export function useDraft<T>(form: string, field: string, start: T): readonly [T, (next: T) => void] {
   const [first] = useState(start);
   const [value, setValue] = useState(getDraft<T>(form, field) ?? start);

@@ -1,7 +1,7 @@
-/** Joins two changes of one text, line by line. */
+/** Merges two edits of the same text, line by line. */
 import { diff3Merge } from "node-diff3";
 
-/** The page stands still during a merge, and its time can grow with the square of the number of lines. */
+/** A merge blocks the page, and its time can be quadratic in the number of lines. */
 const linesMax = 10_000;
 
 export interface Merged {

@@ -1,7 +1,7 @@
 import { Path } from "../path.tsx";
 import { amount } from "../text.ts";
 
-/** The first of the znodes that a change concerns, and how many more there are. */
+/** Lists the first few znodes that a change affects, and how many more there are. */
 export function PathList({ paths, total }: { readonly paths: readonly string[]; readonly total: number }) {
   return (
     <ul class="plain">

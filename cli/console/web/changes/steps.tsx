@@ -1,4 +1,4 @@
-/** A change in two steps: what it should be, then what exactly will happen. Only the second step writes. */
+/** A two-step form: first enter a change, then review its exact effect. Only the second step writes. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post } from "../api.ts";

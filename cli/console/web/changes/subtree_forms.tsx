@@ -1,4 +1,4 @@
-/** Copies, moves and deletes znodes with all below them. */
+/** Forms to copy, move and delete subtrees. */
 import { useEffect, useState } from "preact/hooks";
 import type { SubtreeSize } from "../../messages.ts";
 import { post } from "../api.ts";

@@ -1,4 +1,4 @@
-/** Puts a deleted znode back, with all that was below it. */
+/** The form to restore a deleted znode and its subtree. */
 import { useEffect, useState } from "preact/hooks";
 import type { UndeletePlan } from "../../messages.ts";
 import { get } from "../api.ts";
