@@ -18,11 +18,11 @@ export function defineServerCommand() {
   return new Command("server")
     .description("Run one server in the foreground.")
     .argument("[zoo_cfg]", "configuration file of Apache ZooKeeper")
-    .option("--sample-config", "print a zoo.cfg with comments, and start nothing")
+    .option("--sample-config", "print a commented zoo.cfg and exit")
     .option("--client-port <port>", "port for clients; 0 picks a free one and prints it (default: 2181)")
     .option("--client-address <host>", "address for clients (default: 127.0.0.1 without ZOO_CFG, else all)")
     .option("--data-dir <dir>", "directory of the snapshots (default: ./zoon-data)")
-    .option("--data-log-dir <dir>", "directory of the transaction logs (default: that of the snapshots)")
+    .option("--data-log-dir <dir>", "directory of the transaction logs (default: the snapshot directory)")
     .option("--tick-time <ms>", "unit of all timeouts (default: 3000)")
     .option("--min-session-timeout <ms>", "shortest session timeout (default: 2 ticks)")
     .option("--max-session-timeout <ms>", "longest session timeout (default: 20 ticks)")
@@ -34,7 +34,7 @@ export function defineServerCommand() {
     )
     .option("--jute-maxbuffer <bytes>", "longest request (default: 1048575)")
     .option("--set <key=value>", "any key of zoo.cfg; may be repeated", collect)
-    .option("--id <n>", "id of this server in its ensemble (default: what the file myid says)")
+    .option("--id <n>", "id of this server in its ensemble (default: read from the myid file)")
     .option(
       "--workers <n>",
       "processes that serve clients on one port, this one included; Linux only (default: 1)",

@@ -6,8 +6,8 @@ import { Argument, Command } from "@commander-js/extra-typings";
  */
 export function defineKerberosTicketCommand() {
   return new Command("kerberos-ticket")
-    .description("Get a ticket for another server, in a thread of this one.")
-    .addArgument(new Argument("<order>", "what to get, as JSON"))
+    .description("Get a Kerberos ticket for another server. Runs in a server thread.")
+    .addArgument(new Argument("<order>", "the ticket request, as JSON"))
     .action(async (order) => {
       const { getTicket } = await import("../../src/io/kerberos_tickets.ts");
       postMessage(getTicket(order));

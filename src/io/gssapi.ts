@@ -184,7 +184,7 @@ abstract class Context implements GssContext {
   unwrap(token: Uint8Array): Uint8Array {
     const [minor, input, output] = [cell(), new Buffer(token), new Buffer()];
     const status = gss.gss_unwrap(minor, this.context[0], input.struct, output.struct, 0n, 0n);
-    check(status, minor, "a message of the login is not genuine");
+    check(status, minor, "a login message failed its integrity check");
     return takeBytes(output);
   }
 

@@ -101,7 +101,10 @@ function askThread(order: string): Promise<number> {
     const thread = new Worker(Bun.main, { argv: [ticketCommand, order] });
     thread.unref();
     thread.onerror = ({ message }) => reject(new GssError(message));
-    thread.addEventListener("close", () => reject(new GssError("the thread that asks the KDC has ended")));
+    thread.addEventListener(
+      "close",
+      () => reject(new GssError("the thread that contacts the KDC has exited")),
+    );
     thread.onmessage = ({ data }) => {
       const answer = answerSchema.parse(data);
       if ("problem" in answer) reject(new GssError(answer.problem));

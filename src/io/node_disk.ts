@@ -232,7 +232,7 @@ class NodeFile implements DiskFile {
     assert(!this.#closed, "a closed file is not used: its descriptor may belong to another file by now");
     const descriptor = this.#descriptor;
     if (call.op === "close") {
-      assert(this.#pending === 0, "work closes a file after its calls");
+      assert(this.#pending === 0, "a file is closed only after its calls have finished");
       this.#closed = true;
       logThread.onClose(descriptor);
       return close(descriptor, done);

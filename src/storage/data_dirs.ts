@@ -100,6 +100,6 @@ function refuseStrays(
     `${
       joinPath(directory, stray)
     } is a ${kind} in the directory of ${key}: was ${key} or ${other} changed? ` +
-      `Move the ${kind} files to ${other}, or set it back`,
+      `Move the ${kind} files to ${other}, or undo the change`,
   );
 }

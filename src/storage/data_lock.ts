@@ -31,7 +31,7 @@ export const missingLocks = {
   },
   unsupported: {
     reason: "its file system has no locks",
-    remedy: "use a local file system, or make sure that no other server gets this directory",
+    remedy: "use a local file system, or make sure that no other server uses this directory",
   },
 } as const;
 

@@ -321,13 +321,13 @@ export class Database {
       if (!isMember) throw damages[0] ?? new RecoveryError(reason);
       this.#damage = verdict;
       logger.error(
-        "The data of this server cannot be trusted: it is not a candidate, and takes the data of a leader",
+        "The data of this server cannot be trusted: it is not a candidate, and will copy the leader's data",
         { reason },
       );
       return noData;
     }
     if (!this.#isAcceptedKnown) {
-      logger.warn("This server may have forgotten an epoch, so it votes only when all voters are there", {
+      logger.warn("This server may have forgotten an epoch, so it votes only when all voters are present", {
         reason: verdict.epochsText,
       });
     }
@@ -346,7 +346,7 @@ export class Database {
    * {@link currentEpoch} show it at once, and the old one again after an error.
    */
   saveEpochLater(name: EpochName, epoch: number, done: (error: DiskError | null) => void): void {
-    assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with whole data");
+    assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with intact data");
     const isCurrent = name === "currentEpoch";
     if (isCurrent && this.#epochs.acceptedState !== "saved") {
       this.saveEpochLater("acceptedEpoch", this.acceptedEpoch, () => {});
@@ -428,7 +428,7 @@ export class Database {
     assert(this.#use.name === "idle", "serving begins with loaded data that nothing else uses");
     const zxid = this.tree.lastProcessedZxid;
     if (counterOf(zxid) === 0) this.#history.onEpoch(epochOf(zxid), this.#lastZxid, null);
-    assert(this.log.durableZxid <= zxid, "the tree has all of the log when serving begins");
+    assert(this.log.durableZxid <= zxid, "all logged txns are applied when serving begins");
     this.#use = { name: "serving" };
     this.#syncError = null;
     this.#epochs.unstage();
@@ -602,7 +602,7 @@ const noData: Recovered = {
 
 function explainMissingDatabase(directory: string): string {
   return `There is no database in ${directory}, and db.autocreate=false keeps this server from making an empty one. ` +
-    "Put the data back; or, if the database is to be new, make an empty file named initialize beside version-2";
+    "Put the data back; or, to start a new database, create an empty file named initialize beside version-2";
 }
 
 /**

@@ -13,7 +13,7 @@ export function withOptionalDirectoryFsync(disk: Disk, logger: Logger): Disk {
     if (!(error instanceof DiskError) || (error.code !== "EINVAL" && error.code !== "ENOTSUP")) return false;
     if (!isReported) {
       logger.warn(
-        "This file system cannot fsync a directory: a power failure may take the newest files. Use a local file system for data that matters",
+        "This file system cannot fsync a directory: a power failure may lose the newest files. Use a local file system for data that matters",
         { directory: error.path, error: error.code },
       );
     }

@@ -140,7 +140,7 @@ export class TruncAndSnap {
     const received = old.damage === null && !leader.replaces
       ? yield* this.#replaceValidData(leader, moved)
       : yield* this.#replaceInvalidData(old, leader, moved);
-    assert(this.#received === null, "the file of the leader's tree has its name, or is removed");
+    assert(this.#received === null, "the leader's snapshot file was either published or removed");
     committedLog.clear(received?.zxid ?? zxid);
     log.continueAfter(received?.zxid ?? zxid);
     for (const entry of received?.txns ?? []) {
@@ -251,7 +251,7 @@ export class TruncAndSnap {
       ? findLostTxns(summary, data)
       : null;
     if (lost === null) return;
-    logger.error("Txns that this server had are given up, as an operator has decided", {
+    logger.error("Txns that this server had are discarded, as an operator has decided", {
       after: `0x${zxidToHex(lost.after)}`,
       upTo: `0x${zxidToHex(lost.upTo)}`,
       oldFiles,

@@ -52,7 +52,7 @@ export function nameText(name: DerValue): string {
 
 function attributeText(attribute: DerValue): string {
   const [id, value] = attribute.children;
-  if (id === undefined || value === undefined) throw new DerError("a part of a name has no value");
+  if (id === undefined || value === undefined) throw new DerError("an attribute of a name has no value");
   const name = names[id.objectId];
   const text = name === undefined ? undefined : decodeString(value);
   if (text !== undefined) return `${name}=${escapeAttribute(text)}`;

@@ -44,7 +44,7 @@ export class DerValue {
 
   /** @returns This value, if it has the tag. @throws {DerError} Otherwise. */
   as(tag: number, what: string): DerValue {
-    if (this.tag !== tag) throw new DerError(`there is something else in the place of ${what}`);
+    if (this.tag !== tag) throw new DerError(`expected ${what}, but found something else`);
     return this;
   }
 
@@ -77,17 +77,17 @@ export class DerValue {
 
 /** @returns The value at the start of `bytes`. @throws {DerError} If they are cut off, or not DER. */
 export function readDer(bytes: Uint8Array): DerValue {
-  if (bytes.length < 2) throw new DerError("the bytes end too early");
+  if (bytes.length < 2) throw new DerError("the data ends too early");
   let length = bytes[1];
   let start = 2;
   if (length > 0x7f) {
     const size = length & 0x7f;
-    if (size === 0 || size > 4) throw new DerError("a length has a form that is not supported");
-    if (bytes.length < 2 + size) throw new DerError("the bytes end too early");
+    if (size === 0 || size > 4) throw new DerError("a length has an unsupported encoding");
+    if (bytes.length < 2 + size) throw new DerError("the data ends too early");
     length = 0;
     for (; start < 2 + size; start++) length = length * 256 + bytes[start];
   }
-  if (start + length > bytes.length) throw new DerError("the bytes end too early");
+  if (start + length > bytes.length) throw new DerError("the data ends too early");
   return new DerValue(bytes.subarray(0, start + length), start);
 }
 

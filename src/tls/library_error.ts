@@ -4,7 +4,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   [/key values mismatch|key type mismatch/, "the key does not belong to the certificate"],
   [/key too small|md too weak/, "the key or its signature is too weak for TLS"],
   [/wrong version number|packet length too long|http request/, "the other side does not speak TLS"],
-  [/protocol version|unsupported protocol/, "the two sides have no version of TLS in common"],
+  [/protocol version|unsupported protocol/, "the two sides have no TLS version in common"],
   [/no shared cipher|no cipher/, "the two sides have no cipher suite in common"],
   [
     /unknown ca|bad certificate|certificate (?:required|unknown)/,

@@ -169,7 +169,7 @@ function decryptContent(content: DerValue, password: string, functions: StoreCry
     throw new StoreError("the password is wrong, or the file is damaged");
   }
   throw new StoreError(
-    `the certificates are encrypted by an unknown algorithm, ${id.objectId}: convert the store with ` +
+    `the certificates are encrypted with an unknown algorithm, ${id.objectId}: convert the store with ` +
       '"keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12" of Java 17',
   );
 }
@@ -184,7 +184,7 @@ function decryptPbes2(
   const [salt, iterations, ...options] = derivation.children[1].children;
   const hash = options.find(({ tag }) => tag === Tag.sequence)?.children[0].objectId;
   const { name, keyBytes } = aes[cipher.children[0].objectId] ?? {};
-  if (name === undefined) throw new StoreError("the store is encrypted by an unknown cipher");
+  if (name === undefined) throw new StoreError("the store is encrypted with an unknown cipher");
   const key = functions.pbkdf2(
     hash === undefined ? "sha1" : findHashName(hash),
     new TextEncoder().encode(password),

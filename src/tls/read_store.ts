@@ -47,8 +47,8 @@ function readPem(text: string, password: string): Store {
   const blocks = pemBlocks(text);
   if (blocks.length === 0) {
     throw new StoreError(
-      "the file is damaged, or its format is unknown: it is none of PEM, PKCS12 and JKS. " +
-        'A store of Bouncy Castle can be converted by "keytool -importkeystore … -deststoretype PKCS12"',
+      "the file is damaged, or its format is unknown: it is not PEM, PKCS12 or JKS. " +
+        'A Bouncy Castle store can be converted with "keytool -importkeystore … -deststoretype PKCS12"',
     );
   }
   const damaged = blocks.find((block) => !isComplete(block));

@@ -54,7 +54,7 @@ export function readRevocationLists(file: Uint8Array): RevocationList[] {
 function parseRevocationList(der: Uint8Array): Omit<RevocationList, "pem"> {
   const fields = readDer(der).as(Tag.sequence, "a list").children[0]?.children ?? [];
   const at = fields.findIndex(isTime);
-  if (at < 1) throw new DerError("a list has no time");
+  if (at < 1) throw new DerError("a revocation list has no date");
   const [next, ...others] = fields.slice(at + 1);
   const revoked = [next, ...others].find((field) => field?.tag === Tag.sequence);
   return {
@@ -73,7 +73,7 @@ function parseTime({ tag, content }: DerValue): number {
   const text = String.fromCharCode(...content);
   const century = tag === Tag.generalizedTime ? "" : text < "50" ? "20" : "19";
   const [, ...parts] = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(century + text) ?? [];
-  if (parts.length === 0) throw new DerError("a time has a form that is not supported");
+  if (parts.length === 0) throw new DerError("a date has an unsupported format");
   const [year, month, day, hour, minute, second] = parts.map(Number);
   return Date.UTC(year, month - 1, day, hour, minute, second);
 }

@@ -121,7 +121,7 @@ export class AclCache {
 
   #decode(key: number): readonly Acl[] {
     const entry = this.#byKey.get(key);
-    assert(entry !== undefined, "the key of a znode has an ACL");
+    assert(entry !== undefined, "a znode's ACL key is in the cache");
     if (this.#decodedBytes > decodedBytesMax) this.#clearDecoded();
     // Copy the bytes: a small array keeps its own ArrayBuffer once a DataView has asked for one.
     this.#reader.reset(entry.bytes.slice());

@@ -287,7 +287,7 @@ export class TreeSnapshotLoader {
   #znodeSizeAt(offset: number): number {
     if (!this.#has(offset + 4)) return 0;
     const pathLength = this.#lengthAt(offset);
-    if (pathLength < 0) throw new JuteError("a path of a snapshot is null");
+    if (pathLength < 0) throw new JuteError("a path in a snapshot is null");
     if (!this.#has(offset + endBytes) || this.#isEndAt(offset) || !this.#has(offset + 8 + pathLength)) {
       return 0;
     }
@@ -322,7 +322,7 @@ export class TreeSnapshotLoader {
     if (!this.#has(12)) return false;
     const key = longAt(this.#view, this.#position);
     const count = this.#view.getInt32(this.#position + 8);
-    if (count < 0) throw new JuteError("an access control list of a snapshot is null");
+    if (count < 0) throw new JuteError("an ACL in a snapshot is null");
     let size = 12;
     for (let index = 0; index < count; index++) {
       for (let field = 0; field < 2; field++) {

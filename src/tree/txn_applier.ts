@@ -90,7 +90,7 @@ export class TxnApplier {
     if (type === OpCode.multi) {
       this.#applyMulti(results);
     } else {
-      if (type === OpCode.check) throw new UnknownTxnError("a txn of type 13 stands outside a multi");
+      if (type === OpCode.check) throw new UnknownTxnError("a txn of type 13 is outside a multi");
       const error = this.#applyOne(type);
       if (results !== null) results.onTxn(type, error, this.#resultRef);
     }

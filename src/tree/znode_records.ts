@@ -129,7 +129,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     statStart: number,
     hash: number,
   ): ZnodeRef {
-    assert(pathLength <= pathLengthMax, "a path is below 2^27 bytes");
+    assert(pathLength <= pathLengthMax, "a path is shorter than 2^27 bytes");
     const statView = this.#stats.of(stat);
     const set = groupsOfStat(aclKey, statView, statStart);
     const dataAt = bytesBeforeData(pathLength, set);

@@ -223,7 +223,7 @@ export class ZnodeStore {
 
   /** Removes a znode without children. The parent's stat stays as it is. */
   remove(ref: ZnodeRef): void {
-    assert(ref !== this.root, "the root stays");
+    assert(ref !== this.root, "the root is never removed");
     assert(this.numChildrenOf(ref) === 0, "only a childless znode is removed");
     const view = this.#records.viewOf(ref);
     const at = this.#records.atOf(ref);

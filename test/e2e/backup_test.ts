@@ -156,7 +156,7 @@ test("what cannot be saved or restored is refused, and nothing changes", async (
     `… directory ${never} does not exist`,
     "… is cut short",
     "… is not a backup",
-    "… has data already",
+    "… already has data",
     // Only Linux shows the open files of a process. Elsewhere the lock of the directory refuses.
     process.platform === "linux"
       ? `… server uses the data in ${dataDir}`

@@ -78,7 +78,7 @@ test("a server with zeros in its log does not start until a repair keeps all tha
   const refused = zoon("server", "--client-port", "0", "--data-dir", damagedDir);
   expect([refused.code, refused.err]).toEqual([
     1,
-    expect.stringContaining("Behind it are 3 whole txns, up to 0x6"),
+    expect.stringContaining("After it there are 3 intact txns, up to 0x6"),
   ]);
   expect(refused.err).toContain(`zoon backup repair ${damagedDir}`);
   const copy = zoon("txn-log", "--recover", "--yes", damaged);
@@ -92,7 +92,7 @@ test("a server with zeros in its log does not start until a repair keeps all tha
   expect((await reader.getChildren("/")).body.children?.sort()).toEqual(["a", "c", "d", "zookeeper"]);
   await reader.close();
   await repaired.stop();
-  expect(zoon("backup", "repair", damagedDir).out).toContain("is whole: nothing was changed");
+  expect(zoon("backup", "repair", damagedDir).out).toContain("is intact: nothing was changed");
   // This is how the directory looks if the server has run with a dataLogDir.
   for (const name of readdirSync(join(damagedDir, "version-2")).filter((name) => name.includes("log."))) {
     rmSync(join(damagedDir, "version-2", name));

@@ -97,7 +97,7 @@ test("one backup in two epochs is one history, and a forgotten server says what 
   await ensemble.start(3);
   for (const id of [1, 2, 3]) await expectZnodes(id, "a", "b");
   expect(ensemble.member(3).log()).toMatch(
-    /are given up, as an operator has decided.*0x1\w{8}.*version-2\.replaced-/,
+    /are discarded, as an operator has decided.*0x1\w{8}.*version-2\.replaced-/,
   );
 });
 
@@ -180,7 +180,7 @@ test("a server that had more waits for a person, and says what that gives up", a
   await down(2, 3);
   await ensemble.start(2, 3);
   await expectZnodes(3, "a");
-  expect(ensemble.member(3).log()).toContain("are given up");
+  expect(ensemble.member(3).log()).toContain("are discarded");
 });
 
 test("the advice to move another history away can be followed again and again", async () => {
@@ -293,7 +293,7 @@ test("a mirror says what it gives up for a restore", async () => {
   const { out } = await zoon("backup", "restore", "--json", "--move-old", backup, ...[1, 2, 3].map(zooCfg));
   expect(JSON.parse(out).givenUp).toEqual({ after: "0x100000003", upTo: expect.stringMatching(/^0x1/) });
   await ensemble.start(1, 2, 3);
-  const told = /are given up.*upTo=0x1\w{8}.*version-2\.replaced-/;
+  const told = /are discarded.*upTo=0x1\w{8}.*version-2\.replaced-/;
   await until("the mirror to say so", () => told.exec(mirror.err) ?? undefined, 60_000);
   expect((await mirror.stop()).code).toBe(0);
 });

@@ -200,7 +200,7 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
 
   test.each<[string, ContainerOptions, string]>([
     ["a read-only root", { isReadOnly: true }, "cannot write /conf/zoo.cfg: the file system is read-only"],
-    ["another user", { user: "4321:4321" }, "cannot write /conf/zoo.cfg: user 4321 may not write there"],
+    ["another user", { user: "4321:4321" }, "cannot write /conf/zoo.cfg: user 4321 cannot write there"],
     ["an invalid variable", { env: { ZOO_MY_ID: "x" } }, "ZOO_MY_ID"],
   ])("with %s runs other commands, and says why no server starts", async (_, options, reason) => {
     expect(await run({ ...options, command: ["zoon", "--version"] })).toMatchObject({ code: 0, err: "" });

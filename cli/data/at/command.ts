@@ -2,7 +2,7 @@ import { Command } from "@commander-js/extra-typings";
 import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 
 const more = `
-Takes the reading commands of "zoon shell" with their flags: ls, get, stat, exists, tree, find, du,
+Runs the read-only commands of "zoon shell" with their flags: ls, get, stat, exists, tree, find, du,
 export, getAcl and getAllChildrenNumber. It reads the snapshots and txn logs of a server, Zoon's or
 Apache's, running or not, and changes nothing. The oldest snapshot that was not purged is the
 earliest state there is; the error for an earlier moment names it.
@@ -22,7 +22,7 @@ export function defineAtCommand() {
     .description("Read znodes as they were at an earlier time or zxid.")
     .usage("[options] <time|zxid> <command> <path>")
     .argument("<time>", "a time or zxid")
-    .argument("[command...]", "a command of the shell with its path and flags")
+    .argument("[command...]", "a shell command with its path and flags")
     .addOption(dataDirOption())
     // Unknown options belong to the shell's command.
     .allowUnknownOption()

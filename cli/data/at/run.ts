@@ -47,7 +47,7 @@ export async function runAt(
     throw wrongUsage(
       start === 0
         ? `the time or zxid comes first: zoon at "2h ago" ${words.join(" ")}`
-        : `what to show is missing; after the time comes one of ${
+        : `the command is missing; follow the time with one of ${
           commands.map(({ name }) => name).join(", ")
         }`,
     );

@@ -19,12 +19,14 @@ export async function checkServing(storage: ServerStorage, isRequired: boolean):
   const { configFile } = storage.config;
   const address = configFile && reachInstalled(configFile)?.own;
   if (isRequired && !address) {
-    throw wrongUsage("--require-serving asks the server: name its zoo.cfg, which must have its client port");
+    throw wrongUsage(
+      "--require-serving contacts the server: name its zoo.cfg, which must set the client port",
+    );
   }
   const problem = await findProblem(storage, address);
   if (problem === undefined) return;
   const text = staleText(storage, problem);
-  if (isRequired) throw failure(`${text}. Nothing was saved: save from a server that serves`);
+  if (isRequired) throw failure(`${text}. Nothing was saved: use a server that is serving clients`);
   writeErr(`zoon: warning: ${text}\n`);
 }
 
@@ -34,5 +36,5 @@ async function findProblem(storage: ServerStorage, address: string | undefined):
   if (stateOf(status) === "looking") return "has no leader";
   if (!status.report) return isRunning(storage) ? `does not answer at ${address}` : notRunning;
   if (status.report.mode === "read-only") return "is read-only";
-  return hasFallenBehind(status.sickness) ? "has a disk that does not keep up" : undefined;
+  return hasFallenBehind(status.sickness) ? "has a disk that cannot keep up" : undefined;
 }

@@ -54,7 +54,7 @@ function defineSave() {
     .argument("[file]", "file to write")
     .option("--at <moment>", 'save an earlier state: a zxid, or a time such as "2h ago"')
     .addOption(
-      new Option("-s, --server <hosts>", "ask running servers: host:port,host:port… of their HTTP ports")
+      new Option("-s, --server <hosts>", "HTTP ports of running servers: host:port,host:port…")
         .conflicts("at"),
     )
     .addOption(
@@ -137,7 +137,7 @@ Example:
 function defineRepair() {
   return new Command("repair")
     .description("Rebuild a damaged data directory from its readable parts.")
-    .argument("<server>", "data directory or zoo.cfg of a server that is stopped")
+    .argument("<server>", "data directory or zoo.cfg of a stopped server")
     .option("--json", "print one JSON object")
     .addHelpText("after", repairMore)
     .action(async (server, flags) => {

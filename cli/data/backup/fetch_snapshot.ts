@@ -44,7 +44,7 @@ export async function fetchSnapshot(servers: string, flags: CredentialFlags, fil
     if (typeof response !== "string") return await receive(server, response, authorization, file);
     problems.push(`  ${server}: ${response}`);
   }
-  throw failure(`No server gave a snapshot:\n${problems.join("\n")}`);
+  throw failure(`No server sent a snapshot:\n${problems.join("\n")}`);
 }
 
 async function receive(
@@ -127,7 +127,7 @@ function explainFetchError(error: unknown): string {
 function explainRefusal(status: number, body: string): string {
   const reason = /"error" : "([^"]*)"/.exec(body)?.[1] ?? `HTTP status ${status}`;
   if (status === 401 || status === 403) {
-    return `${reason}. Name the super user by --auth digest:super:password`;
+    return `${reason}. Log in as the super user with --auth digest:super:password`;
   }
   return /^Unknown command/.test(reason)
     ? "it is older than ZooKeeper 3.9, and has no snapshots over HTTP"

@@ -39,7 +39,7 @@ export class NewFile {
       throw wrongUsage(`${path} exists, and is not overwritten: choose another name, or remove it`);
     }
     if (!existsSync(directory)) {
-      throw wrongUsage(`the directory ${directory} does not exist: make it first`);
+      throw wrongUsage(`the directory ${directory} does not exist: create it first`);
     }
     // ACLs hold password hashes, and data may be secret.
     process.umask(0o077);

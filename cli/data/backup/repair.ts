@@ -21,7 +21,7 @@ export async function repairData(word: string, { json }: { readonly json?: true 
   const { config } = storage;
   await refuseRunning(
     [storage],
-    "If they have a leader, just start this server: it takes their data. If not, stop them first",
+    "If they have a leader, just start this server: it will copy their data. If not, stop them first",
   );
   const { tree, damages, old } = readRest(storage);
   const { dataDir } = config.storage;
@@ -35,7 +35,7 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     writeOut(
       json
         ? `${JSON.stringify({ ...found, oldData: [] })}\n`
-        : `The data in ${dataDir} is whole: nothing was changed\n`,
+        : `The data in ${dataDir} is intact: nothing was changed\n`,
     );
     return ExitCode.done;
   }
@@ -48,7 +48,7 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     ...oldData.map((directory) => `Old data: ${directory}`),
     !isMember(storage)
       ? "Next: start the server"
-      : "Next: start all servers. They take this data, unless one of them has whole data with all of its txns",
+      : "Next: start all servers. They copy this data, unless one of them has intact data with all of its txns",
   ];
   writeOut(
     json ? `${JSON.stringify({ ...found, givenUp, oldData })}\n` : lines.map((line) => `${line}\n`).join(""),

@@ -43,15 +43,15 @@ export async function restoreBackup(
   const occupied = targets.find(({ old }) => old.files.length > 0);
   if (occupied !== undefined && !moveOld) {
     throw failure(
-      `${occupied.config.storage.dataDir} has data already, such as ${
+      `${occupied.config.storage.dataDir} already has data, such as ${
         occupied.old.files.at(-1)
-      }. Add --move-old to move them ` +
+      }. Add --move-old to move the files ` +
         "to a directory beside it",
     );
   }
   await refuseRunning(
     targets,
-    "Stop them, restore the same backup for all, and start them then. To give one member its data back, start it with an empty data directory instead",
+    "Stop them, restore the same backup on all of them, and then start them. To give one member its data back, start it with an empty data directory instead",
   );
   const { tree, zxid, sessions, ephemerals } = readExactBackup(file);
   const moved = replaceWithTree(tree, targets);

@@ -36,8 +36,8 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
   if (words.length !== (server === undefined ? 2 : 1)) {
     throw wrongUsage(
       server === undefined
-        ? "name a server's data directory or zoo.cfg, and the file to write; or a running server by -s"
-        : "with -s name only the file to write",
+        ? "name a server's data directory or zoo.cfg, and the file to write; or a running server with -s"
+        : "with -s, name only the file to write",
     );
   }
   setPriority(lowPriority);

@@ -9,20 +9,20 @@ const more = `
 Each side is one of these:
   a time or zxid     the state of the server of --data-dir at that moment; "now" is the newest on its disk
   a directory        the newest state in the data directory of a server
-  a file             a snapshot, or a backup of "zoon backup"
-  an export          JSON or a directory of "zoon shell export"
+  a file             a snapshot, or a backup from "zoon backup"
+  an export          JSON or a directory from "zoon shell export"
   host:port,…        a running ensemble, as a client sees it
 
 A znode has changed if its data, its ACL or its kind differ. Versions and times do not count. With a
-running ensemble, /zookeeper is compared only if the path names it. Of a znode that not everybody
-may read, the text has only sizes.
+running ensemble, /zookeeper is compared only if the path names it. If a znode is not
+world-readable, the text output shows only sizes.
 
 An export stands for the subtree at the path, which defaults to the one in the JSON. Ephemeral znodes do
 not count then. With an exported directory, neither do ACLs and names that begin with a dot.
 
 ${timesHelp}
 
-Exit code, as of the Unix command diff: 0 no difference, 1 differences, 2 failed or wrong usage.
+Exit code, as for the Unix command diff: 0 no difference, 1 differences, 2 failed or wrong usage.
 
 Examples:
   $ zoon diff 2h now /app --data-dir /var/lib/zookeeper
@@ -38,7 +38,7 @@ export function defineDiffCommand() {
     )
     .argument("<before>", "a time, zxid, data directory, snapshot, backup, export or host:port")
     .argument("<after>", "the same")
-    .argument("[path]", "compare this znode and what is below it (default: /)")
+    .argument("[path]", "compare this znode and its subtree (default: /)")
     .addOption(dataDirOption("for times and zxids: "))
     .option("--auth <credentials>", authHelp, collect)
     .option("--auth-file <file>", authFileHelp)

@@ -63,7 +63,7 @@ async function loadSides(texts: readonly string[], givenPath: string | undefined
     if (known === undefined && exports.length > 0) {
       const directory = texts[read.indexOf(exports[0])];
       throw wrongUsage(
-        `${directory} has no data of a server. If it is an export, add the path of its subtree, such as /app`,
+        `${directory} contains no server data. If it is an export, add the path of its subtree, such as /app`,
       );
     }
     const path = checkedPath(known ?? "/");

@@ -57,7 +57,7 @@ export async function readExport(text: string): Promise<Export | null> {
   if (isJsonFile(text) || isPipe(text)) {
     const bytes = readNamedFile(text);
     if (!startsLikeJson(bytes)) {
-      const problem = bytes.length === 0 ? "is empty" : "has no JSON";
+      const problem = bytes.length === 0 ? "is empty" : "does not contain JSON";
       throw wrongUsage(`${text} ${problem}. A pipe can hold only an export; save a backup to a file first`);
     }
     try {

@@ -13,7 +13,7 @@ the copy. With --client-port it answers clients that accept a read-only server, 
 --config names a zoo.cfg with the keys for TLS and logins between the servers (sslQuorum,
 ssl.quorum.*, quorum.auth.*), and with their server.N lines if clients cannot read those.
 
---promote makes the copy an ensemble of its own, which begins in a new epoch. Stop the copying first.
+--promote makes the copy an ensemble of its own, which begins in a new epoch. Stop the mirror first.
 Clients that reach it before their session times out keep their session. Apache's servers can use
 the directory, too.
 
@@ -39,8 +39,8 @@ export function defineMirrorCommand() {
     )
     .option("--client-address <host>", "address for clients who read the copy (default: 127.0.0.1)")
     .option("--config <file>", "a zoo.cfg with the keys for connections between the servers")
-    .option("--promote", "make the copy an ensemble of its own")
-    .option("--members <hosts>", "with --promote: hosts of the new ensemble (default: one server alone)")
+    .option("--promote", "turn the copy into a separate ensemble")
+    .option("--members <hosts>", "with --promote: hosts of the new ensemble (default: a single server)")
     .option("--json", "print JSON: a line for each change and every 10 seconds")
     .addHelpText("after", more)
     .action(async (hosts, directory, flags) => {

@@ -39,7 +39,7 @@ export function readSource(directory: string): string | undefined {
   try {
     return sourceSchema.parse(JSON.parse(new TextDecoder().decode(bytes))).source;
   } catch {
-    throw failure(`${path} is damaged, or a newer zoon has written it`);
+    throw failure(`${path} is damaged, or was written by a newer zoon`);
   }
 }
 

@@ -34,8 +34,8 @@ const isBetweenServers = (key: string) =>
   key === "java.security.auth.login.config";
 
 const noMembers =
-  "The servers do not let clients read /zookeeper/config, which lists their quorum ports. Name a zoo.cfg " +
-  "with their server.N lines by --config";
+  "The servers do not let clients read /zookeeper/config, which lists their quorum ports. Use --config to name " +
+  "a zoo.cfg with their server.N lines";
 
 /** Largest txn in bytes. The copy must take whatever the source allows. */
 const fieldBytesMax = 0x3fffffff;

@@ -25,7 +25,7 @@ import type { MirrorFlags } from "./run.ts";
 export function promoteMirror(words: readonly string[], flags: MirrorFlags): ExitCode {
   const [directory] = words;
   if (words.length !== 1) {
-    throw wrongUsage("with --promote name only the directory of the copy");
+    throw wrongUsage("with --promote, name only the directory of the copy");
   }
   if (readSource(directory) === undefined) {
     throw wrongUsage(`${directory} does not hold a copy made by zoon mirror`);
@@ -43,7 +43,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   const tree = loadData(storage.config);
   if ("problem" in tree) {
     throw failure(
-      `${tree.problem}. To promote all that can still be read, first run: zoon backup repair ${
+      `${tree.problem}. To promote the data that can still be read, first run: zoon backup repair ${
         shellWord(directory)
       }`,
     );

@@ -47,7 +47,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
     throw wrongUsage(
       members === undefined
         ? "name the servers to copy from, and a directory: zoon mirror zk1:2181,zk2:2181 DIR"
-        : "--members is for --promote",
+        : "--members requires --promote",
     );
   }
   const [source, directory] = words;
@@ -76,7 +76,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
   if (end instanceof Error) throw failure(end.message);
   if (!json) {
     writeOut(
-      `Stopped at zxid ${zxid}. The same command continues the copy. To make an ensemble of it: ` +
+      `Stopped at zxid ${zxid}. The same command continues the copy. To turn it into an ensemble: ` +
         `zoon mirror --promote ${shellWord(directory)}\n`,
     );
   }
@@ -106,7 +106,7 @@ async function examine(
   const isSameSource = servers.some((server) => known.includes(formatServer(server)));
   const hasData = findOldData(nodeDisk, dirs).files.length > 0;
   if (hasData && earlier === undefined) {
-    throw failure(`${directory} has data that zoon mirror has not written: name another directory`);
+    throw failure(`${directory} has data that zoon mirror did not write: name another directory`);
   }
   const client = await openSession(source, {}, { forEver: true });
   try {

@@ -53,7 +53,7 @@ export async function requireSameEnsemble(
   const found = await Promise.all(evidence.map(({ path }) => client.exists(path)));
   if (isSameEnsemble(evidence, found, copy.lastProcessedZxid) ?? isSameSource) return;
   throw failure(
-    `${directory} has a copy of another ensemble, or of this one before it lost data: its znodes have another history ` +
+    `${directory} has a copy of another ensemble, or of this one before it lost data: its znodes have a different history ` +
       `than those at ${client.server}. Name another directory`,
   );
 }

@@ -21,7 +21,7 @@ export function definePurgeCommand() {
     .description("Delete old snapshots and txn logs.")
     .argument("[directories...]", "dataDir; or dataLogDir and dataDir (default: those in zoo.cfg)")
     .option("-n, --keep <count>", "snapshots to keep, at least 3", wholeNumberParser(3, 1_000_000), 3)
-    .option("--older-than <time>", "remove only files that no state of this period needs, such as 7d")
+    .option("--older-than <time>", "keep the files needed to go back this far, such as 7d")
     .option("--dry-run", "only print what would be removed")
     .addHelpText("after", more)
     .action(async (directories, flags) => {

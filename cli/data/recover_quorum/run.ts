@@ -101,7 +101,7 @@ function readIds(text = ""): ReadonlySet<ServerId> {
   const ids = text.split(",").map((id) => id.trim()).filter((id) => id !== "");
   const wrong = ids.find((id) => !/^[0-9]{1,15}$/.test(id));
   if (wrong !== undefined) {
-    throw wrongUsage(`--lost ${text} must be ids of servers, such as 2,3`);
+    throw wrongUsage(`--lost ${text} must be server ids, such as 2,3`);
   }
   return new Set(ids.map(Number));
 }
@@ -113,8 +113,8 @@ function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<S
   throw failure([
     `${serversText(alive)} may be alive, so nothing was changed.`,
     "If enough servers are left for a quorum, start them all: then nothing is lost.",
-    "If not, stop them, and go on with the one that has the newest txn.",
-    `If another program has the address: --lost ${alive.join()}`,
+    "If not, stop them, and continue with the one that has the newest txn.",
+    `If another program uses the address: --lost ${alive.join()}`,
   ].join("\n"));
 }
 
@@ -125,7 +125,7 @@ function refuseQuorum(membership: Membership, sources: readonly Source[]): void 
   throw failure(
     `${serversText(whole)} are a quorum of the ${
       votersOf(membership).length
-    } voters, and their data is whole: start ` +
+    } voters, and their data is intact: start ` +
       "them, and nothing is lost",
   );
 }

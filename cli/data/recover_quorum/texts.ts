@@ -62,7 +62,7 @@ export function planText(
   const since = newestMs === null ? `txn 0x${zxidToHex(tree.lastProcessedZxid)}` : showTime(newestMs);
   const { size: sessions } = tree.sessions;
   return linesText([
-    "If you go on:",
+    "If you continue:",
     `- Server ${own} is the only member, and serves alone. Its old data and zoo.cfg are kept.`,
     `- Writes after ${since} are lost, if there were any: only lost servers can have them.`,
     ...new Set(sources.flatMap(({ survivor }) => {
@@ -72,13 +72,13 @@ export function planText(
       ) => `- ${line}.`);
     })),
     ...newer.map(({ storage }) =>
-      `- ${storage.config.storage.dataDir} has newer txns, and damage. To go on with those, repair it first: zoon backup repair`
+      `- ${storage.config.storage.dataDir} has newer txns, but is damaged. To keep them, repair it first: zoon backup repair`
     ),
     ...(damages.length === 0 ? [] : [
-      "- What is damaged is lost, too. If a server with whole data is left, go on with that one.",
+      "- The damaged data is lost, too. If a server with intact data survives, use that one instead.",
     ]),
     ...(sessions === 0 ? [] : [
-      `- All sessions end (${sessions}), with their ephemeral znodes (${tree.ephemerals.count}). Clients connect again by themselves.`,
+      `- All sessions end (${sessions}), with their ephemeral znodes (${tree.ephemerals.count}). Clients reconnect automatically.`,
     ]),
     `- ${neverText(gone)}`,
   ]);
@@ -103,7 +103,7 @@ export function nextText(
 function neverText(gone: readonly ServerId[]): string {
   return `Never start ${
     serversText(gone).toLowerCase()
-  } again with old data: it would be served beside the new. ` +
+  } again with old data: clients could then be served both old and new data. ` +
     "Empty the data directories first.";
 }
 

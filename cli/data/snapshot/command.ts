@@ -49,7 +49,7 @@ export function defineSnapshotCommand() {
     .argument("[depth]", "with --sizes: levels below it; 0 for all", wholeNumberParser(0, 1_000_000), 0)
     .option("-d, --data", "print the data too, as base64")
     .option("--json", "print one JSON array with names and sizes")
-    .option("--sizes", "print number and bytes of the znodes below each znode")
+    .option("--sizes", "print the count and size of each znode's descendants")
     .addCommand(defineCompareCommand())
     .addHelpText("after", more)
     .action(async (file, path, depth, flags) => {

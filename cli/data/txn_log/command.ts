@@ -19,7 +19,7 @@ export function defineTxnLogCommand() {
     .argument("<file>", "a log.<zxid>")
     .option("-d, --dump", "print every txn (default)")
     .option("-r, --recover", "write FILE.fixed: all txns that can be read, with correct checksums")
-    .option("-y, --yes", "with --recover: do not ask")
+    .option("-y, --yes", "with --recover: do not ask for confirmation")
     .option("-v, --verbose", "with --recover: print all txns, not only damaged ones")
     .option("-c, --chop", "write FILE.chopped<zxid>, without the txns after --zxid")
     .option("-z, --zxid <zxid>", "the last txn to keep, such as 419 or 0x1a3")

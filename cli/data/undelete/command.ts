@@ -4,14 +4,14 @@ import { planHelp, showDataHelp } from "../../lib/kit/plan_flags.ts";
 
 const more = `
 It finds the last deletion of the znode in the txn logs, loads the state before it, and writes the
-znode and all below it with their data and ACLs, as ordinary txns. Ephemeral znodes are left out, as
+znode and its subtree with their data and ACLs, as ordinary txns. Ephemeral znodes are left out, as
 they belonged to a session. Znodes that exist stay as they are, so the same command can continue
 after a failure.
 
 Sequence counters are restored, so "create -s" continues with the next number. If a counter is too
 high for that, a warning names the znode.
 
---at takes the state of another moment, and also restores what is missing below a znode that exists.
+--at uses the state at another time, and also restores what is missing below a znode that exists.
 ${timesHelp}
 
 ${serversHelp}
@@ -28,9 +28,9 @@ Examples:
 export function defineUndeleteCommand() {
   return clientCommand("undelete")
     .description("Restore a deleted znode and its subtree.")
-    .argument("<path>", "path that the znode had")
+    .argument("<path>", "path of the deleted znode")
     .option("--to <path>", "put it back at another path, whose parent exists")
-    .option("--at <time|zxid>", "take the state of this moment (default: before it was deleted)")
+    .option("--at <time|zxid>", "use the state at this time (default: before it was deleted)")
     .addOption(dataDirOption())
     .option("--dry-run", "only print what would be done, and the id of that plan")
     .option("--plan <id>", planHelp)

@@ -51,7 +51,7 @@ function loadDeleted(path: string, { dataDir, json }: UndeleteFlags & { dataDir:
   const found = loadBeforeDeletion(files, path);
   if (found === null) {
     throw failure(
-      `The logs in ${files.dirs.logs} have no deletion of ${path}. Use --at to take the state of another moment`,
+      `The logs in ${files.dirs.logs} have no deletion of ${path}. Use --at to restore the state at a given time`,
     );
   }
   const { deletion, tree } = found;

@@ -32,7 +32,7 @@ export async function runServerWorker(): Promise<void> {
 
   const failure = await Promise.race([ended, server.failed]);
   if (failure instanceof Error) {
-    logger.error("A worker stops as it can no longer do its work", { error: failure.message });
+    logger.error("A worker is stopping because it cannot continue", { error: failure.message });
   } else {
     server.stop();
   }
@@ -46,7 +46,7 @@ async function take(onEnd: () => void): Promise<WorkerOrders> {
   try {
     const orders = await readOrders(onEnd);
     if (orders.version === processStatus.version) return orders;
-    throw new Error(`the server is ${orders.version} and this program ${processStatus.version}`);
+    throw new Error(`the server is ${orders.version} but this worker is ${processStatus.version}`);
   } catch (error) {
     throw wrongUsage(
       `server-worker is started by "zoon server --workers N" only: ${(error as Error).message}`,

@@ -80,7 +80,7 @@ export function parseServerNames(text: string): Owner {
 /** @throws {CliError} If it cannot be a file's name. */
 function clientName(name: string): string {
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_ .@-]{0,62}$/u.test(name)) return name;
-  throw wrongUsage(`a client's name has letters, digits, blanks and . _ @ -, not "${name}"`);
+  throw wrongUsage(`a client name may contain only letters, digits, spaces and . _ @ -, not "${name}"`);
 }
 
 function reportText(

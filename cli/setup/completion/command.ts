@@ -33,7 +33,7 @@ export function defineCompletionCommand() {
 export function defineCompleteCommand(expectInShell: ExpectInShell) {
   return new Command("complete")
     .argument("[words...]")
-    .option("--bash <breaks>", "take one word, the line as typed; Bash ends a word at these characters")
+    .option("--bash <breaks>", "the argument is the line as typed; Bash splits words at these characters")
     .action(async (words, { bash }, command) => {
       const { runComplete } = await import("./run.ts");
       writeOut(await runComplete(command.parent!, words, bash, expectInShell));

@@ -3,9 +3,9 @@ import { Command } from "@commander-js/extra-typings";
 const more = `
 This is the entry point of Zoon's container image. It takes the variables of the official image
 "zookeeper" (ZOO_MY_ID, ZOO_SERVERS, ZOO_TICK_TIME, ZOO_CFG_EXTRA …), those of Bitnami's
-(ZOO_SERVER_ID, ZOO_PORT_NUMBER …) and those of Confluent's (ZOOKEEPER_SERVERS …), also from files by
-NAME_FILE. A warning names those without effect. Before the server or another command starts, it
-writes zoo.cfg and myid, unless you have supplied them.
+(ZOO_SERVER_ID, ZOO_PORT_NUMBER …) and those of Confluent's (ZOOKEEPER_SERVERS …), also from files via
+NAME_FILE. It warns about variables that have no effect. Before the server or another command
+starts, it writes zoo.cfg and myid, unless you have supplied them.
 
 Examples:
   $ docker run -p 2181:2181 zoon

@@ -45,7 +45,7 @@ export function continueAs(user: SystemUser, plan: Plan, command: readonly strin
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? (error as Error).message;
     throw failure(
-      `root may not become user ${name} here (${reason}): start the container as that user, ${uid}:${gid}`,
+      `root cannot switch to user ${name} here (${reason}): start the container as that user, ${uid}:${gid}`,
     );
   }
   const environment = { ...process.env as Record<string, string>, USER: name, HOME: home };

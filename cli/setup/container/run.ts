@@ -32,7 +32,9 @@ export async function runContainer(
   const user = findOwnUser();
   if (user !== undefined) continueAs(user, plan, command);
   printWarnings(plan.warnings);
-  if (plan.isSupplied) writeErr(`zoon: ${plan.zooCfg} exists, so the variables for it have no effect\n`);
+  if (plan.isSupplied) {
+    writeErr(`zoon: ${plan.zooCfg} exists, so the variables that would generate it have no effect\n`);
+  }
   writeFiles(plan, { check: () => checkId(plan) });
   await runServer(plan.zooCfg, { logLevel: plan.files.logLevel, logFormat: "text" });
 }
@@ -69,7 +71,7 @@ function checkId({ zooCfg, dataDir, files: { myId, idVariable } }: Plan): void {
   if (ensemble === undefined || idVariable === undefined || serverId === Number(myId)) return;
   throw wrongUsage(
     `${idVariable}=${myId}, but ${join(dataDir, "myid")} says ${serverId}. ` +
-      "If this is the right volume, correct the variable, or delete that file; else mount this server's own volume",
+      "If this is the right volume, correct the variable, or delete that file; otherwise mount this server's own volume",
   );
 }
 

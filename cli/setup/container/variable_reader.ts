@@ -68,7 +68,7 @@ export class Variables {
     if (/^(["']).*\1$/s.test(text) && !isSecret(name)) {
       throw new VariableError(
         name,
-        `the quotes are part of its value, as after - ${name}="…" in a Compose file: remove them`,
+        `the quotes are part of its value, as with - ${name}="…" in a Compose file: remove them`,
       );
     }
     return text || undefined;

@@ -102,7 +102,7 @@ export function containerFiles(
   if (variables.get("ZOOKEEPER_SERVERS") !== undefined && servers.length > 1 && id.idVariable === undefined) {
     throw new VariableError(
       "ZOOKEEPER_SERVER_ID",
-      "it is needed with ZOOKEEPER_SERVERS: this server's place in that list, from 1",
+      "it is needed with ZOOKEEPER_SERVERS: this server's position in that list, starting at 1",
     );
   }
   // With only a port for TLS, Confluent's image opens no other. Lines of the official image have the port
@@ -171,7 +171,7 @@ function readId(variables: Variables): Pick<ContainerFiles, "myId" | "idVariable
   );
   if (idVariable === undefined) return { myId: "1", idVariable };
   const myId = variables.get(idVariable) ?? "";
-  if (!/^\d{1,19}$/.test(myId)) throw new VariableError(idVariable, `"${myId}" is not a server's number`);
+  if (!/^\d{1,19}$/.test(myId)) throw new VariableError(idVariable, `"${myId}" is not a server id`);
   return { myId, idVariable };
 }
 

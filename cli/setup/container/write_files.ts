@@ -59,5 +59,5 @@ function explainFailedWrite(error: NodeJS.ErrnoException, directory: string, isD
     return `the file system is read-only; mount ${volume}${orOwn}`;
   }
   if (error.code !== "EACCES") return fileReason(error);
-  return `user ${process.getuid?.() ?? "?"} may not write there; mount a volume of that user${orOwn}`;
+  return `user ${process.getuid?.() ?? "?"} cannot write there; mount a volume owned by that user${orOwn}`;
 }

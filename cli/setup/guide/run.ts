@@ -58,7 +58,7 @@ export function renderPage(name: string, terms: readonly string[], width: number
   const page = parsePage(pages[name]).filter(({ props }) => props.language !== "mermaid");
   const blocks = terms.length === 0 ? page : selectBlocks(page, terms);
   if (blocks.length === 0) {
-    throw failure(`the page ${name} does not have "${terms.join(" ")}"${adviseOtherPages(terms)}`);
+    throw failure(`the page ${name} does not contain "${terms.join(" ")}"${adviseOtherPages(terms)}`);
   }
   return new PageRenderer(name, paint).render(blocks, width);
 }

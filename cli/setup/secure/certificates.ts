@@ -39,7 +39,7 @@ export async function prepareCertificates(
   const isNew = ![ca, client, ...hosts.map(pathOf)].some((path) => existsSync(path));
   const canSign = ca === pathOf("ca") && (isNew || existsSync(join(directory, "ca.key")));
   if (!canSign && !existsSync(ca)) {
-    throw failure(`there is no ${ca}: put the certificate of your authority there, or name it by --ca`);
+    throw failure(`there is no ${ca}: put the certificate of your authority there, or name it with --ca`);
   }
   const remedy = (name: string) =>
     canSign
@@ -59,7 +59,7 @@ export async function prepareCertificates(
   }
   if (!existsSync(client)) {
     throw failure(
-      `there is no ${client}: put the key and certificate of a client there, or name them by --cert and --key`,
+      `there is no ${client}: put the key and certificate of a client there, or name them with --cert and --key`,
     );
   }
 

@@ -15,7 +15,7 @@ At the end it tries each port of each member without a certificate. Exit code 0 
 answers.
 
 To use the certificates of your own authority, put ca.pem, client.pem and a HOST.pem for each server
-into DIR, or name the first two by --ca and --cert. It then checks them, and creates none.
+into DIR, or name the first two with --ca and --cert. It then checks them, and creates none.
 
 Name the servers as their server.N lines do, since the certificates are made for these names.
 Ctrl-C stops it between two servers. Call it again to continue: it finds the steps that are done.
@@ -31,8 +31,8 @@ export function defineSecureCommand() {
     .description("Switch a running ensemble to TLS without downtime.")
     .argument("<dir>", "directory of the certificates")
     .option("-s, --server <hosts>", "all servers: host:port,host:port…")
-    .option("--secure-port <port>", "port for clients with TLS", wholeNumberParser(1, 65_535), 2281)
-    .option("--path <dir>", "where the servers will have their certificates", "/etc/zookeeper")
+    .option("--secure-port <port>", "client port for TLS", wholeNumberParser(1, 65_535), 2281)
+    .option("--path <dir>", "where the certificates will be stored on the servers", "/etc/zookeeper")
     .option("--step <n>", "begin with this step", wholeNumberParser(1, 3))
     .addHelpText("after", more)
     .action(async (directory, flags) => {

@@ -61,9 +61,9 @@ export class RestartedServers {
     if (down.length === 0) return;
     throw failure(
       `${down.join(", ")} ${
-        down.length === 1 ? "does" : "do"
-      } not serve: start all servers first, since each step ` +
-        "restarts one after another. They must also allow the word srvr (4lw.commands.whitelist)",
+        down.length === 1 ? "is" : "are"
+      } not serving: start all servers first, since each step ` +
+        "restarts them one by one. They must also allow the word srvr (4lw.commands.whitelist)",
     );
   }
 
@@ -107,7 +107,7 @@ export class RestartedServers {
       writeOut(
         `  Still waiting for ${
           down.join(", ")
-        }. The log says why; do all servers have the lines of the steps before?\n`,
+        }. The log says why; do all servers have the lines from the earlier steps?\n`,
       );
       tellAtMs = Infinity;
     }

@@ -34,7 +34,7 @@ export async function runSecure(directory: string, flags: SecureFlags): Promise<
     (await ensemble.findPorts()).membership?.servers.map(({ addresses }) => addresses[0].host) ?? [];
   if (members.length > servers.length) {
     throw wrongUsage(
-      `the ensemble has ${members.length} members (${members.join(", ")}): name all of them by -s`,
+      `the ensemble has ${members.length} members (${members.join(", ")}): name all of them with -s`,
     );
   }
 
@@ -84,7 +84,7 @@ function copiesText({ ca, ofHosts }: Certificates, names: readonly string[], pat
       ofHosts.get(name) ?? `the key and certificate of ${name} (not found here, so not checked)`
     } and ${ca} to ${name}:${path}/`
   );
-  return `Copy these files, readable for the servers' user only:\n\n${copies.join("\n")}\n`;
+  return `Copy these files, readable only by the servers' user:\n\n${copies.join("\n")}\n`;
 }
 
 /** @returns The number of ports that were tried. @throws {CliError} If one is open, or cannot be tried. */

@@ -51,7 +51,7 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
       },
     },
     {
-      title: `the ports without TLS are closed. First let all clients use port ${securePort}. Then remove:`,
+      title: `the ports without TLS are closed. First move all clients to port ${securePort}. Then remove:`,
       advice: () => [
         "portUnification=true",
         "clientPort=… and clientPortAddress=…, or what follows ; in the server.N lines",

@@ -3,7 +3,7 @@ import { wholeNumberParser } from "../../lib/kit/flags.ts";
 import { scriptNames } from "./names.ts";
 
 const linksHelp = `
-Each script sources zookeeper-env.sh and java.env, and does what ZooKeeper's script of its name does.
+Each script sources zookeeper-env.sh and java.env, and does what ZooKeeper's script of that name does.
 A system without a shell gets links to zoon instead. The names are:
   ${scriptNames.join(", ")}
 
@@ -45,6 +45,6 @@ export function defineInitializeCommand() {
     .description("Create the data directories of a new server, as zkServer-initialize.sh does.")
     .option("--configfile <file>", "the server's zoo.cfg")
     .option("--myid <n>", "its id in the ensemble", wholeNumberParser(0, 1e15 - 1))
-    .option("--force", "delete the data that is there")
+    .option("--force", "delete existing data")
     .action(async (flags) => (await import("./initialize.ts")).initialize(flags));
 }

@@ -51,7 +51,7 @@ const systemPrefixes = ["/", "/usr", "/usr/local"];
  * @returns A line that says where the sample is, or how to get it.
  */
 function installSample(directory: string): string {
-  const printIt = "For a sample of zoo.cfg, run: zoon server --sample-config";
+  const printIt = "For a sample zoo.cfg, run: zoon server --sample-config";
   const prefix = dirname(resolve(directory));
   const conf = join(prefix, "conf");
   const isOwnPrefix = basename(resolve(directory)) === "bin" && !systemPrefixes.includes(prefix) &&
@@ -64,7 +64,7 @@ function installSample(directory: string): string {
   } catch (error) {
     return `Cannot write ${path}: ${fileReason(error)}. ${printIt}`;
   }
-  return `${path} is a sample of zoo.cfg`;
+  return `${path} is a sample zoo.cfg`;
 }
 
 function isForeign(path: string): boolean {

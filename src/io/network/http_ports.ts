@@ -63,7 +63,7 @@ export class HttpPorts {
       } catch (error) {
         if (!(error instanceof ListenError)) throw error;
         this.#logger.warn(
-          `HTTP port cannot be opened; the server goes on without it. Choose another with ${key}`,
+          `HTTP port cannot be opened; the server continues without it. Choose another with ${key}`,
           { address: `${host}:${port.port}`, error: error.code },
         );
       }

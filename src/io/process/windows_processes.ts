@@ -73,7 +73,7 @@ export class WindowsJob {
 
   private constructor() {
     if (kernel().AssignProcessToJobObject(this.#handle, thisProcess) === 0) {
-      throw new Error("Windows refuses a job object for this process");
+      throw new Error("Windows refused to create a job object for this process");
     }
   }
 

@@ -135,7 +135,7 @@ export class TlsGate {
         }, () =>
           refuse(
             peers === undefined
-              ? "the connection ended in the handshake"
+              ? "the connection closed during the handshake"
               : "the other server ended the handshake: its log says why",
           )),
         socket: {

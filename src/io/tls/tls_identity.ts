@@ -169,7 +169,7 @@ export class TlsIdentity {
       throw makeFileError(
         trustStore.path,
         `${trustStore.key}.location`,
-        "has no certificate of an authority",
+        "has no CA certificate",
       );
     }
     const trustedEndMs = trustStore === undefined
@@ -226,8 +226,8 @@ export class TlsIdentity {
     );
     if (missing.length === 0) return;
     this.#logger.warn(
-      "Certificates will be refused: with a list of revoked certificates, the trust store needs the authorities up to the first one, " +
-        "and a list of each",
+      "Certificates will be refused: with a revocation list, the trust store needs every authority up to the root, " +
+        "and each authority needs a list",
       { path: this.#config.trustStore!.path, missing: missing.slice(0, namesMax).join("; ") },
     );
   }

@@ -54,7 +54,7 @@ export function readOrders(onEnd: () => void): Promise<WorkerOrders> {
       }
     });
     lines.once("close", () => {
-      fail(new Error("the input ended without orders"));
+      fail(new Error("stdin was closed before the worker's settings arrived"));
       onEnd();
     });
   });

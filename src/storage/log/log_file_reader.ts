@@ -144,7 +144,9 @@ export class LogFileReader {
     const { bytes, at, available } = this.#window;
     const other = detectOtherFormat(bytes, at, at + available);
     return new CorruptLogError(
-      `The first four bytes are 0x${(magic >>> 0).toString(16).padStart(8, "0")} and not those of a txn log`,
+      `The first four bytes are 0x${
+        (magic >>> 0).toString(16).padStart(8, "0")
+      } instead of a txn log's magic number`,
       { file: this.path, offset: 0 },
       other ?? `if it never was a ZooKeeper txn log, move it out of this directory`,
     );
@@ -173,7 +175,7 @@ export class LogFileReader {
       if (!this.#isDamage(problem, behind)) {
         if (problem !== "end") {
           this.#options.logger.warn(
-            "A txn log ends within a write that a crash interrupted: nobody got an answer to it",
+            "A txn log ends within a write that a crash interrupted: the write was never acknowledged",
             {
               file: this.path,
               offset,
@@ -268,8 +270,8 @@ export class LogFileReader {
   }
 
   #damage(problem: Problem, { count, lastZxid }: EntriesBehind): CorruptLogError {
-    const txns = count === 1 ? "is 1 whole txn" : `are ${count} whole txns`;
-    const behind = count === 0 ? "" : `Behind it ${txns}, up to 0x${zxidToHex(lastZxid)}`;
+    const txns = count === 1 ? "is 1 intact txn" : `are ${count} intact txns`;
+    const behind = count === 0 ? "" : `After it there ${txns}, up to 0x${zxidToHex(lastZxid)}`;
     const { offset } = this.#window;
     return new CorruptLogError(
       this.#describeProblem(problem),
@@ -284,7 +286,7 @@ export class LogFileReader {
     const length = view.getInt32(at + 8);
     switch (problem) {
       case "end byte":
-        return "An entry lacks its end";
+        return "An entry has no end marker";
       case "checksum": {
         const start = at + logEntryContentOffset;
         const expected = view.getUint32(at) * 0x100000000 + view.getUint32(at + 4);

@@ -41,7 +41,9 @@ export function openHistory(options: HistoryOptions, zxid: Zxid): HistoryReader 
     return new LogHistory(reader, zxid, snapshots.map((snapshot) => snapshot.zxid), logger);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    logger.warn("The txn log cannot be read for a learner, which gets a snapshot", { error: error.message });
+    logger.warn("The txn log cannot be read, so the learner gets a snapshot instead", {
+      error: error.message,
+    });
     return null;
   }
 }
@@ -69,7 +71,7 @@ class LogHistory implements HistoryReader {
       if (!reader.next()) return null;
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof CorruptLogError)) throw error;
-      this.#logger.error("The txn log cannot be read for a learner, which gets a snapshot", {
+      this.#logger.error("The txn log cannot be read, so the learner gets a snapshot instead", {
         error: error.message,
       });
       this.isBroken = true;

@@ -196,7 +196,7 @@ export class LogWriter {
     const path = joinPath(directory, logName(firstZxid));
     yield* this.#next.renameTo(path, "header");
     this.#file = new LogFile(yield* fileCall({ op: "open", path, mode: "write" }), preallocBytes);
-    logger.debug("A new txn log begins", { path });
+    logger.debug("Starting a new txn log", { path });
   }
 
   readonly #onBatchEnd: WorkDone<DiskError | null> = (failure, refusal) => {

@@ -209,7 +209,7 @@ export class ServerLog implements LogEffects {
 
   /** The data was loaded or replaced, and ends with this txn. */
   continueAfter(zxid: Zxid): void {
-    assert(!this.#hasWaitingTxns || this.hasFailed, "the log is at rest when its data is replaced");
+    assert(!this.#hasWaitingTxns || this.hasFailed, "the log is idle when its data is replaced");
     this.durableZxid = this.lastZxid = zxid;
   }
 
@@ -256,7 +256,7 @@ export class ServerLog implements LogEffects {
     this.#cleanUp.add(this.truncate(this.durableZxid), (error) => {
       if (error !== null) {
         this.#options.logger.error(
-          "Txns that the failed disk may have lost could not be cut off the txn log",
+          "Txns that the failed disk may have lost could not be removed from the txn log",
           {
             error: error.message,
           },

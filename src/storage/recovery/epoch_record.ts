@@ -148,7 +148,7 @@ export class EpochRecord {
         runLater(this.#options.disk, work, (error) => done(error as DiskError | null));
       },
       onEnd: (error) => {
-        assert(this.#plans.shift() === plan, "the log ends its steps in order");
+        assert(this.#plans.shift() === plan, "the log completes its steps in order");
         if (error === null) this.#onSaved(name, epoch, logged);
         onEnd(error);
       },
@@ -186,7 +186,7 @@ export class EpochRecord {
    * @throws {DiskError}
    */
   *forgetTxnsAfter(zxid: Zxid, isOtherHistory: boolean): DiskWork {
-    assert(this.#logEnd === "moving", "a stop does not note the end of a log that is being cut");
+    assert(this.#logEnd === "moving", "the end of a log is not recorded while it is being truncated");
     const currentEpoch = Math.min(this.#epochs.currentEpoch, isOtherHistory ? epochOf(zxid) : Infinity);
     if (this.#loggedZxid <= zxid && currentEpoch === this.#epochs.currentEpoch) return;
     yield* writeEpoch(this.#options.dirs.snapshots, "currentEpoch", currentEpoch);

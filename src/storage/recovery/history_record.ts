@@ -115,12 +115,12 @@ export class HistoryRecord {
     else if (state === "empty") this.#highestZxidSeen = readZxidSeen(disk, dirs);
     if (isLost) {
       logger.warn(
-        "This server has lost the history of its data, so servers in an earlier epoch will not take that data",
-        { reason: problem, next: "it takes the history of its next leader, or says why it cannot join" },
+        "This server has lost the history of its data, so servers in an earlier epoch will not accept that data",
+        { reason: problem, next: "it will adopt the history of its next leader, or log why it cannot join" },
       );
     } else if (small.histories[1].content === "damaged") {
       // Only the copy counts. `.zoon.epochs` has no fsync, so a power cut may tear it.
-      logger.warn("A history file is rewritten", { reason: problem });
+      logger.warn("Rewriting a history file", { reason: problem });
     }
     // Without a copy, the next start could not tell Apache's data from data that has lost its history.
     if (state === "whole" && (!isCopied || problem !== null)) this.#files = "outdated";
@@ -241,7 +241,7 @@ export class HistoryRecord {
   }
 
   *#overwrite(isStopped: boolean): DiskWork {
-    assert(this.#written.committed <= this.#stored.committed, "only a rewrite takes back a commit");
+    assert(this.#written.committed <= this.#stored.committed, "only a rewrite lowers the committed zxid");
     const stored = this.#stored = { ...this.#stored, isStopped };
     const directory = this.#options.dirs.snapshots;
     try {

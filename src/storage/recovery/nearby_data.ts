@@ -120,7 +120,7 @@ export function misplacedData(disk: DiskReader, dirs: DataDirs): string | undefi
     const make = disk.exists(target) ? "" : `mkdir ${quoted(target)} && `;
     return `${make}mv ${files.join(" ")} ${quoted(target)}/`;
   });
-  return `${[...places].join(" and ")} has snapshots or logs itself, and ${
+  return `${[...places].join(" and ")} directly contains snapshots or logs, and ${
     [...moves.keys()].join(" and ")
   } has no txns, so this server would serve an empty database. If they are its data, run: ${
     commands.join(" && ")

@@ -108,7 +108,7 @@ function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: 
   if (isOlder) return false;
   disk.rename(path, logPath);
   disk.fsyncDirectory(parentOf(path));
-  logger.warn("A fixed txn log takes the place of the damaged one", { from: path, to: logPath });
+  logger.warn("A fixed txn log replaces the damaged one", { from: path, to: logPath });
   return true;
 }
 

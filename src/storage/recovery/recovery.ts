@@ -95,7 +95,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
     let hasEnd = true;
     try {
       hasEnd = readNow(disk, looksComplete(snapshot));
-      if (!hasEnd) throw new BadSnapshotError("it lacks its end", true);
+      if (!hasEnd) throw new BadSnapshotError("it is incomplete", true);
       if (tried++ === snapshotsTriedMax) break;
       const { digest, lastZxid } = loadSnapshot(disk, snapshot, tree, fieldBytesMax, options.choice);
       // Counter 0 marks the beginning of an epoch, and is not a txn.
@@ -103,7 +103,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
       return { path: snapshot.path, zxid: snapshot.zxid, endZxid: Math.max(0, ...ends) };
     } catch (error) {
       if (!isUnusable(error)) throw error;
-      logger.error("A snapshot cannot be used; the one before it is tried", {
+      logger.error("A snapshot cannot be used; trying the previous one", {
         file: snapshot.path,
         reason: error.message,
       });
@@ -143,7 +143,7 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
   report(
     options,
     new RecoveryError(
-      `There are txn logs in ${dirs.logs} but no snapshot in ${dirs.snapshots}, so all that was written before txn ` +
+      `There are txn logs in ${dirs.logs} but no snapshot in ${dirs.snapshots}, so everything written before txn ` +
         `0x${
           zxidToHex(logs[0].zxid)
         } is missing. Put the snapshots back. If the data comes from a ZooKeeper before 3.5 ` +

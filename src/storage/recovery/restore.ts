@@ -109,7 +109,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   const fingerprint = computeFingerprint(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
   bootstrapFrom(tree, epoch, wallMs, keepsSessions);
   const decision = { kind, from: upTo(newest.history, from).zxid, begins: tree.lastProcessedZxid };
-  assert(before.zxid < decision.begins, "a decision is newer than all that it covers");
+  assert(before.zxid < decision.begins, "a decision is newer than all txns that it covers");
   const entry: HistoryEntry = { epoch, fingerprint, follows: before.zxid, decision };
   return withEntries(before.history, [entry]);
 }

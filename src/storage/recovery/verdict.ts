@@ -182,7 +182,7 @@ export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdi
       typeof content === "string"
         ? `is ${content}`
         : content === stored
-        ? "is whole"
+        ? "is intact"
         : "does not fit the data"
     }`
   ).join(", and ");

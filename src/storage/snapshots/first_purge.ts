@@ -39,7 +39,9 @@ export function* computeFirstPurgeDelay(
     return inMs;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    logger.error("The first purge cannot be planned, and comes in an hour", { error: error.message });
+    logger.error("The first purge cannot be scheduled as usual, and will run in an hour", {
+      error: error.message,
+    });
     return graceMs;
   }
 }

@@ -130,7 +130,9 @@ export class SnapshotCheck {
     const input = this.#input;
     input.need(offset + 4);
     const length = input.view.getInt32(input.at + offset);
-    if (length < -1 || length > fieldBytesMax) throw new BadSnapshotError(`a field has the length ${length}`);
+    if (length < -1 || length > fieldBytesMax) {
+      throw new BadSnapshotError(`a field has an invalid length of ${length}`);
+    }
     return Math.max(length, 0);
   }
 }

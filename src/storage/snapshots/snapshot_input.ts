@@ -105,7 +105,7 @@ export class SnapshotInput extends FileWindow {
       throw new BadSnapshotError("a checksum does not match its bytes");
     }
     if (view.getInt32(at + 8) !== 1 || bytes[at + 12] !== slash) {
-      throw new BadSnapshotError("a checksum lacks its end");
+      throw new BadSnapshotError("a checksum has no end marker");
     }
     this.use(sealBytes);
   }

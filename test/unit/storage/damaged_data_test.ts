@@ -269,7 +269,7 @@ describe("the history of restored data", () => {
     [{ ".zoon.epochs": "0 0 2" }, []],
     [{ ".zoon.epochs": "" }, []],
     [{ ".zoon.epochs": null }, []],
-    [{ epochHistory: "0 0 2" }, ["A history file is rewritten"]],
+    [{ epochHistory: "0 0 2" }, ["Rewriting a history file"]],
   ])("after %j is written again, with a warning only if no power cut does that", (changes, expected) => {
     const disk = restored(changes);
     const warnings: string[] = [];

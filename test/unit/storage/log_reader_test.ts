@@ -42,7 +42,8 @@ function refusal(disk: MemoryDisk, fromZxid = 0): CorruptLogError {
   throw new Error("nothing was refused");
 }
 
-const interrupted = "warn A txn log ends within a write that a crash interrupted: nobody got an answer to it";
+const interrupted =
+  "warn A txn log ends within a write that a crash interrupted: the write was never acknowledged";
 
 const lengthOf = (zxid: number) => record(entryFor(zxid)).length;
 
@@ -131,7 +132,7 @@ describe("damage", () => {
     expect(readZxids(diskWith({ "log.1": bytes }), 0, logger)).toEqual([1]);
     expect(logger.lines).toEqual([interrupted]);
     bytes[end] = 0x43;
-    expect(refusal(diskWith({ "log.1": bytes })).message).toContain("lacks its end");
+    expect(refusal(diskWith({ "log.1": bytes })).message).toContain("has no end marker");
   });
 
   test("to a length, negative or too large, is refused", () => {
@@ -274,7 +275,7 @@ describe("txns that were written together", () => {
         bytes.fill(0, starts[first], starts[last + 1]);
         const disk = diskWith({ "log.1": bytes });
         // Nothing is left behind the gap, or only txns of the write in which it begins.
-        const behind = new RegExp(`Behind it (is|are) ${5 - last} whole txns?, up to 0x6`);
+        const behind = new RegExp(`After it there (is|are) ${5 - last} intact txns?, up to 0x6`);
         if (first >= 3 || last === 5) expect(readZxids(disk)).toEqual([1, 2, 3, 4, 5, 6].slice(0, first));
         else expect(refusal(disk).message).toMatch(behind);
       }

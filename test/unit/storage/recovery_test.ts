@@ -94,7 +94,7 @@ describe("recovery", () => {
       damage(disk, "snapshot.6", at);
       const logger = new RecordedLogger();
       expect(recoverFrom(disk, { logger })).toMatchObject({ snapshotZxid: 3, lastZxid: 9, txnsReplayed: 6 });
-      expect(logger.lines).toEqual(["error A snapshot cannot be used; the one before it is tried"]);
+      expect(logger.lines).toEqual(["error A snapshot cannot be used; trying the previous one"]);
     }
     const disk = diskWith([0, 3, 6], { "log.1": logFile(range(1, 9)) });
     disk.put(`${dirs.snapshots}/snapshot.6`, disk.bytesOf(`${dirs.snapshots}/snapshot.6`).slice(0, 300));
@@ -109,7 +109,7 @@ describe("recovery", () => {
         path.endsWith("snapshot.6") && operation === "read" && reads++ >= good ? "EIO" : null;
       const logger = new RecordedLogger();
       expect(recoverFrom(disk, { logger })).toMatchObject({ snapshotZxid: 3, lastZxid: 9, txnsReplayed: 6 });
-      expect(logger.lines).toEqual(["error A snapshot cannot be used; the one before it is tried"]);
+      expect(logger.lines).toEqual(["error A snapshot cannot be used; trying the previous one"]);
       expect(reads).toBe(good + 1);
       expect(disk.openFiles).toBe(0);
     }

@@ -71,8 +71,8 @@ describe("a store that cannot be read", () => {
   });
 
   test("is named if its format is none", () => {
-    expect(problem(new TextEncoder().encode("hello"))).toContain("none of PEM, PKCS12 and JKS");
-    expect(problem(new Uint8Array())).toContain("none of PEM, PKCS12 and JKS");
+    expect(problem(new TextEncoder().encode("hello"))).toContain("not PEM, PKCS12 or JKS");
+    expect(problem(new Uint8Array())).toContain("not PEM, PKCS12 or JKS");
   });
 
   test("never crashes, hangs or grows, however it is damaged", () => {

@@ -37,7 +37,7 @@ test("servers that it lists win over those that the source tells, and stay", () 
 });
 
 test("without any list of servers the message names the flag", () => {
-  expect(() => configWith([])).toThrow(/by --config/);
+  expect(() => configWith([])).toThrow(/Use --config/);
 });
 
 test("only a copy that zoon mirror made can be promoted", () => {

@@ -77,7 +77,7 @@ describe("Bitnami's variables", () => {
 });
 
 test("an invalid variable is named in the error", () => {
-  expect(() => filesOf({ ZOO_MY_ID: "zk-1" })).toThrow('ZOO_MY_ID: "zk-1" is not a server\'s number');
+  expect(() => filesOf({ ZOO_MY_ID: "zk-1" })).toThrow('ZOO_MY_ID: "zk-1" is not a server id');
   expect(() => filesOf({ ZOO_SERVERS: "zk1,zk2" })).toThrow('ZOO_SERVERS: "zk1" must be host:2888:3888');
   expect(() => filesOf({ ZOO_TICK_TIME: "2000\nskipACL=yes" })).toThrow(
     "tickTime: its value has more than one line",
