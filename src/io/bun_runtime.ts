@@ -85,7 +85,7 @@ async function fetchBun(home: string, version: string): Promise<void> {
     const flags = ["--no-audit", "--no-fund", "--loglevel=error"];
     await run(npmCommand(), ["install", "--prefix", partial, ...flags, `bun@${version}`]);
     const bun = join(partial, "node_modules", "bun");
-    // Where npm runs no install scripts, the executable is not in its place yet.
+    // If npm does not run install scripts, the executable is not in place yet.
     if (readVersion(executableIn(bun)) !== version) await run(["node"], [join(bun, "install.js")], bun);
     if (readVersion(executableIn(bun)) !== version) {
       throw new Error(

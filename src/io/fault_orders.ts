@@ -8,7 +8,7 @@ import type { ServerEnvironment } from "../server/environment.ts";
 import { CuttableNetwork } from "./network/cuttable_network.ts";
 import { FsyncDelay } from "./slow_disk.ts";
 
-/** @returns The same world, with a disk and a network to the other servers that obey standard input. */
+/** @returns The same environment, with a disk and a peer network whose faults are controlled by stdin. */
 export function withFaultOrders(world: ServerEnvironment): ServerEnvironment {
   const delay = new FsyncDelay();
   let peers: CuttableNetwork | undefined;

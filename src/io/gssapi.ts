@@ -1,4 +1,4 @@
-/** Kerberos by the system's library, MIT's libgssapi_krb5. It is loaded at the first use. */
+/** Kerberos through the system's library, MIT's libgssapi_krb5. It is loaded on first use. */
 import { dlopen, type Pointer, ptr, toArrayBuffer } from "bun:ffi";
 import type { KerberosSection } from "../config/jaas.ts";
 import { type GssContext, GssError } from "../protocol/sasl/gssapi.ts";
@@ -34,7 +34,7 @@ const symbols = {
 
 type Library = ReturnType<typeof dlopen<typeof symbols>>["symbols"];
 
-/** High bits of a status: an error of the call, or of the routine. */
+/** The high bits of a GSS status, which hold the calling error and the routine error. */
 const errorMask = 0xffff0000;
 const continueNeeded = 1;
 const [forInitiating, forAccepting] = [1, 2];
@@ -61,7 +61,7 @@ class Buffer {
 const text = new TextEncoder();
 const cString = (value: string) => text.encode(`${value}\0`);
 
-/** Set by {@link load}, with which every login begins. */
+/** Set by {@link load}, which every login calls first. */
 let gss: Library;
 
 /** Loads the Kerberos library. @throws {GssError} If it is not installed. */
@@ -123,7 +123,7 @@ interface Identity {
   readonly principal: string;
   /** Path of a keytab. Undefined: the tickets that `kinit` got, or the system's keytab. */
   readonly keyTab: string | undefined;
-  /** Name of the cache in memory for tickets that were got with the keytab. */
+  /** Name of the in-memory cache for tickets obtained with the keytab. */
   readonly cache?: string;
 }
 

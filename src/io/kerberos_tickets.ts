@@ -13,7 +13,7 @@ import type { KerberosSection } from "../config/jaas.ts";
 import { type GssClientContext, GssError } from "../protocol/sasl/gssapi.ts";
 import { type InitiatingContext, kerberosInitiator } from "./gssapi.ts";
 
-/** Hidden command that runs {@link getTicket}. Its argument is the order as JSON. */
+/** Hidden command that runs {@link getTicket}. Its argument is the ticket request as JSON. */
 const ticketCommand = "kerberos-ticket";
 
 const orderSchema = z.object({
@@ -22,7 +22,7 @@ const orderSchema = z.object({
   keyTab: z.optional(z.string()),
 });
 
-/** What the thread answers. */
+/** The thread's reply. */
 const answerSchema = z.union([
   z.object({ lifetimeSeconds: z.number() }),
   z.object({ problem: z.string() }),
@@ -34,7 +34,7 @@ const answerSchema = z.union([
  */
 const marginSeconds = 5;
 
-/** Tickets, by the JSON of their order. */
+/** Cached tickets, keyed by the JSON of their request. */
 const tickets = new Map<string, { readonly ready: Promise<void>; goodUntilMs: number }>();
 
 /** Makes this server's side of a login to another server. */

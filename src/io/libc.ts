@@ -1,6 +1,6 @@
 /** Calls of the C library that the runtime does not offer. The library is loaded at the first use. */
 
-/** On Linux: glibc, its library of threads, which has `sem_*` before version 2.34, and musl. */
+/** On Linux: glibc, glibc's thread library (which has `sem_*` before version 2.34), and musl. */
 const libraries = process.platform === "darwin"
   ? ["libSystem.B.dylib"]
   : ["libc.so.6", "libpthread.so.0", "libc.so"];

@@ -13,7 +13,7 @@ export interface LogOptions {
   /** Lower levels are not written. */
   readonly level: LogLevel;
   readonly format: LogFormat;
-  /** Colours around the level and the keys; only text has them. */
+  /** Colours the level and the keys. Applies only to the text format. */
   readonly color: boolean;
   /** For systemd's journal: lines begin with their priority. Text has no time, as the journal adds one. */
   readonly isJournal?: boolean;
@@ -173,7 +173,7 @@ export class LineWriter {
     return new Promise((resolve) => this.#drained.push(resolve));
   }
 
-  /** Writes the waiting lines and blocks until it is done. For the end of the process. */
+  /** Writes the waiting lines, and blocks until done. Used when the process exits. */
   writeWaitingNow(): void {
     let rest = this.#takeWaiting();
     try {
@@ -239,7 +239,7 @@ export interface StderrLog {
 
 /** Opens the process's log on stderr. Colours only where stderr is a terminal and NO_COLOR is not set. */
 export function openStderrLog(level: LogLevel, format: LogFormat): StderrLog {
-  // A log line is the first use of the pool in every serving process.
+  // Every serving process first uses the thread pool to write a log line.
   enlargeThreadPool();
   const lines = new LineWriter(fileWriter(2));
   process.on("exit", () => lines.writeWaitingNow());

@@ -31,7 +31,7 @@ export class LogThread {
   #writes = 0;
   /** Null until the thread runs. */
   #running: { readonly worker: Worker; readonly shared: Shared; readonly post: LibcCall } | null = null;
-  /** The thread keeps the process alive until this file is closed. To do so for each write is too slow. */
+  /** The thread keeps the process alive until this file is closed. Doing that per write is too slow. */
   #descriptor = -1;
   #done: ((failure: WriteFailure) => void) | null = null;
   /** Kept alive, as the thread has only its address. */
@@ -63,7 +63,7 @@ export class LogThread {
     return true;
   }
 
-  /** A file is closed. It has no call in flight. */
+  /** Called when a file is closed. The file has no call in flight. */
   onClose(descriptor: number): void {
     if (descriptor !== this.#descriptor) return;
     this.#descriptor = -1;

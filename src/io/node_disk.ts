@@ -54,7 +54,7 @@ const openFlags: Readonly<Record<OpenMode, string>> = {
   exclusive: "wx+",
 };
 
-/** Follows each fsync where that leaves data in the drive's cache. */
+/** Flushes the drive's cache after each fsync. Needed on macOS, where fsync does not do that. */
 const driveFlush = process.platform === "darwin" ? new DriveFlush(fullFsync) : null;
 
 const logThread = new LogThread();

@@ -12,7 +12,7 @@ const expiryCheckMs = 3_600_000;
 export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onRole"> {
   /** The worker processes to start. Default: none. */
   readonly workers?: WorkersOptions;
-  /** True in a local ensemble: orders on stdin then cut the server off, or slow its disk. */
+  /** True in a local ensemble: commands on stdin can then partition the server, or slow its disk. */
   readonly takesFaults?: boolean;
 }
 
@@ -51,7 +51,7 @@ export async function serve(
   return server;
 }
 
-/** @returns The warnings before certificates expire; undefined without TLS. */
+/** @returns The object that warns before certificates expire; undefined without TLS. */
 function makeExpiryWarnings(
   { tls, ensemble, http }: ServerConfig,
   logger: Logger,

@@ -21,7 +21,7 @@ export class FsyncDelay {
     this.#reportDue();
   }
 
-  /** @returns A disk that is the given one with this delay. */
+  /** @returns A wrapper around the disk that adds this delay. */
   slow(disk: Disk): Disk {
     return {
       ...disk,

@@ -63,7 +63,7 @@ export class Adler32 {
 
   /** Appends bytes given by their own checksum, as the runtime's function cannot continue a checksum. */
   #append(checksum: number, length: number): void {
-    // The new low sum began at 1. Here it begins `offset` higher, which each byte adds to the high sum.
+    // The appended low sum began at 1. Here it begins `offset` higher; each byte adds that to the high sum.
     const offset = this.#low - 1 + modulus;
     this.#low = ((checksum & 0xffff) + offset) % modulus | 0;
     this.#high = (this.#high + (checksum >>> 16) + length * offset) % modulus | 0;

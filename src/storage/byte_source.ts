@@ -29,7 +29,7 @@ export class FileSource implements ByteSource {
   }
 }
 
-/** @returns The bytes of all blocks. A block is made when its first byte is read. */
+/** @returns The blocks as one stream. Each block is produced when its first byte is read. */
 export function joinBlocks(blocks: Iterator<Uint8Array, void>): ByteSource {
   let rest: Uint8Array | void = new Uint8Array(0);
   return {

@@ -11,7 +11,7 @@ export class ChunkQueue {
   length = 0;
   /** Bytes that were taken and are not released yet. */
   takenBytes = 0;
-  /** All but the last one are full. */
+  /** All chunks but the last are full. */
   #filled: Chunk[] = [];
   #taken: Chunk[] = [];
 
@@ -32,7 +32,7 @@ export class ChunkQueue {
     return at;
   }
 
-  /** Adds `bytes[start, end)`, by copy. */
+  /** Adds a copy of `bytes[start, end)`. */
   push(bytes: Uint8Array, start = 0, end = bytes.length): void {
     for (let from = start; from < end;) {
       const count = Math.min(end - from, chunkBytes - this.length % chunkBytes);

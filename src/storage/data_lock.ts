@@ -7,7 +7,7 @@ import { runNow } from "./disk_work.ts";
 
 /** The process that locks a data directory, and how it recognises others. */
 export interface LockHolder {
-  /** One line that identifies this process: its id, and what tells it from a later one with that id. */
+  /** One line that identifies this process: its id, and a value that differs if the id is reused. */
   readonly identity: string;
   /** @returns True if the process with this identity runs. */
   isRunning(identity: string): boolean;
@@ -23,7 +23,7 @@ export type SystemLock = DataLock | "taken" | keyof typeof missingLocks;
 export const missingLockWarning =
   "The system does not lock the data directory, so a server in another container could use it at the same time";
 
-/** Why a server has only the lock file. */
+/** Reasons why the operating system's lock is unavailable, which leaves only the lock file. */
 export const missingLocks = {
   "no ffi": {
     reason: "bun:ffi is not available, as under MemoryDenyWriteExecute=yes or without the JIT",
@@ -76,7 +76,7 @@ export function lockDataDir(
   const lock = typeof system === "string" ? undefined : system;
   const text = [holder.identity, place, ...(lock === undefined ? [] : [systemLine])].join("\n");
   try {
-    // The first release did not write the place line.
+    // Zoon's first release did not write the line that identifies the directory and host.
     const [identity, heldPlace = place, third] = (readText(disk, path) ?? "").split("\n").map((line) =>
       line.trim()
     );

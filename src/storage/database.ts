@@ -66,7 +66,7 @@ const compressions: Readonly<Record<ServerConfig["storage"]["snapshotCompression
 type Use =
   /** The files have not been read yet. */
   | { readonly name: "unread" }
-  /** Between two roles. The tree may have txns that are not committed. */
+  /** The server is between two roles. The tree may have txns that are not committed. */
   | { readonly name: "idle" }
   /** The tree has only committed txns. */
   | { readonly name: "serving" }
@@ -244,7 +244,7 @@ export class Database {
     if (this.#damage === null && isAcceptedKnown) runNow(disk, raiseEpochs(dirs.snapshots, epochs));
     if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
     trace?.({ kind: "currentEpoch", epoch: epochs.currentEpoch });
-    // The files may name no txn: Apache wrote them, or they were damaged.
+    // The epoch files may not record the log's last txn: Apache wrote them, or they were damaged.
     runNow(disk, this.#noteLogEnd());
     return recovered;
   }
@@ -285,7 +285,7 @@ export class Database {
     yield* this.snapshots.takeAtOnce();
   }
 
-  /** Loads the tree, and takes the verdict. @throws If the data of a standalone server is damaged. */
+  /** Loads the tree, and checks the data for damage. @throws If a standalone server's data is damaged. */
   #inspect(isMember: boolean): Recovered {
     const { config, disk, dirs, tree, logger, clock } = this.#options;
     const small = readSmallFiles(disk, dirs);
@@ -369,7 +369,7 @@ export class Database {
     this.#epochs.stage(epoch, this.#options.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
-  /** Stages the files of the next epoch. The log is busy until the disk has taken or refused them. */
+  /** Stages the files of the next epoch. The log is busy until those writes succeed or fail. */
   prepareEpoch(): void {
     this.#stageEpoch(this.acceptedEpoch + 1);
     this.#addStep(this.#epochs.awaitStaged(), () => {});

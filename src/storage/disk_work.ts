@@ -27,7 +27,7 @@ type Wait = (done: WorkDone<unknown>) => void;
 /** If a call fails, its `yield` throws the {@link DiskError}. */
 export type DiskWork<Result = void> = Generator<FileCall | Wait, Result, unknown>;
 
-/** Work that changes nothing. */
+/** Disk work that only reads. */
 export type ReadWork<Result> = Generator<ReadCall, Result, unknown>;
 
 export type StorageError = DiskError | RecoveryError | CorruptLogError;
@@ -39,7 +39,7 @@ type Starter = Pick<AsyncDisk, "start">;
 
 type ResultOf<Op> = Op extends keyof CallResults ? CallResults[Op] : void;
 
-/** One call as work. Unlike a plain `yield`, it has the type of the call's result. */
+/** Wraps one file call as disk work. Unlike a plain `yield`, it has the type of the call's result. */
 export function* fileCall<const Call extends FileCall>(
   call: Call,
 ): Generator<Call, ResultOf<Call["op"]>, unknown> {

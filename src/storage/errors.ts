@@ -38,7 +38,7 @@ export class CorruptLogError extends Error {
 /** The txn log lacks txns between two others. */
 export class MissingTxnsError extends CorruptLogError {
   override name = "MissingTxnsError";
-  /** The newest txn before those that are missing. */
+  /** The last txn before the gap. */
   readonly before: Zxid;
 
   constructor(

@@ -52,7 +52,7 @@ export const zxidSeenName = ".zoon.heard";
 /** See sync_marker.ts. */
 export const syncMarkerName = ".zoon.doubt";
 
-/** @returns The name of a file until it is complete. */
+/** @returns The temporary name that a file has until it is complete. */
 export function partialName(name: string): string {
   return `.${name}${partialEnding}`;
 }
@@ -105,7 +105,7 @@ export function listCopies(disk: DiskReader, directory: string): string[] {
   return disk.list(directory).filter(isCopy).sort();
 }
 
-/** @returns The compression by a file's ending; "none" for other endings. */
+/** @returns The compression that a file's extension indicates; "none" for other extensions. */
 export function compressionOfName(name: string): Compression {
   const ending = name.slice(name.lastIndexOf(".") + 1).toLowerCase();
   return ending === "gz" || ending === "snappy" ? ending : "none";
@@ -116,7 +116,7 @@ export function listDated(disk: DiskReader, directory: string, kind: FileKind): 
   return readNow(disk, listDatedInSteps(directory, kind));
 }
 
-/** {@link listDated} as work. */
+/** The generator form of {@link listDated}. */
 export function* listDatedInSteps(directory: string, kind: FileKind): ReadWork<DatedFile[]> {
   const files: DatedFile[] = [];
   for (const name of yield* fileCall({ op: "list", path: directory })) {

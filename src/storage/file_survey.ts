@@ -5,7 +5,7 @@ import { joinPath, listDatedInSteps } from "./file_names.ts";
 import { findReplaced } from "./recovery/moved_files.ts";
 import { DiskError } from "../base/disk.ts";
 
-/** Pause between two surveys, ms: at least this long, and longer for each file. */
+/** Pause between two surveys, in ms: a minimum, plus some time for each file. */
 const pauseMsMin = 1000;
 const pauseMsPerFile = 20;
 /** Factor by which the pause grows if no txn was logged meanwhile. */
@@ -62,7 +62,7 @@ export class FileSurvey {
       try {
         bytes += yield* fileCall({ op: "sizeOf", path: joinPath(directory, name) });
       } catch (error) {
-        // It was purged or renamed meanwhile.
+        // The file was purged or renamed meanwhile.
         if (!(error instanceof DiskError)) throw error;
       }
       this.#files++;

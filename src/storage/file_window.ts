@@ -1,7 +1,7 @@
 import type { ReadableFile } from "../base/disk.ts";
 import { type ByteSource, FileSource } from "./byte_source.ts";
 
-/** A window grows to this size while the file fills it. Most files that a start looks into are small. */
+/** A window grows up to this size as the file fills it. Most files read at startup are small. */
 const usualBytes = 256 * 1024;
 
 /**
@@ -67,7 +67,7 @@ export class FileWindow {
     this.#filled -= this.at;
     this.at = 0;
     if (this.#filled < this.bytes.length && !(wasFull && this.bytes.length < usualBytes)) return;
-    // Only doubled, as the needed length may come from damaged bytes and be huge.
+    // The buffer is only doubled, as the needed length may come from damaged bytes and be huge.
     const larger = new Uint8Array(2 * this.bytes.length);
     larger.set(this.bytes);
     this.bytes = larger;

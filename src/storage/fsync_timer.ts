@@ -7,7 +7,7 @@ import { createFile, discardFile } from "./small_files.ts";
 
 const probeName = partialName("probe");
 
-/** A call that takes or took too long. */
+/** A file call that is taking, or took, too long. */
 export interface SlowCall {
   readonly directory: string;
   readonly ms: number;

@@ -48,7 +48,7 @@ export class StagedFile<Content> {
     return this.#queue.drainInSteps();
   }
 
-  /** Removes what is staged, and waits for that. */
+  /** Removes the staged file, and waits for the removal. */
   *closeInSteps(): DiskWork {
     this.stage(null);
     yield* this.drainInSteps();

@@ -52,7 +52,7 @@ import type { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
 export interface LeaderData {
   /** The leader's history. Apache's servers and earlier releases send none. */
   readonly data: HistoryUpTo | undefined;
-  /** True if a decision lets the leader's data replace all data here. */
+  /** True if an operator's restore or repair lets the leader's data replace all local data. */
   readonly replaces: boolean;
 }
 
@@ -67,7 +67,7 @@ export interface TruncAndSnapOptions extends ServerLogOptions {
    * @param history That of the new data, if the old history does not lead to it.
    */
   forgetTxnsAfter(zxid: Zxid, history?: History): DiskWork;
-  /** Loads the tree from the disk, and makes durable what it has read. */
+  /** Loads the tree from the disk, and fsyncs the files that it read. */
   load(): DiskWork<{ readonly lastZxid: Zxid; readonly snapshotZxid: Zxid | null }>;
   /** The leader's data has replaced the files, so they are no longer damaged. */
   onReplaced(): void;
@@ -88,7 +88,7 @@ export class TruncAndSnap {
     this.#options = options;
   }
 
-  /** Stops a snapshot of this server's tree, and removes an unfinished one of a leader's. */
+  /** Stops writing this server's own snapshot, and removes an unfinished snapshot from a leader. */
   stopSnapshots(): void {
     this.#options.snapshots.stop();
     this.#received?.discard();
@@ -133,7 +133,7 @@ export class TruncAndSnap {
     return this.#received = this.#options.snapshots.receive(zxid);
   }
 
-  /** Replaces the files by the tree, which came from a leader. */
+  /** Replaces the files with the tree that came from a leader. */
   *replace(old: OldData, leader: LeaderData): DiskWork {
     const { dirs, tree: { lastProcessedZxid: zxid }, log, committedLog, trace } = this.#options;
     const moved = this.#makeMovedFiles(isRedundant(old, leader));
@@ -232,7 +232,7 @@ export class TruncAndSnap {
     }
   }
 
-  /** Makes the leader's tree the data that a start loads. */
+  /** Makes the leader's tree the data that the next start will load. */
   *#publish(received: ReceivedSnapshot | null): DiskWork {
     const { dirs, snapshots } = this.#options;
     if (received === null) return yield* snapshots.takeAtOnce();

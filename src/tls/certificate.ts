@@ -13,7 +13,7 @@ interface Fields {
   readonly subject: DerValue;
 }
 
-/** @throws {DerError} If the bytes are no certificate. */
+/** @throws {DerError} If the bytes are not a certificate. */
 export function readCertificateFields(certificate: Uint8Array): Fields {
   const fields = readDer(certificate).children[0]?.children ?? [];
   // The version comes first, and is missing in version 1.
@@ -59,7 +59,7 @@ function attributeText(attribute: DerValue): string {
   return `${name ?? id.objectId}=#${encodeHex(value.bytes)}`;
 }
 
-/** @returns Undefined for a type that is no text. */
+/** @returns Undefined if the value's type is not a string type. */
 function decodeString({ tag, content }: DerValue): string | undefined {
   switch (tag) {
     case Tag.utf8String:

@@ -3,7 +3,7 @@
  * (X.690).
  */
 
-/** Bytes are not valid DER, or hold another value than expected. */
+/** The bytes are not valid DER, or hold an unexpected value. */
 export class DerError extends Error {
   override name = "DerError";
 }
@@ -37,7 +37,7 @@ export class DerValue {
     this.content = bytes.subarray(contentStart);
   }
 
-  /** The values inside a sequence, a set or a field with a number. @throws {DerError} */
+  /** The values inside a sequence, a set or a context-specific field. @throws {DerError} */
   get children(): DerValue[] {
     return readAll(this.content);
   }

@@ -65,7 +65,7 @@ function readCertificate(reader: JuteReader): string {
   return toPem("CERTIFICATE", reader.buffer() ?? new Uint8Array());
 }
 
-/** Skips a text with a length of two bytes. */
+/** Skips a string that has a two-byte length prefix. */
 function skipText(reader: JuteReader): void {
   reader.skip(2);
   const { bytes, position } = reader;

@@ -1,4 +1,4 @@
-/** Reasons of OpenSSL and BoringSSL, by words in their messages and codes. */
+/** Explanations of OpenSSL and BoringSSL errors, matched by words in their messages and codes. */
 const reasons: readonly (readonly [RegExp, string])[] = [
   [/decrypt|passphrase|password|interrupted/, "the password of its key is wrong or missing"],
   [/key values mismatch|key type mismatch/, "the key does not belong to the certificate"],
@@ -17,7 +17,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** @returns The message of an error. If the TLS library made it, plain words take the place of its codes. */
+/** @returns The message of an error. Codes from the TLS library are replaced with plain words. */
 export function tlsErrorText(error: unknown): string {
   const { code = "", message = String(error) } = error as { code?: string; message?: string };
   if (

@@ -236,7 +236,7 @@ function deriveKey(
   return key.subarray(0, length);
 }
 
-/** Adds the block, repeated to the block size, and 1 to each block of the input, as big-endian numbers. */
+/** Adds 1 and the repeated block to each block of the input, treating all as big-endian numbers. */
 function addToBlocks(input: Uint8Array, block: Uint8Array, blockBytes: number): void {
   for (let start = 0; start < input.length; start += blockBytes) {
     let carry = 1;

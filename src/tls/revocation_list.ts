@@ -14,7 +14,7 @@ export interface RevocationList {
   readonly nextUpdateMs: number | undefined;
   /** The authority whose certificates it lists. */
   readonly issuer: string;
-  /** Their serial numbers, with one character for each byte. */
+  /** Serial numbers of the revoked certificates, with one character per byte. */
   readonly serials: ReadonlySet<string>;
 }
 
@@ -68,7 +68,7 @@ function isTime(field: DerValue | undefined): field is DerValue {
   return field?.tag === Tag.utcTime || field?.tag === Tag.generalizedTime;
 }
 
-/** UTCTime has two digits for the year: 50 to 99 are of the 20th century. */
+/** UTCTime has two digits for the year: 50 to 99 mean 1950 to 1999. */
 function parseTime({ tag, content }: DerValue): number {
   const text = String.fromCharCode(...content);
   const century = tag === Tag.generalizedTime ? "" : text < "50" ? "20" : "19";

@@ -40,7 +40,7 @@ export interface StoreCrypto {
   decrypt(algorithm: string, key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array;
 }
 
-/** @returns A password as both kinds of store hash it: in UTF-16, big-endian. */
+/** @returns The password in big-endian UTF-16, the form that JKS and PKCS12 hash. */
 export function utf16(text: string): Uint8Array {
   const view = new DataView(new ArrayBuffer(text.length * 2));
   for (let at = 0; at < text.length; at++) view.setUint16(at * 2, text.charCodeAt(at));

@@ -54,7 +54,7 @@ export class AclCache {
     return this.#byKey.size;
   }
 
-  /** What the ACLs count towards `maxTreeBytes`. */
+  /** Bytes that the ACLs count towards `maxTreeBytes`. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -90,7 +90,7 @@ export class AclCache {
     return entry.key;
   }
 
-  /** One more znode has this ACL. */
+  /** Increments the reference count of an ACL. */
   retain(key: number): void {
     if (key === openAclKey) return;
     const entry = this.#byKey.get(key);
@@ -136,7 +136,7 @@ export class AclCache {
     this.#decodedBytes = 0;
   }
 
-  /** Finds or adds an ACL of a snapshot, which no znode has yet. @returns Its key here, not in the file. */
+  /** Finds or adds a snapshot's ACL, which no znode uses yet. @returns Its key here, not the file's key. */
   load(bytes: Uint8Array, start: number, end: number): number {
     const key = this.internBytes(bytes, start, end);
     const entry = this.#byKey.get(key);

@@ -16,7 +16,7 @@ import { growArray } from "./grown.ts";
  * at most.
  */
 
-/** `page << 11 | cell`; never negative. */
+/** The address of a cell: `page << 11 | cell`; never negative. */
 export type CellAddress = number;
 
 const cellBits = 11;
@@ -64,7 +64,7 @@ export class CellPages {
   #pageUsed = new Int32Array(64);
   /** For each page: the first cell that was never used. */
   #pageFresh = new Int32Array(64);
-  /** First free cell plus one. Each free cell has the next one in the same form. */
+  /** For each page: its first free cell, plus one. Each free cell links to the next in the same way. */
   #pageFree = new Int32Array(64);
   /** Index of the page in {@link SizeClass.open} plus one, or 0. */
   #pageOpenAt = new Int32Array(64);

@@ -35,7 +35,7 @@ export class DataTree {
   readonly acls = new AclCache();
   /** Open global sessions and their timeouts in ms. */
   readonly sessions = new Map<SessionId, number>();
-  /** What clients read and txns write, by namespace. */
+  /** Read and write traffic per namespace. */
   readonly traffic: TreeTraffic;
   readonly namespaces: Namespaces;
   readonly ephemerals: EphemeralIndex;
@@ -84,7 +84,7 @@ export class DataTree {
     return this.digestAudit.mismatches;
   }
 
-  /** What the tree counts towards `maxTreeBytes`: see tree_bytes.ts. */
+  /** Bytes that the tree counts towards `maxTreeBytes`: see tree_bytes.ts. */
   get bytes(): number {
     const { store } = this;
     return store.approximateBytes + store.size * znodeOverheadBytes + this.ephemerals.bytes + this.acls.bytes;
@@ -154,7 +154,7 @@ export class DataTree {
     this.#derived.forgetWalker(walker);
   }
 
-  /** Leaves only an empty root, so that a snapshot can be loaded. There must be no walker. */
+  /** Leaves only an empty root, so that a snapshot can be loaded. No snapshot may be in progress. */
   beginLoad(): void {
     assert(!this.#derived.hasWalkers, "a tree is not loaded while a snapshot of it is written");
     this.store.clear();
@@ -165,7 +165,7 @@ export class DataTree {
     this.lastProcessedZxid = 0;
   }
 
-  /** Resets the tree to the state of a new one. There must be no walker. */
+  /** Resets the tree to the state of a new one. No snapshot may be in progress. */
   clear(): void {
     this.beginLoad();
     this.#addFirstZnodes();

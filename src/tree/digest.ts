@@ -43,7 +43,7 @@ export function znodeDigest(content: number, stat: DataView, statStart: number):
 
 const uncounted = Uint8Array.from("/zookeeper/", (unit) => unit.charCodeAt(0));
 
-/** @returns False for znodes below /zookeeper/, which count as 0. */
+/** @returns False for znodes below /zookeeper/, which add nothing to the digest. */
 export function isDigested(path: Uint8Array, start: number, length: number): boolean {
   if (length < uncounted.length) return true;
   for (let index = 1; index < uncounted.length; index++) {

@@ -22,7 +22,7 @@ export class EphemeralIndex {
     return this.#count;
   }
 
-  /** What this index counts towards `maxTreeBytes`. */
+  /** Bytes that this index counts towards `maxTreeBytes`. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -4,7 +4,7 @@ import { growArray } from "./grown.ts";
 import { TreeSnapshotCursor } from "./tree_snapshot.ts";
 import { noZnode, type ZnodeRef } from "./znode_store.ts";
 
-/** Bytes of a znode in a snapshot beside path and data: two lengths, the ACL key and the stat. */
+/** Bytes of a znode in a snapshot besides path and data: two lengths, the ACL key and the stat. */
 const znodeFixedBytes = 4 + 4 + 8 + 60;
 /** Saved znodes are kept in buffers of about this size. */
 const savedChunkBytes = 64 * 1024;
@@ -79,7 +79,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
   #save(ref: ZnodeRef): void {
     if (this.hasGivenUp || this.isNew(ref) || this.#isTaken(ref)) return;
     const { store } = this.tree;
-    // Readers want parents before their children.
+    // Snapshot readers need parents before their children.
     const lineage: ZnodeRef[] = [];
     for (
       let at = ref;
@@ -109,7 +109,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
     return (this.#taken[ref >>> 5] & (1 << (ref & 31))) !== 0;
   }
 
-  /** @returns False if the znode was taken before. */
+  /** Marks a znode as written or saved. @returns False if it already was. */
   #take(ref: ZnodeRef): boolean {
     if (this.#isTaken(ref)) return false;
     const word = ref >>> 5;

@@ -1,7 +1,7 @@
 import { type HighCounter, sequenceNumbersLeft } from "../protocol/sequence_counter.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
-/** Operators are warned from this value on. */
+/** Operators are warned once a sequence counter reaches this value. */
 const sequenceWarning = 2 ** 30;
 
 /** The znodes that have used half of their sequence numbers, or more. */

@@ -31,7 +31,7 @@ const loadMin = 0.1;
 /** Load factor after growing, and after shrinking. */
 const loadGrown = 0.54;
 const loadShrunk = 0.4;
-/** Number of places in the old table that each change moves. All are moved before the new one is full. */
+/** Slots of the old table migrated per change. All are migrated before the new table is full. */
 const movedPerChange = 8;
 /**
  * Growing makes room for at most this many times the present records: the first estimates may be far too
@@ -44,10 +44,10 @@ const moved = 1;
 export class PathTable {
   #expected = 0;
   readonly #records: PathRecords;
-  /** The hash of each record, so that moving an entry need not read its path from somewhere in memory. */
+  /** The hash of each record, cached so that moving an entry need not read its path. */
   readonly #hashes = new ZnodeNumbers();
   #table: Int32Array = new Int32Array(capacityMin);
-  /** The search for a hash begins at place `hash * scale`, where scale is capacity / 2^32. */
+  /** The search for a hash begins at slot `hash * scale`, where scale is capacity / 2^32. */
   #scale = capacityMin / 2 ** 32;
   #count = 0;
   #old: Int32Array | null = null;
@@ -92,7 +92,7 @@ export class PathTable {
     this.#moveEntries(Infinity);
   }
 
-  /** Brings the place where a search begins into the processor's cache. */
+  /** Loads the slot where a search begins into the CPU cache. */
   prefetch(hash: number): void {
     this.#prefetched ^= this.#table[((hash >>> 0) * this.#scale) | 0];
   }
@@ -184,7 +184,7 @@ export class PathTable {
     this.#moveEntries(capacityMin);
   }
 
-  /** Moves the entries of the next `places` of the old table. */
+  /** Migrates the entries in the next `places` slots of the old table. */
   #moveEntries(places: number): void {
     const old = this.#old;
     if (old === null) return;

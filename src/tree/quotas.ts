@@ -54,7 +54,7 @@ export class Quotas {
     return this.#limited.size > 0;
   }
 
-  /** The limited paths. */
+  /** The paths that have a quota. */
   get paths(): ReadonlySet<string> {
     return this.#limited;
   }

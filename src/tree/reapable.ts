@@ -2,14 +2,14 @@ import { ownerKind, type OwnerRules, ttlMsOf } from "../protocol/create_mode.ts"
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
-/** A container or TTL znode that was due when it was found. */
+/** A container or TTL znode that was due for deletion when it was found. */
 export interface ReapCandidate {
   readonly path: string;
   /** Distinguishes the znode from a later one with the same path. */
   readonly czxid: Zxid;
 }
 
-/** The fields of a znode that decide if it is due. */
+/** The fields of a znode that decide if it is due for deletion. */
 export interface ReapableFields {
   readonly owner: bigint;
   readonly numChildren: number;

@@ -20,7 +20,7 @@ const marginBytes = 512;
 export class SharedCopies {
   /** Bytes of all copies, including those whose znode has changed. */
   bytes = 0;
-  /** The copy of each znode's present version. */
+  /** The copy of each znode's current version. */
   readonly #current = new Map<ZnodeRef, Copy>();
 
   get(ref: ZnodeRef): SharedBytes | undefined {
@@ -46,7 +46,7 @@ export class SharedCopies {
     if (this.#current.size > 0) this.#current.delete(ref);
   }
 
-  /** All znodes are removed. */
+  /** Called when all znodes are removed. */
   onClear(): void {
     this.#current.clear();
   }

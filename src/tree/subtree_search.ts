@@ -27,7 +27,7 @@ const goldenRatio = 0.618_033_988_75;
 export class SubtreeSearch {
   readonly #store: ZnodeStore;
   readonly #sampleBytes: number;
-  /** Each path stands for the bytes since the sample before it. */
+  /** Sampled paths. Each represents all bytes since the previous sample. */
   readonly #samples: Subtree[] = [];
   #next = 1;
   #bytes = 0;

@@ -16,7 +16,7 @@ export function ephemeralBytes(pathLength: number): number {
   return 80 + pathLength;
 }
 
-/** An ACL counts once for all znodes that have it. It is kept encoded, and while in use as objects. */
+/** An ACL counts once, however many znodes use it. It is stored encoded, and also as objects while in use. */
 export function aclBytes(encodedLength: number): number {
   return 300 + 3 * encodedLength;
 }

@@ -122,7 +122,7 @@ export class TreeSnapshotCursor implements TreeWalker {
     if (ref === this.#next) this.#next = this.#afterSubtree(ref);
   }
 
-  /** @returns True if the znode was created after the start. */
+  /** @returns True if the znode was created after the snapshot began. */
   protected isNew(ref: ZnodeRef): boolean {
     return this.tree.store.czxidOf(ref) > this.#newestCzxid;
   }
@@ -147,7 +147,7 @@ export class TreeSnapshotCursor implements TreeWalker {
     store.writeStatPersisted(ref, writer);
   }
 
-  /** @returns The next znode after `ref` and all below it. */
+  /** @returns The next znode after the subtree of `ref`. */
   #afterSubtree(ref: ZnodeRef): ZnodeRef {
     const store = this.tree.store;
     for (let at = ref; at !== store.root; at = store.parentOf(at)) {

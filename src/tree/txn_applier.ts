@@ -354,7 +354,7 @@ export class TxnApplier {
         }
       }
     }
-    // The list may be absent, or end where the txn was full.
+    // The txn's list of ephemerals may be absent, or cut short by the txn size limit.
     const path = this.#path;
     this.#derived.ephemerals.removeAll(session, (ref) => {
       path.reset();

@@ -45,7 +45,7 @@ export const pathAt = 16;
 const bornBytes = 16;
 
 const pathLengthBits = 27;
-/** Bytes of the longest path. */
+/** Maximum length of a path, in bytes. */
 export const pathLengthMax: number = 2 ** pathLengthBits - 1;
 
 /** A bit for each group. */
@@ -289,7 +289,7 @@ export function ownerIn(view: DataView, at: number): bigint {
   return view.getBigInt64(groupIn(view, at, groups.owned));
 }
 
-/** The record must have these fields' group, as for all setters below: see {@link beginGroup}. */
+/** This setter and all below it need the record to have the fields' group: see {@link beginGroup}. */
 export function setModifiedIn(view: DataView, at: number, version: number, zxid: Zxid, timeMs: number): void {
   const start = groupIn(view, at, groups.modified);
   setLongNumber(view, start, zxid);

@@ -46,7 +46,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
   readonly #sources = new LastView();
   readonly #stats = new LastView();
 
-  /** @param random Gives the key of the hash. */
+  /** @param random Source of the hash key. */
   constructor(random: Random) {
     this.#key0 = random.uint32() | 0;
     this.#key1 = random.uint32() | 0;
@@ -210,7 +210,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return pathLengthIn(view, at) === length && isSameRun(view, at + pathAt, path, start, length);
   }
 
-  /** {@link hasPath} for bytes without a view. */
+  /** Like {@link hasPath}, for bytes without a DataView. */
   isAt(ref: ZnodeRef, path: Uint8Array, start: number, length: number): boolean {
     return this.hasPath(ref, this.#searched.of(path), start, length);
   }

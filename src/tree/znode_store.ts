@@ -74,7 +74,7 @@ export class ZnodeStore {
   readonly #scratch = new Uint8Array(256);
   readonly #scratchView = new DataView(this.#scratch.buffer);
 
-  /** @param options.random Gives the key of the hash. */
+  /** @param options.random Source of the hash key. */
   constructor(options: { readonly ownerRules: OwnerRules; readonly random: Random }) {
     this.ownerRules = options.ownerRules;
     this.#records = new ZnodeRecords(options.random);
@@ -96,7 +96,7 @@ export class ZnodeStore {
     return this.#records.totalBytes;
   }
 
-  /** The numbers of all znodes are below this one. */
+  /** Exclusive upper bound of all znode numbers. */
   get refsEnd(): number {
     return this.#records.refsEnd;
   }
@@ -114,7 +114,7 @@ export class ZnodeStore {
     this.#records.expect(size);
   }
 
-  /** Removes all znodes but the root, which is as in a new store: empty data, ACL key -1, a stat of zeros. */
+  /** Removes all znodes but the root, and resets the root: empty data, ACL key -1, a stat of zeros. */
   clear(): void {
     this.#records.clear();
     this.sharedData.onClear();

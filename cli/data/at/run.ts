@@ -52,7 +52,7 @@ export async function runAt(
         }`,
     );
   }
-  // The command's flags may also stand before it.
+  // The shell command's flags may also come before its name.
   const isFlag = (word: string) => word.startsWith("--");
   const before = words.slice(0, start);
   const moment = before.filter((word) => !isFlag(word)).join(" ");

@@ -21,7 +21,7 @@ export interface Saved {
 
 /** Default of `admin.serverPort`. */
 const defaultPort = 8080;
-/** Apache's snapshots are exact only if no write comes meanwhile, so another try may succeed. */
+/** Apache's snapshots are exact only if there is no concurrent write, so a retry may succeed. */
 const triesMax = 3;
 /** Servers take no more than one snapshot in 300 ms. */
 const pauseMs = 350;

@@ -22,7 +22,7 @@ const triesMax = 3;
 
 /** The data of a server, exactly as of its newest txn. */
 export interface LoadedServer {
-  /** All znodes; or if there is a cursor, those that the txn log has changed since the newest snapshot. */
+  /** All znodes. With a cursor: only those that the txn log has changed since the newest snapshot. */
   readonly tree: DataTree;
   /** Makes a snapshot of all data. Null if `tree` has all znodes. */
   readonly cursor: MergedCursor | null;

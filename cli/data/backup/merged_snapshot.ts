@@ -79,14 +79,14 @@ export function mergeSnapshot({ disk, dirs, tree, fieldBytesMax }: MergeOptions)
   }
 }
 
-/** The paths that a log changes, and all above them. */
+/** The paths that a log changes, and their ancestors. */
 class LoggedPaths implements ZnodeChoice {
   /** The newest txn of the log. */
   readonly lastZxid: Zxid;
   /** Maps the snapshot's ACL keys to those of the tree. */
   readonly aclKeys = new Map([[openAclKey, openAclKey]]);
   readonly #paths: ReadonlySet<string>;
-  /** A bit for each value of {@link hashPath}, as it would take long to decode all paths of the snapshot. */
+  /** One bit per value of {@link hashPath}. It avoids decoding every path of the snapshot, which is slow. */
   readonly #hashes = new Int32Array(1 << (hashBits - 5));
   readonly #decoder = new TextDecoder();
 
@@ -103,7 +103,7 @@ class LoggedPaths implements ZnodeChoice {
 
   /** @returns Null if a txn does not name the znodes that it changes. */
   static read(disk: Disk, dirs: DataDirs, afterZxid: Zxid, entryBytesMax: number): LoggedPaths | null {
-    // A tree adds these by itself if it lacks them.
+    // A tree creates these znodes itself if they are missing.
     const paths = new Set(["/zookeeper", "/zookeeper/config", "/zookeeper/quota"]);
     let lastZxid = afterZxid;
     using reader = new LogReader({

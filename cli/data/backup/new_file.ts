@@ -15,7 +15,7 @@ import { fileCall, runAsync } from "../../../src/storage/disk_work.ts";
  * is fsynced after few bytes, and writing pauses after each fsync.
  */
 const fsyncEveryBytes = 256 * 1024;
-/** The pause is this many times as long as the fsync, at most {@link pauseMsMax}. */
+/** The pause after an fsync is this multiple of the fsync's duration, up to {@link pauseMsMax}. */
 const pauseFactor = 2;
 const pauseMsMax = 100;
 
@@ -71,7 +71,7 @@ export class NewFile {
     await Bun.sleep(Math.min(pauseMsMax, pauseFactor * (performance.now() - beganMs)));
   }
 
-  /** Gives the file its name. @returns Its length in bytes. @throws {DiskError} */
+  /** Gives the file its final name. @returns Its length in bytes. @throws {DiskError} */
   async finish(): Promise<number> {
     await this.#fsync();
     this.#file.close();

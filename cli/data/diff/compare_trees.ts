@@ -15,9 +15,9 @@ export interface ZnodeState {
 /** A znode that is only in one of two trees, or whose data, ACL or kind differ. */
 export interface Difference {
   readonly path: string;
-  /** Null if it was created. */
+  /** Null if the znode was created. */
   readonly before: ZnodeState | null;
-  /** Null if it was deleted. */
+  /** Null if the znode was deleted. */
   readonly after: ZnodeState | null;
 }
 
@@ -131,7 +131,7 @@ class Side {
     return ref === noZnode ? noZnode : this.tree.store.firstChildOf(ref);
   }
 
-  /** @returns The znode of another tree that has the path of this one, which is not the root. */
+  /** @returns The znode with the same path in another tree. The given znode must not be the root. */
   findIn(other: Side, ref: ZnodeRef): ZnodeRef {
     const writer = this.#writer;
     writer.reset();

@@ -1,4 +1,4 @@
-/** The differences of two sides. With an export they are those that the dry run of an import finds. */
+/** Finds the differences between two sides. For an export, they match the dry run of an import. */
 import type { Acl } from "../../../src/protocol/acl.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -15,7 +15,7 @@ export interface FoundDifference extends Difference {
   /** True if the znode is on both sides and its data differs. */
   readonly hasOtherData: boolean;
   readonly hasOtherAcl: boolean;
-  /** True if not everybody may read the znode, on either side. */
+  /** True if the znode is not world-readable on at least one side. */
   readonly isProtected: boolean;
 }
 
@@ -40,7 +40,7 @@ export async function findDifferences(
     const hasOtherData = isPair && !isSameData(before.data, after.data, hasDirectory);
     const hasOtherAcl = isPair && !hasDirectory && !isSameAcl(before.acl, after.acl, logins);
     if (isPair && !hasOtherData && !hasOtherAcl && before.isEphemeral === after.isEphemeral) return [];
-    // A file would get the ACL of the nearest znode above it.
+    // An imported file would get the ACL of its nearest existing ancestor.
     const acls = hasDirectory
       ? sides.map(({ tree }) => findNearestAcl(tree, path))
       : [before?.acl, after?.acl];
@@ -74,7 +74,7 @@ async function loadSides(texts: readonly string[], givenPath: string | undefined
         : { tree: placeExport(read[at], path) };
     return { path, exports, sides: [await load(0), await load(1)] };
   } catch (error) {
-    // 1 means that there are differences.
+    // Exit code 1 is reserved for "there are differences".
     throw error instanceof CliError ? wrongUsage(error.message) : error;
   }
 }

@@ -41,7 +41,7 @@ export interface SideFlags extends CredentialFlags {
 
 /** What `zoon shell export` wrote. */
 export interface Export {
-  /** The path that was exported; null for a directory, which does not tell it. */
+  /** The path that was exported; null for a directory, which does not record it. */
   readonly path: string | null;
   readonly znodes: readonly ZnodeContent[];
 }
@@ -52,7 +52,7 @@ export interface Side {
   readonly logins?: Logins;
 }
 
-/** @returns Null if the operand is no export. @throws {CliError} It is one, and has a mistake. */
+/** @returns Null if the operand is not an export. @throws {CliError} If it is an invalid export. */
 export async function readExport(text: string): Promise<Export | null> {
   if (isJsonFile(text) || isPipe(text)) {
     const bytes = readNamedFile(text);
@@ -70,13 +70,13 @@ export async function readExport(text: string): Promise<Export | null> {
   return { path: null, znodes: (await readDirectory(text, { signal: new AbortController().signal })).znodes };
 }
 
-/** True for what a shell makes of `<(command)`. It can be read only once. */
+/** True for a pipe, such as a shell's `<(command)`. It can be read only once. */
 function isPipe(path: string): boolean {
   const found = existsSync(path) ? statSync(path) : undefined;
   return found !== undefined && (found.isFIFO() || found.isSocket());
 }
 
-/** True for a directory that has files, and neither has nor names the data of a server. */
+/** True for a non-empty directory that neither contains nor points to a server's data. */
 function isExportedDirectory(path: string): boolean {
   try {
     if (readdirSync(path).length === 0 || /^version-2($|\.)/.test(basename(path))) return false;
@@ -87,7 +87,7 @@ function isExportedDirectory(path: string): boolean {
     const { snapshots, logs } = findStorage(path).dirs;
     return listDated(nodeDisk, snapshots, "snapshot").length + listDated(nodeDisk, logs, "log").length === 0;
   } catch {
-    // It has no data directory, or a zoo.cfg that no server would take.
+    // The directory has no server data, or has an invalid zoo.cfg.
     return !existsSync(join(path, "version-2"));
   }
 }
@@ -137,7 +137,7 @@ export function isEnsemble(text: string): boolean {
   return !existsSync(text) && isConnectionString(text);
 }
 
-/** True for `host:port,…` and `dns-srv://…`, and neither for `14:00` nor for `2026-12-21T08:00`. */
+/** True for `host:port,…` and `dns-srv://…`; false for times such as `14:00` and `2026-12-21T08:00`. */
 function isConnectionString(text: string): boolean {
   return text.startsWith(srvScheme) || (/^\S+:\d+(,|\/|$)/.test(text) && !/^\d+[:-]/.test(text));
 }
@@ -171,7 +171,7 @@ async function readEnsemble(
   }
 }
 
-/** @returns The ACL of the nearest znode above a path that exists. */
+/** @returns The ACL of a path's nearest existing ancestor. */
 async function readAclAbove(client: ZooKeeper, path: string): Promise<readonly Acl[]> {
   try {
     return path === "/" ? openAcl : (await fetchAcl(client, parentPath(path))).acl;

@@ -25,7 +25,7 @@ Examples:
   $ zoon mirror --promote /srv/copy
   $ zoon mirror --promote --members new1,new2,new3 /srv/copy`;
 
-/** `zoon mirror`: a live copy of an ensemble, which can become one of its own. */
+/** `zoon mirror`: a live copy of an ensemble, which can be promoted to a separate ensemble. */
 export function defineMirrorCommand() {
   return withTlsFlags(new Command("mirror"))
     .description("Keep a live copy of an ensemble, or promote that copy.")

@@ -43,7 +43,7 @@ export function readSource(directory: string): string | undefined {
   }
 }
 
-/** Notes the source in a directory, and makes that if it does not exist. */
+/** Records the source servers in a directory, and creates the directory if needed. */
 export function writeSource(directory: string, source: string): void {
   // Data may be secret, and ACLs hold password hashes.
   mkdirSync(directory, { recursive: true, mode: 0o700 });

@@ -11,7 +11,7 @@ import { readFile } from "../../lib/kit/files/read_file.ts";
 /** Settings of a copy. */
 export interface MirrorOptions {
   readonly directory: string;
-  /** The members of the source, if it tells them. */
+  /** The members of the source ensemble, if it lets clients read them. */
   readonly membership: Membership | undefined;
   /** A zoo.cfg with keys for connections between servers. */
   readonly file: string | undefined;
@@ -64,7 +64,7 @@ export function mirrorConfig({ directory, membership, file, client }: MirrorOpti
         ...Object.entries({
           ...settings,
           dataDir: resolve(directory),
-          // The user's list stays. The source's own may change.
+          // A member list from the user is fixed. A list read from the source may be reconfigured.
           reconfigEnabled: String(listed === undefined),
         }).map(([key, value]) => entry(key, value)),
         ...membershipLines({ ...members, servers }).map((line) => {

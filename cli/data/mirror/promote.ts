@@ -68,7 +68,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   return ExitCode.done;
 }
 
-/** @returns The lines server.N of the new ensemble; none for one server alone. @throws {CliError} */
+/** @returns The server.N lines of the new ensemble; none for a single server. @throws {CliError} */
 function serverLines(members: string | undefined): MemberLine[] {
   const lines = commaList(members ?? "").map((host, index) => ({
     key: `server.${index + 1}`,

@@ -18,7 +18,7 @@ export interface Evidence extends History {
 
 const evidenceMax = 64;
 
-/** @returns The persistent znodes that have changed last. */
+/** @returns The most recently changed persistent znodes. */
 export function collectEvidence({ store }: DataTree): Evidence[] {
   const changeOf = (ref: ZnodeRef) => Math.max(store.mzxidOf(ref), store.pzxidOf(ref));
   let newest: ZnodeRef[] = [];
@@ -54,7 +54,7 @@ export function isSameEnsemble(
   newest: Zxid,
 ): boolean | undefined {
   const pairs = evidence.flatMap((copy, at) => found[at] === null ? [] : [[copy, found[at]] as const]);
-  // The copy has all txns up to its newest one. So an older change must be the same there and here.
+  // The copy has all txns up to its newest one, so any older change must match in source and copy.
   const isOther = pairs.some(([copy, source]) =>
     (source.czxid <= newest && (source.czxid !== copy.czxid || source.ctime !== copy.ctime)) ||
     (source.mzxid <= newest && source.mzxid !== copy.mzxid) ||

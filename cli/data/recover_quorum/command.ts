@@ -17,7 +17,7 @@ Examples:
   $ zoon recover-quorum /etc/zookeeper/conf/zoo.cfg
   $ zoon recover-quorum /etc/zookeeper/conf/zoo.cfg /mnt/disk-of-zk2/zookeeper`;
 
-/** `zoon recover-quorum`: lets a server go on alone after most servers of its ensemble were lost. */
+/** `zoon recover-quorum`: lets one server continue alone after most of its ensemble was lost. */
 export function defineRecoverQuorumCommand() {
   return new Command("recover-quorum")
     .description("Continue with one server after most are lost for good.")

@@ -7,7 +7,7 @@ import { findServerProblem } from "../../lib/servers/server_status.ts";
 
 const timeoutMs = 2_000;
 
-/** A member whose data is not here, as its ports show it. */
+/** The result of probing the ports of a member whose data is not on this machine. */
 export interface OtherMember {
   readonly id: ServerId;
   readonly host: string;

@@ -12,7 +12,7 @@ export interface Source {
   readonly id: ServerId | undefined;
   readonly storage: ServerStorage;
   readonly survivor: Survivor;
-  /** The memberships that its files name. */
+  /** The memberships recorded in the server's files. */
   readonly memberships: readonly Membership[];
 }
 

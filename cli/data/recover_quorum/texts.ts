@@ -19,7 +19,7 @@ const columns = [
   { title: "data" },
 ] as const;
 
-/** @returns What data is here, and what is seen of the other members. */
+/** @returns A report of the local data, and of the state of the other members. */
 export function foundText(sources: readonly Source[], best: Source, others: readonly OtherMember[]): string {
   const rows = sources.map(({ id, survivor, memberships }) => {
     const { data, tree, newestMs } = survivor;

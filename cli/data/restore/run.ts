@@ -38,7 +38,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
     );
   }
   const servers = await resolveServers(flags);
-  // The backup has the paths of the server.
+  // Paths in the backup are the server's, so they include the chroot.
   const { chroot } = readConnectionString(servers);
   // Read before the session is opened, which could expire meanwhile.
   const { tree } = readExactBackup(file);

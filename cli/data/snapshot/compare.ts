@@ -62,7 +62,7 @@ interface MeasuredZnode {
   /** "" for the root. */
   readonly path: string;
   bytes: number;
-  /** Znodes below it. */
+  /** Number of descendants. */
   count: number;
   readonly parent: MeasuredZnode | null;
 }

@@ -23,7 +23,7 @@ export interface SnapshotFlags {
 
 const chunkLength = 256 * 1024;
 
-/** @returns The exit code. @throws {CliError} If the file is no whole snapshot, or lacks the path. */
+/** @returns The exit code. @throws {CliError} If the file is not an intact snapshot, or lacks the path. */
 export function runSnapshot(file: string, path: string, depth: number, flags: SnapshotFlags): ExitCode {
   const printer = new SnapshotPrinter(load(file));
   if (flags.sizes) printer.printSizes(path, depth);
@@ -48,7 +48,7 @@ function load(path: string): DataTree {
   return tree;
 }
 
-/** Prints a tree as Apache's SnapshotFormatter and SnapshotRecursiveSummary. */
+/** Prints a tree in the formats of Apache's SnapshotFormatter and SnapshotRecursiveSummary. */
 class SnapshotPrinter {
   readonly #tree: DataTree;
   #text = "";
@@ -69,7 +69,7 @@ class SnapshotPrinter {
     this.#print(`----\nLast zxid: 0x${zxidToHex(lastProcessedZxid)}\n`);
   }
 
-  /** Numbers of znodes begin with 1001. */
+  /** Prints the tree as JSON. Znodes are numbered from 1001. */
   printJson(): void {
     const { store } = this.#tree;
     const head = { progname: "SnapshotFormatter.java", progver: "0.01", timestamp: Date.now() };
@@ -136,7 +136,7 @@ class SnapshotPrinter {
     );
   }
 
-  /** The znode and all below it, parents first. */
+  /** Yields the znode and its descendants, parents first. */
   *#below(top: ZnodeRef): Generator<ZnodeRef> {
     const { store } = this.#tree;
     const waiting = [top];

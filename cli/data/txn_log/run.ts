@@ -69,7 +69,7 @@ function dump(reader: LogFileReader): ExitCode {
   return ExitCode.done;
 }
 
-/** Copies all whole entries, also those behind damage. @param damages Gets what the reader left out. */
+/** Copies all intact entries, including those after damage. @param damages Collects what was skipped. */
 function recover(
   reader: LogFileReader,
   path: string,
@@ -91,7 +91,7 @@ function recover(
         writeErr("Recovery aborted.\n");
         return ExitCode.done;
       }
-      // Without this txn no server would load those after it.
+      // Without this txn, no server would load the later ones.
       if (answer !== "y") break;
       fixed++;
     } else if (verbose) {
@@ -145,7 +145,7 @@ function formatEntry({ bytes, start, end }: LogFileReader): string {
   }
 }
 
-/** @returns Where the body of the present txn ends, and its digest begins. */
+/** @returns Where the body of the current txn ends, and its digest begins. */
 function findBodyEnd({ bytes, start, end }: LogFileReader): number {
   const reader = new JuteReader(bytes, start, end);
   try {

@@ -25,7 +25,7 @@ function formatTxnType(type: number): string {
   return names.get(type) ?? `unknown ${type}`;
 }
 
-/** Apache prints these as records of Jute, and the others in a form of its own. */
+/** Apache prints these txn types as Jute records, and the others in a custom format. */
 const records: ReadonlySet<number> = new Set([
   OpCode.delete,
   OpCode.deleteContainer,

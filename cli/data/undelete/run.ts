@@ -21,13 +21,13 @@ export interface UndeleteFlags extends ClientFlags, PlanFlags {
   readonly dataDir?: string;
 }
 
-/** @returns The exit code. @throws {CliError} The znode cannot be found or put back; says why. */
+/** @returns The exit code. @throws {CliError} If the znode cannot be found or restored. */
 export async function runUndelete(path: string, given: UndeleteFlags): Promise<ExitCode> {
   checkedPath(path);
   const { servers, dataDir } = await chooseTargetData(given);
   const flags = { ...given, dataDir, server: servers };
   const to = flags.to === undefined ? undefined : checkedPath(flags.to);
-  // The logs have the paths of the server.
+  // Paths in the logs are the server's, so they include the chroot.
   const { chroot } = readConnectionString(servers);
   const oldPath = withChroot(chroot, path);
   // Loaded before the session is opened, which could expire meanwhile.

@@ -20,7 +20,7 @@ export async function runServerWorker(): Promise<void> {
   let end!: () => void;
   const ended = new Promise<"ended">((resolve) => end = () => resolve("ended"));
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
-  // `systemctl kill` sends it to all processes. The main process decides what it means.
+  // `systemctl kill` sends SIGHUP to all processes. Only the main process acts on it.
   process.on("SIGHUP", () => {});
   const orders = await take(() => {
     isOver = true;
@@ -37,7 +37,7 @@ export async function runServerWorker(): Promise<void> {
     server.stop();
   }
   await drain();
-  // A main process that was killed has left the socket behind; one that stops needs it no more.
+  // Remove the socket: a killed main process leaves it behind, and a stopping one no longer needs it.
   if (isOver) rmSync(dirname(orders.socketPath), { recursive: true, force: true });
   process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
 }

@@ -64,7 +64,7 @@ export async function runCertificates(
   return ExitCode.done;
 }
 
-/** @throws {CliError} If a name is no host name or address. */
+/** @throws {CliError} If a name is not a host name or address. */
 export function parseServerNames(text: string): Owner {
   const names = text.toLowerCase().split(",").map((name) => name.trim());
   for (const name of names) {
@@ -77,7 +77,7 @@ export function parseServerNames(text: string): Owner {
   return { name: hosts[0], hosts: [...new Set([...hosts, ...ownHosts])] };
 }
 
-/** @throws {CliError} If it cannot be a file's name. */
+/** @throws {CliError} If the name cannot be used as a file name. */
 function clientName(name: string): string {
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_ .@-]{0,62}$/u.test(name)) return name;
   throw wrongUsage(`a client name may contain only letters, digits, spaces and . _ @ -, not "${name}"`);

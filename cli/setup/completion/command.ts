@@ -22,14 +22,14 @@ export function defineCompletionCommand() {
     .addHelpText("after", more)
     .action(async (shell) => {
       if (shell !== "powershell") return writeOut((await import("./scripts.ts")).scripts[shell]);
-      // The library's script does not know what was typed, so it gets this program's path.
+      // The library's script does not know how zoon was invoked, so pass it this program's path.
       const path = `'${process.execPath.replaceAll("'", "''").replace(/[$`"]/g, "`$&")}'`;
       const program = installedName() === undefined ? path : "zoon";
       (await import("@bomb.sh/tab")).default.setup("zoon", program, shell);
     });
 }
 
-/** `zoon complete -- WORDS…`: called by those scripts. The last word is the one at the cursor. */
+/** `zoon complete -- WORDS…`: called by completion scripts. The last word is the one at the cursor. */
 export function defineCompleteCommand(expectInShell: ExpectInShell) {
   return new Command("complete")
     .argument("[words...]")

@@ -1,4 +1,4 @@
-/** Finds what may follow the words of a command line, by the definitions of the commands. */
+/** Uses the command definitions to find what may come next on a command line. */
 import type { CommandUnknownOpts, Option } from "@commander-js/extra-typings";
 import { type Expected, type Offer, offerWords } from "../../lib/kit/expected_word.ts";
 

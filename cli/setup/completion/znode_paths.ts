@@ -11,7 +11,7 @@ import type { GivenFlags } from "./read_words.ts";
 /** How long Tab waits for silent servers, in ms. If all refuse the connection, it does not wait. */
 const connectMsMax = 400;
 
-/** How long it waits for the lists once it has a session, and then for the end of the session, in ms. */
+/** How long Tab waits for the child lists once it has a session, and then for the session to close, in ms. */
 const listMsMax = 2_000;
 const closeMsMax = 100;
 
@@ -37,7 +37,7 @@ async function findPaths(zk: ZooKeeper, typed: string): Promise<string[]> {
   return matches.length === 1 ? [...matches, ...await list(matches[0]).catch(() => [])] : matches;
 }
 
-/** @returns Null if no server gives a session at once. */
+/** @returns Null if no server grants a session quickly. */
 async function connectBriefly(flags: GivenFlags): Promise<ZooKeeper | null> {
   const given = Object.fromEntries(
     Object.entries(flags).map(([name, values]) => [name, expand(values!.at(-1)!)]),

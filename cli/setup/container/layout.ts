@@ -5,7 +5,7 @@
 import { resolve } from "node:path";
 import type { Variables } from "./variable_reader.ts";
 
-/** What the choice needs to know of the file system. */
+/** The file system queries needed to choose a container's configuration and data directories. */
 export interface Mounts {
   exists(path: string): boolean;
   isMountPoint(path: string): boolean;
@@ -61,7 +61,7 @@ export function chooseConfig(variables: Variables, mounts: Mounts, file = "zoo.c
 
   const places = [...ofUser, ...ofImages.filter((each) => each === "/conf" || exists(each))];
   const zooCfg = pathIn(places.find((each) => !exists(each) || isWritable(each)) ?? places[0]);
-  // A file elsewhere should have been mounted. A new one in its place would hide that mistake.
+  // A zoo.cfg at another path should have been mounted. Generating one would hide that mistake.
   return { zooCfg, isSupplied: !places.some((each) => zooCfg === resolve(each, "zoo.cfg")), ignored };
 }
 

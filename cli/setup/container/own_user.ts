@@ -52,7 +52,7 @@ export function continueAs(user: SystemUser, plan: Plan, command: readonly strin
   process.execve!(process.execPath, [...selfCommand(), "container", ...command], environment);
 }
 
-/** Changes the owner of a file, or of a directory and all in it. */
+/** Changes the owner of a file, or of a directory and its contents. */
 export function giveTo(path: string, user: SystemUser): void {
   const stat = lstatSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isSymbolicLink()) return;

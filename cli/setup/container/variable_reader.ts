@@ -10,7 +10,7 @@ export class VariableError extends Error {
   }
 }
 
-/** Beginnings of the variables of the three images. */
+/** Prefixes of the variables of the official, Bitnami and Confluent images. */
 const ofImages = /^(?:ZOO|ZOOKEEPER|ALLOW)_/;
 /**
  * Kubernetes sets such variables for each service. A service `zookeeper-client` gives
@@ -51,7 +51,7 @@ export class Variables {
     return [...this.#unread].sort();
   }
 
-  /** True even if it is empty. */
+  /** True if the variable is set, even to an empty value. */
   has(name: string): boolean {
     return this.#values.has(name) || this.#values.has(`${name}_FILE`);
   }

@@ -11,7 +11,7 @@ export const guideCommand = "zoon help guide";
 
 const blockTypes = /^(?:h\d|p|ul|ol|pre|table|blockquote)$/;
 const gap = "  ";
-/** Stands for a blank at which no line may end. */
+/** Placeholder for a non-breaking space. */
 const fixedBlank = "\u00a0";
 
 export class PageRenderer {

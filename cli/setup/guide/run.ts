@@ -78,7 +78,7 @@ async function showInPager(text: string): Promise<boolean> {
   process.on("SIGINT", () => {});
   const child = Bun.spawn(["sh", "-c", pager], {
     stdio: [new Blob([text]), "inherit", "inherit"],
-    // R lets less show colours.
+    // The option R makes `less` show colours.
     env: { ...process.env, LESS: `${process.env.LESS ?? "-FX"} -R` },
   });
   return await child.exited === 0 || child.signalCode !== null;

@@ -16,12 +16,12 @@ import type { Owner } from "../../lib/server_files/authority.ts";
 import { CertificateFiles, fileName } from "../../lib/server_files/certificate_files.ts";
 
 export interface Certificates {
-  /** Paths of the authority's certificate, and of the key and certificate of this command. */
+  /** Paths of the CA certificate, and of the client key and certificate that this command uses. */
   readonly ca: string;
   readonly client: string;
   /** How this command connects. */
   readonly tls: TlsOptions;
-  /** The file of each host that has one in the directory. */
+  /** The certificate file of each host, if the directory has one. */
   readonly ofHosts: ReadonlyMap<string, string>;
 }
 

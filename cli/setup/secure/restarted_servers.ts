@@ -6,7 +6,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { distinctPorts, type EnsemblePorts, findPorts } from "../../lib/servers/ensemble_ports.ts";
 import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 
-/** One change of all servers. */
+/** One configuration change, applied to all servers in a rolling restart. */
 export interface Step {
   readonly title: string;
   /** @returns Instructions for editing zoo.cfg. @param file The server's own certificate. */
@@ -40,7 +40,7 @@ export class RestartedServers {
     return { host, port: this.#securePort };
   }
 
-  /** @returns The reply to `srvr` at that port. */
+  /** @returns The reply to `srvr` on the server's secure client port. */
   askSecurely(server: ServerAddress): Promise<WordAnswer> {
     return askWord(this.toSecureAddress(server), "srvr", answerMs, this.#tls);
   }
@@ -133,7 +133,7 @@ export class RestartedServers {
     return await this.#askMode(server, false) ?? await this.#askMode(server, true);
   }
 
-  /** @returns What the server does for clients; null if it does not serve them there. */
+  /** @returns The server's mode; null if it does not serve clients on that port. */
   async #askMode(server: ServerAddress, securely: boolean): Promise<string | null> {
     const finding = parseSrvrAnswer(
       await (securely ? this.askSecurely(server) : askWord(server, "srvr", answerMs, null)),

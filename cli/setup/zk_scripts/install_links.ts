@@ -73,7 +73,7 @@ function isForeign(path: string): boolean {
   return !present.isFile() || !readFileSync(path, "utf8").startsWith(scriptHead);
 }
 
-/** Renames a new file, since writing to a link would overwrite the program that it leads to. */
+/** Writes a new file and renames it, since writing to a link would overwrite the link's target. */
 function install(name: string, path: string): void {
   const partial = `${path}.${process.pid}.part`;
   try {

@@ -16,7 +16,7 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
   "zookeeper-ready": ["health", "--ready", "-s"],
 };
 
-/** Scripts of ZooKeeper's container images, which are links in Zoon's. */
+/** Scripts from ZooKeeper's container images. In Zoon's image they are links. */
 const imageScripts: Readonly<Record<string, readonly string[]>> = {
   "docker-entrypoint.sh": ["container"],
   "entrypoint.sh": ["container"],

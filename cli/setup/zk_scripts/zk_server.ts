@@ -39,10 +39,10 @@ const logging = { logLevel: "info", logFormat: "text" } as const;
 /** How long a server may take to stop, and how long it must run to count as started, ms. */
 const stopMs = 30_000;
 const startMs = 1_000;
-/** How long a server may take to tell its status, ms. */
+/** How long a server may take to report its status, in ms. */
 const statusMs = 5_000;
 
-/** Does what ZooKeeper's zkServer.sh does. Scripts search its output, so that is the same. */
+/** Does what ZooKeeper's zkServer.sh does. The output is the same, since scripts search it. */
 export async function runZkServer(
   action: string | undefined,
   file: string | undefined,
@@ -62,7 +62,7 @@ export async function runZkServer(
     case "stop":
       return await stop(zooCfg);
     case "restart":
-      // A server that could not start again keeps running.
+      // Check zoo.cfg first, so that a server that could not start again is not stopped.
       loadZooCfg(zooCfg);
       await stop(zooCfg);
       return await start(zooCfg);

@@ -30,7 +30,7 @@ export interface BunNetworkOptions {
   readonly dialTls?: DialTls;
 }
 
-/** The machine's network, by Bun's sockets. Every connection has TCP_NODELAY. */
+/** The machine's network, built on Bun's sockets. Every connection has TCP_NODELAY. */
 export class BunNetwork implements Network {
   readonly #options: BunNetworkOptions;
   readonly #socketsMax: number;
@@ -171,7 +171,7 @@ function listenOn(
   return { address: normalAddress(address), port: server.port, close: () => server.stop() };
 }
 
-/** SO_REUSEPORT, which Bun's types of sockets leave out. */
+/** SO_REUSEPORT, which Bun's socket types omit. */
 const shared = { reusePort: true } as const;
 
 const reasons = new Map([

@@ -30,7 +30,7 @@ const noBytes = new Uint8Array(0);
 
 /** Connections whose peer has sent its FIN, oldest first. */
 const peerEnded = new Deque<() => void>();
-/** To close a connection takes the kernel 10 µs, and 20,000 clients may leave at once. */
+/** Closing a connection takes the kernel 10 µs, and 20,000 clients may leave at once. */
 const endsPerTurnMax = 500;
 
 /** Ends connections one whole event-loop turn from now. */

@@ -15,11 +15,11 @@ import type {
   TlsUse,
 } from "../../base/network.ts";
 
-/** The network to the other servers, with a switch. */
+/** The network to the other servers, with a switch that simulates a partition. */
 export class CuttableNetwork implements Network {
   readonly #network: Network;
   readonly #links = new Set<Link>();
-  /** Called when the cut heals. */
+  /** Called when the partition heals. */
   readonly #dialling: (() => void)[] = [];
   #isCut = false;
 
@@ -69,7 +69,7 @@ export class CuttableNetwork implements Network {
     return link!;
   }
 
-  /** Waits for the end of the cut. @returns The time left then, in ms; 0 if the cut lasts longer. */
+  /** Waits for the partition to heal. @returns The remaining timeout in ms; 0 if it ran out. */
   async #waitForHeal(timeoutMs: number): Promise<number> {
     const startMs = performance.now();
     await new Promise<void>((done) => {
@@ -101,9 +101,9 @@ class Link implements Socket, SocketEvents {
   readonly #onEnd: () => void;
   #isCut = false;
   #isPaused = false;
-  /** How the owner closed it during the cut. Done to the real socket when the cut heals. */
+  /** How the owner closed the socket during the partition. Applied to the real socket when that heals. */
   #leave: "end" | "destroy" | null = null;
-  /** Set if the network closed it during the cut. The owner is told when the cut heals. */
+  /** Set if the network closed the socket during the partition. The owner is told when that heals. */
   #closed: { readonly error: Error | null } | null = null;
   #unsent: Uint8Array[] = [];
   #unread: Uint8Array[] = [];
@@ -125,7 +125,7 @@ class Link implements Socket, SocketEvents {
     this.#isCut = isCut;
     if (isCut) return this.#socket.pause();
     const unsentBytes = this.#unsent.splice(0).map((bytes) => this.#socket.write(bytes)).at(-1);
-    // The owner was told that bytes wait, and may write nothing more until they are sent.
+    // The owner was told that bytes are queued, and may write nothing more until they are sent.
     if (unsentBytes === 0) this.events?.onDrain();
     if (this.#leave !== null) this.#socket[this.#leave]();
     for (const bytes of this.#unread.splice(0)) this.events?.onData(bytes);

@@ -17,7 +17,7 @@ export interface HttpListener {
 
 /** A silent connection is closed after this time. */
 const idleSeconds = 30;
-/** Pause after each piece of a stream, in which clients are served. Making a piece takes some 0.3 ms. */
+/** Pause after each piece of a stream, so that clients are served. A piece takes about 0.3 ms to make. */
 const pauseMs = 1;
 
 /**

@@ -9,7 +9,7 @@ import { pemBlocks, tidyPem } from "../../tls/pem.ts";
 import { SystemClock } from "../system_clock.ts";
 import { resolveSrv } from "./srv_records.ts";
 
-/** Loaded at the first use, as it makes the start of a short command slower. */
+/** Loaded on first use, as loading it slows the start of a short command. */
 const tlsModule = () => process.getBuiltinModule("node:tls");
 
 const clock = new SystemClock();
@@ -84,14 +84,14 @@ export function connectSecurely(
   onConnected: () => void,
 ): NodeSocket {
   const anchors = (typeof ca === "string" ? [ca] : [...ca ?? []]).map(tidy);
-  // Deno does not know the server's own certificate as one to trust.
+  // Deno does not accept the server's own certificate as a trust anchor.
   const checksHere = "deno" in process.versions && anchors.length > 0;
   const socket: TLSSocket = tlsModule().connect({
     ...makeDialOptions(host, port),
     ...identity,
     cert: tidy(cert),
     key: tidy(key),
-    // TLS takes no address as a server name. Without one, Node checks the certificate against the address.
+    // SNI does not allow an IP address. Without a name, Node checks the certificate against the address.
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
     ...(ca === undefined ? {} : { ca: anchors }),
     allowPartialTrustChain: true,

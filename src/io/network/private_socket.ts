@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { type Listener, ListenError, type Socket, type SocketEvents } from "../../base/network.ts";
 import { BunSocket, socketHandlers } from "./bun_socket.ts";
 
-/** Stands for the address of the other side, which a Unix socket does not have. */
+/** Placeholder for the peer's address, which a Unix socket does not have. */
 const peerName = "local";
 
 /** A Unix socket in a directory that only this user can enter. */

@@ -46,7 +46,7 @@ class SrvLookup {
   readonly #nameServers = [...new Set(dns.getServers())];
   /** Name servers that let a query time out. They are asked last. */
   readonly #silent = new Set<string>();
-  /** Each of these ends one query that is in flight. */
+  /** Functions that each cancel one query in flight. */
   readonly #cancels = new Set<() => void>();
   #isCancelled = false;
 

@@ -16,7 +16,7 @@ export function useIpVersions(versions: IpVersions): void {
   ipVersions = versions;
 }
 
-/** True if a port for every address takes IPv6 connections, too. */
+/** True if a port bound to all addresses accepts IPv6 connections, too. */
 export function listensOnIpv6(): boolean {
   return ipVersions !== "IPv4 only";
 }

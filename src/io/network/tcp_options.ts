@@ -1,4 +1,4 @@
-/** Options of TCP that the runtime does not offer. They are set on Linux, and only if it can call C. */
+/** TCP options that the runtime does not offer. They are set only on Linux, and only if FFI is available. */
 import { type LibcCall, loadCall } from "../libc.ts";
 
 /** The level and number of each option. */

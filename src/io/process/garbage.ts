@@ -5,7 +5,7 @@
 import type { MemoryBudget } from "../../base/memory_budget.ts";
 import { chunks } from "../../jute/chunk_pool.ts";
 
-/** A process grows by at most this many bytes in a ms. So a server with much free memory rarely checks. */
+/** Assumed maximum growth of a process, in bytes per ms. With much free memory, checks are rare. */
 const growthPerMs = 2 ** 20;
 const growthPerTrafficByte = 8;
 
@@ -13,7 +13,7 @@ let timer: ReturnType<typeof setTimeout> | undefined;
 /** Resident memory above which garbage is collected, and by how much it must grow between two collections. */
 let fromBytes = Infinity;
 let stepBytes = 0;
-/** The least resident memory since the last collection. */
+/** The lowest resident memory since the last collection. */
 let leastBytes = 0;
 /** Traffic after which the memory is checked again. */
 let trafficBytesLeft = Infinity;
@@ -52,7 +52,7 @@ function residentBytes(): number {
   try {
     return process.memoryUsage.rss();
   } catch {
-    // It reads /proc, which needs a free file descriptor.
+    // This call reads /proc, which needs a free file descriptor.
     return leastBytes;
   }
 }

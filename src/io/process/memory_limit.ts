@@ -1,10 +1,10 @@
 import { totalmem } from "node:os";
 import { systemFile } from "./system_file.ts";
 
-/** The memory for this process. */
+/** The memory available to this process. */
 export interface Memory {
   readonly bytes: number;
-  /** Where that number comes from, for the log. */
+  /** The source of the memory limit, for the log. */
   readonly source: string;
 }
 
@@ -46,7 +46,7 @@ export function cgroupMemoryLimit(read: (path: string) => string): number {
   }
   const limits = directories.flatMap((directory) =>
     version1 === undefined
-      // Above `memory.high` the kernel throttles a process until it is of no use.
+      // Above `memory.high` the kernel throttles a process so much that it is unusable.
       ? [read(`${directory}/memory.max`), read(`${directory}/memory.high`)]
       : [
         read(`${directory}/memory.limit_in_bytes`),

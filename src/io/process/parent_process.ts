@@ -6,7 +6,7 @@ const checkMs = 250;
 export function onParentEnd(onEnd: () => void): void {
   const parent = process.ppid;
   const timer = setInterval(() => {
-    // On Windows an orphan gets no other parent, and keeps the id of its first one.
+    // Windows does not reparent an orphan, so its parent id never changes.
     if (process.platform === "win32" ? exists(parent) : process.ppid === parent) return;
     clearInterval(timer);
     onEnd();

@@ -24,7 +24,7 @@ export function openServiceManager(socketPath: string, logger: Logger): Notify {
     const message = new TextEncoder().encode(lines.join("\n"));
     const descriptor = libc.socket(unixFamily, datagram | closeOnExec, 0);
     if (descriptor < 0) return;
-    // A busy systemd must not stall the server. Only READY is worth a wait: without it the start never ends.
+    // A busy systemd must not stall the server. Wait only for READY: without it, startup never completes.
     const flags = lines.includes("READY=1") ? 0 : dontWait;
     libc.sendto(descriptor, ptr(message), message.length, flags, ptr(address), address.length);
     libc.close(descriptor);

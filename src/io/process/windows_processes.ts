@@ -1,4 +1,4 @@
-/** What signals, process groups and /proc do elsewhere, done by the calls of Windows. These need Bun. */
+/** Windows replacements for signals, process groups and /proc. They need Bun. */
 import { dlopen } from "bun:ffi";
 
 function openKernel() {
@@ -31,7 +31,7 @@ function withProcess(pid: number, rights: number, use: (handle: bigint) => boole
   }
 }
 
-/** Freezes a process, or lets it go on. @returns False if that failed. */
+/** Suspends or resumes a process. @returns False if that failed. */
 export function setPaused(pid: number, isPaused: boolean): boolean {
   const name = isPaused ? "NtSuspendProcess" : "NtResumeProcess";
   const call = dlopen("ntdll.dll", { [name]: { args: ["i64"], returns: "i32" } }).symbols[name];
@@ -94,7 +94,7 @@ export class WindowsJob {
     return Array.from(list.subarray(1, 1 + listed), Number).filter((pid) => pid !== process.pid);
   }
 
-  /** @param exitCode The exit code that they get. */
+  /** @param exitCode The exit code of the killed processes. */
   killOthers(exitCode: number): void {
     for (const pid of this.others()) {
       withProcess(pid, Right.terminate, (handle) => kernel().TerminateProcess(handle, exitCode) !== 0);

@@ -5,9 +5,9 @@ import { allows, Usage } from "./certificate_names.ts";
 export interface ChosenKey {
   readonly stored: StoredKey;
   readonly privateKey: KeyObject;
-  /** Its certificate, as PEM. */
+  /** The key's certificate, as PEM. */
   readonly own: string;
-  /** The certificates that signed it, as PEM. */
+  /** The certificates that signed the key's certificate, as PEM. */
   readonly others: readonly string[];
   /** When to choose again, in ms since 1970: another key may be the better one then. */
   readonly untilMs: number;
@@ -56,7 +56,7 @@ export function chooseKey(
     stored: best.stored,
     privateKey: best.privateKey,
     own: best.own,
-    // The chain of a key in a PEM file has all certificates of the file.
+    // In a PEM file, a key's chain contains every certificate in the file.
     others: best.stored.chain.filter((pem) => !candidates.some(({ own }) => own === pem)),
     untilMs: Math.min(Infinity, ...changes),
   };

@@ -2,7 +2,7 @@ import type { Logger } from "../../base/log.ts";
 import type { CertificateTimes } from "../../base/network.ts";
 
 const dayMs = 86_400_000;
-/** The log warns when something has fewer days left than each of these. */
+/** Days before expiry at which a warning is logged. */
 const warnDays = [0, 1, 7, 30];
 
 /** A certificate or revocation list, and when it expires. */
@@ -33,7 +33,7 @@ export class ExpiryWarnings implements CertificateTimes {
   }
 
   replace(owner: object, endings: readonly Ending[]): void {
-    // Several ports may have the same file, of which the log warns once.
+    // Several ports may share a file. Warn only once per file.
     const known = this.#all;
     const isSame = (one: Ending, other: Ending) =>
       one.path === other.path && one.what === other.what && one.endsMs === other.endsMs;

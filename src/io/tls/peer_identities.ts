@@ -5,7 +5,7 @@ import type { ExpiryWarnings } from "./expiry_warnings.ts";
 import { ownCertificateProblem } from "./own_certificate.ts";
 import { TlsIdentity } from "./tls_identity.ts";
 
-/** What this server shows to other servers. Without `dialStores` both sides are one identity. */
+/** This server's TLS identities for accepting and dialling peers. Without `dialStores` they are the same. */
 export class PeerIdentities {
   readonly accepting: TlsIdentity;
   readonly dialling: TlsIdentity;

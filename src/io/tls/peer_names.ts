@@ -3,13 +3,13 @@ import type { QuorumTlsConfig } from "../../config/tls_config.ts";
 import { allows, formatNames, hasNameAt, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
 import { describeInvalidCertificate } from "./tls_identity.ts";
 
-/** Code of an error of TLS: the certificate is valid, but for another name. */
+/** TLS error code for a certificate that is valid, but issued for another name. */
 const otherName = "ERR_TLS_CERT_ALTNAME_INVALID";
 
 /** Why a connection ended before the other server showed a certificate. */
 const noHandshake = "no TLS handshake; does that server speak TLS (sslQuorum, portUnification)?";
 
-/** Another server, as it was dialled. */
+/** The address at which another server was dialled. */
 export interface Dialled {
   readonly host: string;
   readonly address: string;

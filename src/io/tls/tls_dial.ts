@@ -12,7 +12,7 @@ export interface DialTls {
   readonly peers: PeerNames;
 }
 
-/** The end of a handshake. One of the two is called, once. */
+/** Callbacks for the result of a handshake. Exactly one of them is called, once. */
 export interface DialEnd {
   done(tls: RawSocket): void;
   failed(reason: string): void;
@@ -34,7 +34,7 @@ export function dialSecurely(
   const tls = upgradeToTls(raw, {
     tls: {
       ...identity.options,
-      // The other server may choose its certificate by this name. TLS takes no address here.
+      // The other server may choose its certificate by this name (SNI). An IP address is not allowed here.
       ...(isIP(host) === 0 ? { serverName: host } : {}),
       rejectUnauthorized: false,
     },

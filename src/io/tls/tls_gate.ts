@@ -160,7 +160,7 @@ export class TlsGate {
         },
       });
     }, () => {
-      // A health check connects and leaves without a byte. The runtime would keep this half open for ever.
+      // A health check connects and leaves without a byte. The runtime would leave the socket half open.
       done();
       raw.end();
     });

@@ -47,7 +47,7 @@ export class TlsIdentity {
   #options: TlsOptions;
   #seen: string;
   #lookedMs = performance.now();
-  /** When another key of the store may be the better one; Infinity if it has only one. */
+  /** When to choose a key from the store again; Infinity if the store has only one. */
   #keyUntilMs = Infinity;
   readonly #expiry: ExpiryWarnings;
   #revoked: readonly RevocationList[] = [];

@@ -4,10 +4,10 @@ import type { Logger } from "../../base/log.ts";
 export interface WorkerProcessesOptions {
   /** Number of workers. They are numbered from 1 on. */
   readonly count: number;
-  /** The command line of a worker. It reads its orders from stdin and ends when stdin ends. */
+  /** The command line of a worker. It reads its settings from stdin, and exits when stdin is closed. */
   readonly command: readonly string[];
   readonly logger: Logger;
-  /** @returns The orders for a worker, as one line. */
+  /** @returns The settings for a worker, as one line. */
   ordersFor(index: number): string;
 }
 
@@ -70,7 +70,7 @@ export class WorkerProcesses {
     const startedMs = performance.now();
     const child = place.child = spawn(executable, words, {
       stdio: ["pipe", "ignore", "inherit"],
-      // Any other working directory could not be unmounted while the worker runs.
+      // With any other working directory, the worker would keep that file system from being unmounted.
       cwd: "/",
       // Ctrl-C must reach the main process only, which then ends the workers.
       detached: true,
@@ -93,7 +93,7 @@ export class WorkerProcesses {
       child.once("error", (error) => end(error.message));
       child.once("exit", (code, signal) => end(signal ?? `exit code ${code}`));
     });
-    // A worker that ends before it reads its orders is handled by its exit.
+    // If a worker exits before it reads its settings, the exit handler deals with it.
     child.stdin!.on("error", () => {});
     child.stdin!.write(ordersFor(index));
   }

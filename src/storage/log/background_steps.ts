@@ -17,7 +17,7 @@ export class BackgroundSteps {
   readonly #clock: Clock;
   readonly #isLogBusy: () => boolean;
   #freeUntilMs = -Infinity;
-  /** Ends the present wait for an fsync. */
+  /** Ends the current wait for an fsync. */
   #endWait: (() => void) | null = null;
 
   constructor(clock: Clock, isLogBusy: () => boolean) {

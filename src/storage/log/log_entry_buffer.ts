@@ -48,7 +48,7 @@ export class LogEntryBuffer {
     return this.#queue.length + this.#queue.takenBytes;
   }
 
-  /** Adds the txn `bytes[start, end)`, by copy, with its checksum. */
+  /** Adds a copy of the txn `bytes[start, end)`, with its checksum. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
     const queue = this.#queue;
     const txnBytes = end - start;

@@ -108,7 +108,7 @@ export function* createLog(path: string, preallocBytes: number, forceSync: boole
   yield { op: "write", file, chunks: [logHeader as Uint8Array], position: 0 };
   if (preallocBytes > 0) yield extendFile(file, firstLength(preallocBytes));
   if (forceSync) yield { op: "fsync", file };
-  // Windows renames no open file.
+  // Windows cannot rename an open file.
   yield { op: "close", file };
 }
 

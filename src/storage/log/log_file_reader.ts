@@ -72,7 +72,7 @@ export class LogFileReader {
   zxid: Zxid = -1;
   /** Path of the file; "" before the first. */
   path = "";
-  /** The txn before this file, as its header names it; 0 if it names none. */
+  /** The last txn before this file, according to the file's header; 0 if the header has none. */
   zxidBefore: Zxid = 0;
   /** Where the entry, with its checksum and end byte, begins and ends in the file. */
   offset = 0;
@@ -165,7 +165,7 @@ export class LogFileReader {
       if (problem === null) return true;
       const window = this.#window;
       const { offset } = window;
-      // If its length seems right, the search begins after it: data of znodes can look like entries.
+      // If the entry's length seems right, search after the entry: znode data can look like entries.
       const isLengthRight = problem === "checksum" || problem === "too short";
       const from = offset + (isLengthRight ? window.view.getInt32(window.at + 8) + logEntryOverhead : 1);
       const behind = searchEntries(file, offset, from, this.#entryBytesMax);

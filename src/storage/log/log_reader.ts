@@ -23,7 +23,7 @@ export interface LogReaderOptions extends LogFileReaderOptions {
  * an error.
  */
 export class LogReader extends LogFileReader {
-  /** Zxid of the txn before the present one, even if it was skipped; -1 for none. */
+  /** Zxid of the txn before the current one, even if it was skipped; -1 for none. */
   previousZxid: Zxid = -1;
   readonly #files: readonly DatedFile[];
   readonly #options: LogReaderOptions;
@@ -31,7 +31,7 @@ export class LogReader extends LogFileReader {
   /** The next zxid must follow this one; -1 allows any zxid. */
   #follows: Zxid;
   #newest: Zxid = -1;
-  /** True once the warning about repeated txns was logged for the present file. */
+  /** True once the warning about repeated txns was logged for the current file. */
   #isRepeatLogged = false;
 
   constructor(options: LogReaderOptions) {

@@ -23,7 +23,7 @@ export function logAt(disk: DiskReader, logs: readonly DatedFile[], timeMs: numb
   return readNow(disk, findLogAtInSteps(logs, timeMs));
 }
 
-/** {@link logAt} as work. */
+/** The generator form of {@link logAt}. */
 export function* findLogAtInSteps(logs: readonly DatedFile[], timeMs: number): ReadWork<number> {
   let low = -1;
   let high = logs.length;

@@ -89,7 +89,7 @@ export class LogWriter {
 
   readonly #options: LogWriterOptions;
   readonly #buffer: LogEntryBuffer;
-  /** The present file; null until the next txn. */
+  /** The current file; null until the next txn. */
   #file: LogFile | null = null;
   /** The next file. It is usually created before it is needed, as its first fsync takes long. */
   readonly #next: StagedFile<"header">;
@@ -112,7 +112,7 @@ export class LogWriter {
     this.#next = new StagedFile(disk, joinPath(directory, nextLogName), creating);
   }
 
-  /** True while an appended txn is neither durable nor refused. After a fatal error that is for ever. */
+  /** True while an appended txn is neither durable nor refused. Stays true after a fatal error. */
   get busy(): boolean {
     return this.#buffer.txns > 0 || this.isFsyncInFlight || this.#state === "failed";
   }
@@ -151,7 +151,7 @@ export class LogWriter {
     runLater(this.#options.disk, this.#writeBatch(this.#inFlight), this.#onBatchEnd);
   }
 
-  /** Closes the present file, so that other code may change the logs. The next txn begins a new one. */
+  /** Closes the current file, so that other code may change the logs. The next txn begins a new one. */
   roll(): void {
     assert(!this.busy, "all txns are durable before the log is changed");
     this.#leaveFile();
@@ -167,7 +167,7 @@ export class LogWriter {
     yield* this.#next.closeInSteps();
   }
 
-  /** @returns Why the batch is refused; null if it is durable. @throws {DiskError} If that is unknown. */
+  /** @returns Why the batch failed; null if it is durable. @throws {DiskError} If the outcome is unknown. */
   *#writeBatch(batch: LogBatch): DiskWork<DiskError | null> {
     const { disk, directory, clock, forceSync, durableZxid } = this.#options;
     const isNewFile = this.#file === null;

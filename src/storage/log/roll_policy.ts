@@ -41,7 +41,7 @@ export class RollPolicy {
     return txns > this.#txnsMax || logBytes > this.#bytesMax;
   }
 
-  /** @returns True if half of a drawn limit is reached. */
+  /** @returns True if the log is halfway to one of the random limits. */
   isNear(txns: number, logBytes: number): boolean {
     return this.isDue(txns * 2, logBytes * 2);
   }

@@ -70,7 +70,7 @@ export class ServerLog implements LogEffects {
   #failure: DiskError | null = null;
   /** Queue for the clean-up after a fatal error. */
   readonly #cleanUp: DiskQueue;
-  /** Why the log refused the latest txns; null if it took them. */
+  /** Why the log refused the latest txns; null if they were written. */
   #refusedBy: DiskError | null = null;
 
   constructor(options: ServerLogOptions, effects: ServerLogEffects) {
@@ -116,7 +116,7 @@ export class ServerLog implements LogEffects {
     return this.#failure !== null;
   }
 
-  /** Adds the txn `bytes[start, end)`, by copy. */
+  /** Adds a copy of the txn `bytes[start, end)`. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
     this.#noteTxn(bytes, start, zxid);
     if (this.#queue.length === 0) return this.#pacer.append(bytes, start, end, zxid);
@@ -130,7 +130,7 @@ export class ServerLog implements LogEffects {
     this.lastZxid = zxid;
   }
 
-  /** Other code has made the next txn durable. */
+  /** Records the next txn, which other code has already made durable. */
   adopt({ bytes, start, zxid }: LoggedEntry): void {
     this.#noteTxn(bytes, start, zxid);
     this.durableZxid = zxid;
@@ -174,7 +174,7 @@ export class ServerLog implements LogEffects {
     step.run(done);
   }
 
-  /** Gives up all that is queued. @param firstZxid The first txn that the writer has refused, if any. */
+  /** Drops everything that is queued. @param firstZxid The first txn that the writer refused, if any. */
   #refuseQueue(error: DiskError, firstZxid = Infinity): void {
     const steps: LogStep[] = [];
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
@@ -213,7 +213,7 @@ export class ServerLog implements LogEffects {
     this.durableZxid = this.lastZxid = zxid;
   }
 
-  /** Fsyncs what was appended, and closes the files. What waits for a step is dropped. */
+  /** Fsyncs what was appended, and closes the files. Anything queued behind a step is dropped. */
   *closeInSteps(): DiskWork {
     this.#queue = new Deque();
     this.#queuedBytes = 0;

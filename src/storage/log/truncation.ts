@@ -92,7 +92,7 @@ function* truncateAt(
   moved?: MovedFiles,
 ): DiskWork {
   let cut = place;
-  // The newest first, and each removal is made durable before the next. So a crash leaves no gap.
+  // Remove the newest file first, and make each removal durable before the next, so a crash leaves no gap.
   for (const log of (yield* listDatedInSteps(dirs.logs, "log")).toReversed()) {
     if (log.zxid <= afterZxid) break;
     if (log.path === cut?.path) cut = null;

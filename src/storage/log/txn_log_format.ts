@@ -36,7 +36,7 @@ import { int32At } from "../../jute/int_at.ts";
 /** Bytes of the file header. */
 export const logHeaderBytes = 16;
 
-/** Where the header names the txn before the log. */
+/** Offset of the header field that holds the last txn before this log. */
 export const zxidBeforeOffset = 8;
 
 /** Bytes that an entry needs in addition to its content. */
@@ -78,7 +78,7 @@ export function findWriteStart(bytes: Uint8Array, end: number, offset: number): 
   return distance < 0 ? 0 : offset - distance;
 }
 
-/** "ZKLG". */
+/** The magic number of a txn log: "ZKLG". */
 export const logMagic = 0x5a4b4c47;
 
 /** The header of a new log file. */

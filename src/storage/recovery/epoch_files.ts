@@ -36,7 +36,7 @@ export interface Epochs {
 export interface EpochFile {
   /** The epoch; null if the file is missing or damaged. */
   readonly epoch: number | null;
-  /** The txn that the file names; 0 if it names none. */
+  /** The txn recorded in the file; 0 if there is none. */
   readonly loggedZxid: Zxid;
   readonly isDamaged: boolean;
   /** True if the file has no checksum: Apache or an early release of Zoon wrote it, or it was cut short. */
@@ -52,7 +52,7 @@ export function readEpoch(disk: DiskReader, directory: string, name: EpochName):
   return readNow(disk, readEpochInSteps(directory, name));
 }
 
-/** {@link readEpoch} as work. */
+/** The generator form of {@link readEpoch}. */
 export function* readEpochInSteps(directory: string, name: EpochName): ReadWork<EpochFile> {
   try {
     return parseEpochFile(name, yield* readTextInSteps(joinPath(directory, name)));

@@ -27,7 +27,7 @@ import {
 } from "./epoch_files.ts";
 import type { DataVerdict } from "./verdict.ts";
 
-/** What a server knows of its accepted epoch. A write of at least `epoch` leads to "saved". */
+/** The state of the accepted epoch. Writing an epoch of at least `epoch` changes it to "saved". */
 type Accepted =
   /** The file has the accepted epoch. */
   | { readonly name: "saved" }
@@ -36,7 +36,7 @@ type Accepted =
   /** The file is missing or damaged, so `epoch` is a guess. */
   | { readonly name: "lost"; readonly epoch: number };
 
-/** Whether a start or stop may note the end of the log in `currentEpoch`. */
+/** Whether the server may record the end of the log in `currentEpoch` when it starts or stops. */
 type LogEnd =
   | "known"
   /** From a TRUNC or SNAP until the next write of `currentEpoch`: the files may lack txns of the tree. */
@@ -98,7 +98,7 @@ export class EpochRecord {
     this.#epochs = epochs;
   }
 
-  /** Records an epoch that another server accepted. This server may have too, before it lost its file. */
+  /** Records an epoch that another server accepted. This one may have accepted it, then lost its file. */
   recallAccepted(epoch: number): void {
     if (epoch <= Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch)) return;
     this.#accepted = { name: this.#accepted.name === "lost" ? "lost" : "recalled", epoch };
@@ -115,7 +115,7 @@ export class EpochRecord {
     this.#files.currentEpoch.stage(epochText(epoch, loggedZxid));
   }
 
-  /** Waits until the disk has taken or refused the files of {@link stage}. */
+  /** Waits until the writes of {@link stage} have succeeded or failed. */
   *awaitStaged(): DiskWork {
     for (const file of Object.values(this.#files)) yield* file.drainInSteps();
   }
@@ -167,7 +167,7 @@ export class EpochRecord {
       this.#loggedZxid = loggedZxid;
       this.#logEnd = "known";
     } else {
-      // A later epoch may have been recalled while this write waited for the disk.
+      // Another server may have reported a later accepted epoch while this write waited for the disk.
       const unsaved = this.#unsavedEpoch;
       this.#accepted = epoch >= unsaved ? { name: "saved" } : { name: "recalled", epoch: unsaved };
     }

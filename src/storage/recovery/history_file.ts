@@ -45,7 +45,7 @@ export interface StoredHistory {
   readonly history: History;
   /** The newest txn that is known to be committed; 0 if none is known. */
   readonly committed: Zxid;
-  /** The server had stopped, and `currentEpoch` named that txn, too. */
+  /** True if the server had stopped, and `currentEpoch` also recorded the committed txn. */
   readonly isStopped: boolean;
 }
 

@@ -77,7 +77,7 @@ export class HistoryRecord {
   #files: Files = "ready";
   #pace: Pace = { name: "idle" };
   #stored: StoredHistory = noHistory;
-  /** What `.zoon.epochs` has. `written.committed <= stored.committed`, except during a rewrite. */
+  /** The content of `.zoon.epochs`. `written.committed <= stored.committed`, except during a rewrite. */
   #written: StoredHistory = noHistory;
   /** The length of `.zoon.epochs`, if that is known. */
   #writtenBytes: number | undefined;
@@ -91,7 +91,7 @@ export class HistoryRecord {
     this.#queue = new DiskQueue(options.disk);
   }
 
-  /** What the files have, or will have soon. */
+  /** The history that is in the files, or is about to be written. */
   get stored(): StoredHistory {
     return this.#stored;
   }
@@ -119,7 +119,7 @@ export class HistoryRecord {
         { reason: problem, next: "it will adopt the history of its next leader, or log why it cannot join" },
       );
     } else if (small.histories[1].content === "damaged") {
-      // Only the copy counts. `.zoon.epochs` has no fsync, so a power cut may tear it.
+      // Warn only about the copy. `.zoon.epochs` is not fsynced, so a power cut may tear it.
       logger.warn("Rewriting a history file", { reason: problem });
     }
     // Without a copy, the next start could not tell Apache's data from data that has lost its history.
@@ -137,7 +137,7 @@ export class HistoryRecord {
     this.#warn(error, "The history of the data could not be written");
   }
 
-  /** A client or a member has told this empty server of a txn. */
+  /** Records a zxid that a client or a member has reported to this empty server. */
   noteZxidSeen(zxid: Zxid): void {
     this.#highestZxidSeen = zxid;
     this.#queue.add(
@@ -157,7 +157,7 @@ export class HistoryRecord {
     if (error !== null) this.#options.logger.warn(message, { error: error.message });
   }
 
-  // Changes in memory.
+  // Methods that change only the state in memory.
 
   /**
    * The data, which ends at `lastZxid`, goes on in a new epoch.
@@ -182,7 +182,7 @@ export class HistoryRecord {
     return withEntries(history, [{ epoch, fingerprint, follows: Math.min(zxid, makeZxid(epoch, 0)) }]);
   }
 
-  /** Adopts a leader's history for the data, which is that leader's and ends at `lastZxid`. */
+  /** Adopts a leader's history. The local data must be that leader's, and end at `lastZxid`. */
   adopt(history: History, lastZxid: Zxid): void {
     const own = upTo(this.#stored.history, lastZxid).history.filter(({ isGap }) => !isGap);
     this.#stored = { ...this.#stored, history: withEntries(own, history) };
@@ -200,7 +200,7 @@ export class HistoryRecord {
 
   // Background writes.
 
-  /** Clients are served from now on. The first of them does not wait for the file. */
+  /** Called when serving begins. Delays the next write, so that the first client does not wait for it. */
   onServing(): void {
     this.#waitForTimer("paused");
   }
@@ -261,7 +261,7 @@ export class HistoryRecord {
     this.#copied = stored.history;
   }
 
-  /** Without fsyncs a power cut may take committed txns, and that is no damage. */
+  /** Without fsyncs a power cut may lose committed txns, which must not count as damage. */
   #limitClaim(stored: StoredHistory): StoredHistory {
     return this.#options.config.storage.forceSync ? stored : { ...stored, committed: 0 };
   }
@@ -284,7 +284,7 @@ export class HistoryRecord {
       yield* this.#writeDurably({ ...noHistory, history: history ?? this.#stored.history });
       this.#stored = this.#written;
     } else if (this.#copied === null) {
-      // After a crash, a leader's snapshot without any file of the history would look like a lost history.
+      // Otherwise, after a crash, a leader's snapshot without a history file would look like a lost history.
       yield* this.#copy();
     }
   }
@@ -321,7 +321,7 @@ export class HistoryRecord {
     return this.#queue.drainInSteps();
   }
 
-  /** The server stops. @param loggedZxid The txn that `currentEpoch` names. */
+  /** Records that the server is stopping. @param loggedZxid The txn recorded in `currentEpoch`. */
   *noteStop(loggedZxid: Zxid): DiskWork {
     assert(this.#pace.name === "closed", "the last write of the history follows all others");
     if (this.#stored.isStopped && this.#stored === this.#written) return;

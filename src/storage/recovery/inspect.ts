@@ -43,7 +43,7 @@ export interface Inspection {
   readonly history: HistoryVerdict;
 }
 
-/** The small files of a data directory. A running server writes on, so they must be read before its logs. */
+/** The small files of a data directory. Read them before the logs, as a running server keeps writing. */
 export interface SmallFiles extends HistoryFindings {
   readonly marker: SyncMarker | null;
   /** False if the directories have no epoch file, snapshot or log. */
@@ -118,7 +118,7 @@ export function inspect(
   return { verdict, damages, snapshot, history: judgeHistory(small, verdict.had) };
 }
 
-/** @returns What a server with this data tells others. */
+/** @returns The summary of this data that a server sends to other servers. */
 export function summarizeData(
   verdict: Pick<DataVerdict, "state" | "zxid" | "had" | "currentEpoch" | "acceptedEpoch" | "isAcceptedKnown">,
   stored: StoredHistory,
@@ -128,7 +128,7 @@ export function summarizeData(
   const { history, zxid: had } = upTo(stored.history, verdict.had);
   const { zxid } = upTo(stored.history, verdict.zxid);
   const hadAtLeast = Math.max(zxid, had);
-  // With `initialize` an operator gives up what cannot be read.
+  // By creating the file `initialize`, an operator accepts the loss of unreadable txns.
   const committed = Math.min(stored.committed, isDeclaredNew ? zxid : hadAtLeast);
   return {
     state,

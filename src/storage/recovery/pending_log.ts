@@ -53,12 +53,12 @@ function* writeLog(path: string, zxidBefore: Zxid, txns: readonly LoggedEntry[])
   yield { op: "close", file };
 }
 
-/** @returns The pending log that counts, if there is one. @throws {DiskError} */
+/** @returns The valid pending log, if there is one. @throws {DiskError} */
 export function* findPendingLog(dirs: DataDirs): ReadWork<DatedFile | undefined> {
   return (yield* listPendingLogs(dirs)).find(({ counts }) => counts);
 }
 
-/** Durably renames the pending log that counts to a real log, and removes all others. @throws {DiskError} */
+/** Durably renames the valid pending log to a real log, and removes all others. @throws {DiskError} */
 export function* settlePendingLogs(dirs: DataDirs): DiskWork {
   for (const { path, zxid, counts } of yield* listPendingLogs(dirs)) {
     // The process that renamed the snapshot may have been killed before that was durable.

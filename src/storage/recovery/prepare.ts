@@ -101,7 +101,7 @@ function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: 
   const logPath = path.replace(/\.fixed$/, "");
   const zxid = zxidOfName(logPath.slice(parentOf(path).length + 1), "log");
   if (isMember || logPath === path || zxid === null || disk.exists(logPath)) return false;
-  // Replay begins after the newest snapshot. A log older than the logs that replay needs is not missing.
+  // Replay begins after the newest snapshot, so a log older than those it needs does not count as missing.
   const newestSnapshot = listDated(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? -1;
   const isOlder = listDated(disk, dirs.logs, "log")
     .some((log) => log.zxid > zxid && log.zxid <= newestSnapshot + 1);

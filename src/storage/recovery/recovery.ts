@@ -23,7 +23,7 @@ export interface RecoveryOptions extends DataFiles {
   readonly fieldBytesMax: number;
   /** See `LogFileReaderOptions.hadZxid`. */
   readonly hadZxid?: Zxid;
-  /** Leaves out znodes of the snapshot, which no txn may change. Default: all are loaded. */
+  /** Omits some znodes of the snapshot. No txn may change those. Default: all are loaded. */
   readonly choice?: ZnodeChoice;
   /** Replays only the txns up to this one. Default: all. */
   readonly untilZxid?: Zxid;
@@ -73,7 +73,7 @@ export function recover(options: RecoveryOptions): void {
   if (problem !== null) report(options, problem);
 }
 
-/** @throws {RecoveryError} Unless {@link RecoveryOptions.onDamage} takes it. */
+/** @throws {RecoveryError} Unless {@link RecoveryOptions.onDamage} handles the error. */
 function report({ onDamage }: RecoveryOptions, damage: RecoveryError): void {
   if (onDamage === undefined) throw damage;
   onDamage(damage);

@@ -40,9 +40,9 @@ import { judgeHistory, newestNamedZxid } from "./verdict.ts";
 export interface OldData {
   /** Paths of its epoch files, logs and snapshots. */
   readonly files: readonly string[];
-  /** The newest epoch that the files name. */
+  /** The newest epoch recorded in the files. */
   readonly epoch: number;
-  /** The newest txn that the files name. */
+  /** The newest txn recorded in the files. */
   readonly zxid: Zxid;
   readonly history: History;
 }
@@ -83,7 +83,7 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
 /** What {@link decide} needs. */
 export interface DecisionOptions {
   readonly kind: Decision["kind"];
-  /** All data that the operator has named. The decision covers it, and no newer txn. */
+  /** All old data that the operator listed. The operator accepts losing its txns, but no newer ones. */
   readonly seen: readonly OldData[];
   readonly wallMs: number;
   /** See `bootstrapFrom`. */
@@ -103,7 +103,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
     throw new RecoveryError(`the epoch of this data is too high: ${epoch} of ${epochMax}`);
   }
   const newest = seen.reduce((one, other) => other.zxid > one.zxid ? other : one);
-  // A backup has no history, so it covers nothing: another ensemble may have used its zxids for other txns.
+  // A backup has no history, so it supersedes no txns: another ensemble may have used the same zxids.
   const before = upTo(newest.history, newest.zxid);
   // The fingerprint is the same on every machine, so that servers recognize the same backup.
   const fingerprint = computeFingerprint(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
@@ -155,7 +155,7 @@ export function* replaceDataInSteps({ dirs, tree, history, old, aside }: NewData
   return moved.directories;
 }
 
-/** {@link replaceDataInSteps}, blocking. @throws {DiskError} */
+/** The blocking form of {@link replaceDataInSteps}. @throws {DiskError} */
 export function replaceData(disk: Disk, data: NewData): string[] {
   return runNow(disk, replaceDataInSteps(data));
 }

@@ -39,7 +39,7 @@ import type { SyncMarker } from "./sync_marker.ts";
 import type { EpochFile, Epochs } from "./epoch_files.ts";
 import { type HistoryFile, noHistory, type StoredHistory } from "./history_file.ts";
 
-/** A file that names a txn which the server had. */
+/** A file which proves that the server once had a certain txn. */
 export interface Evidence {
   readonly path: string;
   readonly zxid: Zxid;
@@ -55,7 +55,7 @@ export interface Findings {
   readonly damages: readonly string[];
   /** The newest txn that was loaded. */
   readonly loadedZxid: Zxid;
-  /** The small files that name a txn which the server had. */
+  /** The small files which prove that the server once had a certain txn. */
   readonly evidence: readonly Evidence[];
   /** The end of the loaded snapshot. Each txn reaches the log before it reaches a snapshot. */
   readonly snapshotEnd?: Evidence;
@@ -71,7 +71,7 @@ export interface LogEnd {
   readonly zxid: Zxid;
   /** True if no damage follows that txn. */
   readonly isReadable: boolean;
-  /** The newest txn that the name of a log or snapshot shows. */
+  /** The newest zxid in the file name of a log or snapshot. */
   readonly namedZxid: Zxid;
 }
 
@@ -115,7 +115,7 @@ export function reachVerdict(findings: Findings): DataVerdict {
   return { state: "damaged", problems, zxid, had, isExact, ...lastEpochs };
 }
 
-/** @returns The newest txn that any file names, without loading the data. */
+/** @returns The newest txn that any file refers to, without loading the data. */
 export function newestNamedZxid(end: LogEnd, marker: SyncMarker | null, evidence: readonly Evidence[]): Zxid {
   return Math.max(end.zxid, end.namedZxid, marker?.acknowledgedMax ?? 0, ...evidence.map(({ zxid }) => zxid));
 }
@@ -126,7 +126,7 @@ export interface HistoryFindings {
   readonly histories: readonly [HistoryFile, HistoryFile];
   readonly current: EpochFile;
   readonly accepted: EpochFile;
-  /** The epoch of the newest snapshot. The logs tell of later ones. */
+  /** The epoch of the newest snapshot. Later epochs are found in the logs. */
   readonly snapshotEpoch: number;
 }
 
@@ -139,7 +139,7 @@ export interface HistoryVerdict {
   readonly isCopied: boolean;
 }
 
-/** @returns The files of the history as evidence, unless somebody has replaced the data since a stop. */
+/** @returns The history files as evidence, unless the data was replaced after the server stopped. */
 export function historyEvidence(findings: HistoryFindings): Evidence[] {
   const { histories, current, accepted } = findings;
   const isApache = isFromApache(findings);
@@ -167,7 +167,7 @@ function hasChecksum({ epoch, isPlain }: EpochFile): boolean {
 export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdict {
   const { histories, snapshotEpoch } = findings;
   const lastEpochOf = ({ history }: StoredHistory) => history.at(-1)?.epoch ?? 0;
-  // A file that knows of more txns belongs to other data. One that ends a decision too early was set back.
+  // Ignore a file that records more txns (it is from other data), or lacks a decision (it is outdated).
   const [hidden, copy] = histories.map(({ content }) =>
     typeof content === "string" || content.committed > had ||
       (content.history.length > 0 && snapshotEpoch >= lastEpochOf(content) + epochsAhead)
@@ -197,7 +197,7 @@ export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdi
     return { stored: noHistory, problem: isDamaged ? problem : null, isLost: false, isCopied: false };
   }
   const history = [{ epoch: snapshotEpoch, fingerprint: null, follows: 0, isGap: true } as const];
-  // The committed txns are unknown here. But a history that lacks the last epoch must not replace them.
+  // The committed txns are unknown here. But a history without the last epoch must not replace this data.
   const committed = makeZxid(epochOf(had), 0);
   return { stored: { ...noHistory, history, committed }, problem, isLost: true, isCopied: false };
 }
@@ -235,7 +235,7 @@ function findProblems(findings: Findings, epochProblem: string | null): string[]
   return epochProblem === null ? [] : [epochProblem];
 }
 
-/** @returns What helps if txn logs are missing because somebody has copied the files. */
+/** @returns Advice for txn logs that are missing because the files were copied by hand. */
 function adviseOnCopy({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings): string {
   if (hasLogs || snapshotEnd === undefined) {
     return "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last";

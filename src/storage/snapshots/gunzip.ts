@@ -18,7 +18,7 @@ export function* gunzip(packed: ByteSource): Generator<Uint8Array, void> {
   const ready: Uint8Array[] = [];
   const stream = new Gunzip((bytes) => ready.push(bytes));
   for (let count = -1; count !== 0;) {
-    // Gunzip keeps the array until it has used all of it.
+    // Gunzip holds on to the array until it has consumed all of it.
     const input = new Uint8Array(inputBytes);
     count = packed.read(input, 0, inputBytes);
     try {

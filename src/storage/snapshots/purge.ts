@@ -15,7 +15,7 @@ export interface PurgeRules {
   readonly keep: number;
   /** Keep what is needed to show the tree at this time, in ms since 1970, and at all later times. */
   readonly sinceMs?: number;
-  /** Present time, in ms since 1970. */
+  /** The current time, in ms since 1970. */
   readonly nowMs: number;
 }
 

@@ -89,7 +89,7 @@ export class SnapshotCheck {
     return true;
   }
 
-  /** Reads all that is left. */
+  /** Reads the rest of the file. */
   finish(): SnapshotSummary {
     while (this.nextZnode());
     // The string "/".

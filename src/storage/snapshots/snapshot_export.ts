@@ -60,12 +60,12 @@ export class SnapshotExport {
     return bytes;
   }
 
-  /** True if the tree has changed too much before its bytes were taken. */
+  /** True if the tree changed too much before the reader fetched the snapshot's bytes. */
   get isTooSlow(): boolean {
     return this.#cursor.hasGivenUp;
   }
 
-  /** True once the last bytes were made. */
+  /** True once the last chunk was produced. */
   get isWhole(): boolean {
     return this.#source.isDone;
   }

@@ -59,7 +59,7 @@ function has(bytes: Uint8Array, at: number, text: string): boolean {
     [...text].every((char, i) => bytes[at + i] === char.charCodeAt(0));
 }
 
-/** Bytes of a seal. */
+/** Size in bytes of a seal: the checksum and end marker after a part of the snapshot. */
 export const sealBytes = 13;
 
 /** Bytes of the digest part, without its seal. */

@@ -56,7 +56,7 @@ export class SnapshotInput extends FileWindow {
     if (!this.has(count)) throw new BadSnapshotError("it ends too early", true);
   }
 
-  /** Moves on by `count` bytes, which count in the next seal. */
+  /** Advances by `count` bytes, and includes them in the next checksum. */
   use(count: number): void {
     this.need(count);
     this.#sum.update(this.bytes, this.at, this.at + count);
@@ -67,7 +67,7 @@ export class SnapshotInput extends FileWindow {
     return this.view.getInt32(at) * 0x100000000 + this.view.getUint32(at + 4);
   }
 
-  /** Reads all that follows the body. */
+  /** Reads everything after the body. */
   readEnd(): SnapshotEnd {
     this.#checkSeal();
     // With digests turned off, the part with the last zxid comes first. It is shorter than that with a

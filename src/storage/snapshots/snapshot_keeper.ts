@@ -59,12 +59,12 @@ export class SnapshotKeeper {
     this.#onWritten(yield* SnapshotWriter.writeAtOnce(this.#options));
   }
 
-  /** Begins a snapshot that takes the tree of a leader as it arrives. */
+  /** Begins a snapshot file that stores a leader's tree as it arrives. */
   receive(zxid: Zxid): ReceivedSnapshot {
     return new ReceivedSnapshot(this.#options, zxid);
   }
 
-  /** Gives a complete snapshot of {@link receive} its name, durably. @throws {DiskError} */
+  /** Durably gives a snapshot from {@link receive} its final name. @throws {DiskError} */
   *publishInSteps(received: ReceivedSnapshot): DiskWork {
     yield* received.publishInSteps();
     this.#onWritten(received.zxid);

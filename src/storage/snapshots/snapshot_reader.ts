@@ -62,7 +62,7 @@ export function listWhole(disk: DiskReader, directory: string): DatedFile[] {
   return readNow(disk, listWholeInSteps(directory));
 }
 
-/** {@link listWhole} as work. */
+/** The generator form of {@link listWhole}. */
 export function* listWholeInSteps(directory: string): ReadWork<DatedFile[]> {
   const whole: DatedFile[] = [];
   for (const snapshot of yield* listDatedInSteps(directory, "snapshot")) {
