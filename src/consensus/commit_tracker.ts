@@ -98,7 +98,7 @@ export class CommitTracker {
    * new one (QuorumPeer's last seen configuration).
    */
   onReconfigProposed(zxid: Zxid, quorum: Quorum): void {
-    assert(this.#next === null, "one change of the membership at a time");
+    assert(this.#next === null, "only one membership change is pending at a time");
     this.#next = new Tally(quorum, this.#lastCommitted, this.#tally);
     assert(zxid > this.#lastCommitted, "a reconfiguration is proposed before it is committed");
     this.#nextFrom = zxid;
@@ -135,9 +135,9 @@ export class CommitTracker {
    * to step down.
    */
   onRefused(firstZxid: Zxid): void {
-    assert(firstZxid > this.#lastCommitted, "what is committed cannot be refused");
-    assert(firstZxid <= this.#lastProposed, "what is refused was proposed");
-    assert(this.#tally.furthest() < firstZxid, "what was acked cannot be refused");
+    assert(firstZxid > this.#lastCommitted, "a committed txn cannot be refused");
+    assert(firstZxid <= this.#lastProposed, "a refused txn was proposed");
+    assert(this.#tally.furthest() < firstZxid, "an acked txn cannot be refused");
     this.#lastProposed = firstZxid - 1;
   }
 }

@@ -157,7 +157,10 @@ export class Election {
 
   /** This server is a candidate after all, in the same round. The votes of the others must be given again. */
   becomeCandidate(nowMs: number): void {
-    assert(this.#initial?.isCandidate === false, "a server becomes a candidate while it looks, and once");
+    assert(
+      this.#initial?.isCandidate === false,
+      "a server becomes a candidate only once, while it is LOOKING",
+    );
     this.#initial = { ...this.#initial, isCandidate: true };
     this.#startVoting(this.#ownVote(), nowMs);
   }
@@ -167,7 +170,7 @@ export class Election {
    * vote.
    */
   voteFor(vote: Vote, nowMs: number): void {
-    assert(this.#initial?.isCandidate === false, "a candidate chooses its vote by itself");
+    assert(this.#initial?.isCandidate === false, "only a non-candidate is told how to vote");
     if (this.#observes) return;
     if (this.#abstains) this.#round = vote.electionEpoch;
     else if (!beats(vote, this.#proposal, (sid) => this.#membership.weightOf(sid))) return;

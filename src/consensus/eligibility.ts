@@ -130,32 +130,32 @@ function assertInvariants(
   const { data, membership: { self }, nowMs } = input;
   assert(
     !own.isCandidate || data.state === "whole" || own.sender?.isNew === true,
-    "a candidate is whole or new",
+    "a candidate has intact data or is new",
   );
   assert(own.isCandidate || abstains(own), "others can tell that a server is not a candidate");
-  assert(votesFor === null || !own.isCandidate, "a candidate follows the order of data");
+  assert(votesFor === null || !own.isCandidate, "only a non-candidate is told how to vote");
   assert(
     votesFor === null || (votesFor.leader !== self && votesFor.zxid >= 0),
-    "it votes for another server, with data",
+    "a non-candidate votes only for another server that has data",
   );
   assert(
     votesFor === null || candidacy !== "ineligible" || compare(votesFor, rankOf(data)) >= 0,
-    "the vote of a whole server says that the candidate has all of its txns",
+    "a server with intact data votes only for a candidate that has all its txns",
   );
   const demand = requiredHistory(data, candidacy);
   assert(
     votesFor === null ||
       !lacksCommitted(historyFromVote(input.heard.get(votesFor.leader)?.vote, votesFor.zxid), demand),
-    "it votes for no server that lacks a committed txn",
+    "a server never votes for one that lacks a committed txn",
   );
   assert(
     votesFor === null || input.ineligibleReason !== "disk busy",
-    "it votes for nobody while its disk is busy",
+    "a server does not vote while its disk is busy",
   );
   const leaders = [...votes.values()].filter(({ state, zxid }) => state === "LEADING" && zxid >= 0);
   assert(
     leaders.every((vote) => vote.leader === self || !lacksCommitted(historyFromVote(vote), demand)),
-    "no leader counts that lacks a committed txn",
+    "a leader that lacks a committed txn is never accepted",
   );
   assert(dueMs > nowMs, "a wait ends in the future");
 }

@@ -222,7 +222,7 @@ export class LeaderProtocol {
    */
   onAckEpoch(learner: LearnerProgress, zxid: Zxid, currentEpoch: number, nowMs: number): void {
     if (this.#isOver) return;
-    if (learner.phase !== "ackEpoch") return this.#drop(learner, "it acked an epoch out of turn");
+    if (learner.phase !== "ackEpoch") return this.#drop(learner, "it sent ACKEPOCH in the wrong phase");
     if (currentEpoch < -1) return this.#drop(learner, `it acked with the impossible epoch ${currentEpoch}`);
     learner.zxid = zxid;
     if (this.#phase === "history" && currentEpoch !== -1) {
@@ -304,7 +304,7 @@ export class LeaderProtocol {
     for (const learner of this.#learners.all()) this.#checkSilence(learner, nowMs);
     if (this.#needsAnotherEpoch) {
       return this.#giveUp(
-        `too few acks of epoch ${this.epoch} count: a follower may have accepted it before`,
+        `too few valid acks of epoch ${this.epoch}: a follower may have accepted it before`,
       );
     }
     if (nowMs >= this.#pingMs) this.#pingAll(nowMs, ownZxid);
@@ -378,7 +378,7 @@ export class LeaderProtocol {
     );
     if (this.#isQuorum(present)) return;
     const left = [this.#options.self, ...present].join(", ");
-    this.#stepDown(`only the servers ${left} are left, which is not a quorum`);
+    this.#stepDown(`only servers ${left} are left, which is not a quorum`);
   }
 
   /**
@@ -389,7 +389,7 @@ export class LeaderProtocol {
     if (votersAhead.size === 0) return this.#stepDown(reason);
     this.#acceptUpTo(newestAhead);
     this.#stepDown(
-      `the servers ${[...votersAhead].join(", ")} have accepted later epochs, up to ${newestAhead}`,
+      `servers ${[...votersAhead].join(", ")} have accepted later epochs, up to ${newestAhead}`,
     );
   }
 

@@ -525,7 +525,7 @@ export class LearnerProtocol {
   #isNext({ zxid, bytes, dataStart, dataEnd }: QuorumPacket, offset: number): boolean {
     const start = dataStart + offset;
     if (dataEnd - start < txnHeaderBytes || txnZxidOf(bytes, start) !== zxid) {
-      this.#leave(`what it calls 0x${zxidToHex(zxid)} is not a txn with that zxid`);
+      this.#leave(`its packet for 0x${zxidToHex(zxid)} does not contain a txn with that zxid`);
       return false;
     }
     const problem = txnProblem(bytes, start, dataEnd);

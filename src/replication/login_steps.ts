@@ -102,7 +102,7 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
     this.setDeadline(
       clock,
       limitMs,
-      () => this.fail(this.isBusy ? noTicket : `does not answer the login within ${limitMs} ms`),
+      () => this.fail(this.isBusy ? noTicket : `did not answer the login within ${limitMs} ms`),
     );
     this.continueWith(() => this.#mechanism.first(), (token) => this.#send(token));
   }
@@ -206,7 +206,8 @@ export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
 
   protected onOther(): void {
     if (this.#hasBegun) this.fail("did not finish its login");
-    else if (this.#rules.isRequired) this.fail("did not log in, which quorum.auth.serverRequireSasl demands");
-    else this.succeed();
+    else if (this.#rules.isRequired) {
+      this.fail("did not log in, which quorum.auth.serverRequireSasl requires");
+    } else this.succeed();
   }
 }

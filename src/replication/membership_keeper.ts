@@ -83,7 +83,7 @@ export class MembershipKeeper {
         effect:
           "with reconfigEnabled=true a leader sends its own list to all servers, so they may not find it again",
         remedy:
-          "write this machine's name or address, and quorumListenOnAllIPs=true to listen on all of them",
+          "use this machine's name or address, and set quorumListenOnAllIPs=true to listen on all addresses",
       });
     }
     this.#files = config.reconfigEnabled && zooCfg !== undefined ? new DynamicConfig(zooCfg, self) : null;
@@ -282,10 +282,13 @@ export class MembershipKeeper {
     );
     this.#committed = this.#lastSeen = { ...this.#committed, servers };
     this.#ownLast = this.own;
-    this.#logger.info("Another server knows an address of this server, which is advertised from now on", {
-      address: reported.addresses[0].host,
-      from,
-    });
+    this.#logger.info(
+      "Learned this server's address from another server, and will advertise it from now on",
+      {
+        address: reported.addresses[0].host,
+        from,
+      },
+    );
   }
 
   #setLastSeen(membership: Membership): void {

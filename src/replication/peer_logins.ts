@@ -116,7 +116,7 @@ export class PeerLogins implements Network {
       tolerated: (reason) => {
         if (this.#tolerated.has(from) || this.#tolerated.size >= limits.peerLoginsMax) return;
         this.#tolerated.add(from);
-        log.warn("A server failed to log in, but may go on without quorum.auth.serverRequireSasl", {
+        log.warn("A server failed to log in, but is accepted because quorum.auth.serverRequireSasl is off", {
           from,
           reason,
         });
@@ -202,7 +202,9 @@ export class PeerLogins implements Network {
         if (hosts.some((each) => each.toLowerCase() === host)) {
           return { kind: "done", token: new Uint8Array(0) };
         }
-        const reason = `principal ${step.principal} has no host of a server.N line (${hosts.join(", ")})`;
+        const reason = `principal ${step.principal} does not match the host of any server.N line (${
+          hosts.join(", ")
+        })`;
         return { kind: "refused", reason };
       },
     };

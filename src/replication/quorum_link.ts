@@ -309,7 +309,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     if (this.#transfer === null) this.#passOn();
     else if (this.#unsentBytes === 0) this.#sendPiece();
     if (this.waitingBytes > this.#host.budget.linkQueueBytesMax) {
-      this.close("it does not read what it is sent");
+      this.close("it is not reading the data sent to it");
     }
   }
 

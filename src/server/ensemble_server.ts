@@ -86,7 +86,7 @@ export class EnsembleServer implements RunningServer {
     this.#names?.stop();
     return this.#stopped ??= new Promise((resolve) =>
       this.#replica.finishWrites(() => {
-        this.#replica.stop("the server stops");
+        this.#replica.stop("the server is stopping");
         this.#core.closePorts();
         const end = this.#endStop = () => {
           if (this.#endStop === null) return;
@@ -100,7 +100,7 @@ export class EnsembleServer implements RunningServer {
 
   #onFatal(error: Error): void {
     this.#core.closePorts();
-    this.#replica.stop("the server fails");
+    this.#replica.stop("the server has failed");
     this.#failed.resolve(error);
     if (this.#endStop !== null) this.#core.world.clock.endOfTurn(this.#endStop);
   }

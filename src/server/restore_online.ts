@@ -36,7 +36,7 @@ export async function readUploaded(
     const { isExact } = loadBackup(disk, path, tree);
     if (isExact === false) {
       throw new RestoreError(
-        "the snapshot was taken while writes went on, and needs the txn log that was beside it",
+        "the snapshot was taken during writes, so it is incomplete without its txn log",
       );
     }
     return decide(tree, { kind: "restore", seen: [findOldData(disk, dirs)], wallMs });

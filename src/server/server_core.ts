@@ -197,7 +197,7 @@ export class ServerCore {
 
   /** Changes files, and blocks. Only for the start. @throws {DiskError} */
   writeAtStart(work: DiskWork): void {
-    assert(this.ports.port === undefined, "no file call blocks a server that has clients");
+    assert(this.ports.port === undefined, "blocking file calls are made only before the client port is open");
     runNow(this.#options.world.disk, work);
   }
 

@@ -129,7 +129,7 @@ export class StandaloneServer implements RunningServer {
       const { clock, disk } = this.#world;
       const [dirs, tree, wallMs] = [this.#dirs, this.#core.makeTree(), clock.wallMs()];
       const history = await readUploaded({ disk, dirs, tree, wallMs }, snapshot);
-      if (this.#stopped !== null) throw new RestoreError("the server stops");
+      if (this.#stopped !== null) throw new RestoreError("the server is stopping");
       const replacement = this.#replace({ dirs, tree, history, aside: movedName("before", wallMs) });
       this.#replacement = replacement.catch(() => {});
       await replacement;

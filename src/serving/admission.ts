@@ -16,14 +16,14 @@ const pathLengthLogged = 200;
 
 const outOfMemoryTexts: Readonly<Record<ClosingUse, string>> = {
   requests:
-    "Client disconnected: waiting requests use all their memory, and it has the most. Send fewer large requests at once, or give the server more memory",
+    "Client disconnected: the memory for waiting requests is full, and this client uses the most. Send fewer large requests at once, or give the server more memory",
   replies:
-    "Client disconnected: unread replies and watch events use all their memory, and it has the most. Make it read faster or watch less, or give the server more memory",
+    "Client disconnected: the memory for unread replies and watch events is full, and this client uses the most. Make it read faster or watch less, or give the server more memory",
 };
 
 const stalledTexts: Readonly<Record<ClosingUse, string>> = {
   requests:
-    "Client disconnected: it does not send the rest of a large request, and others wait for that memory",
+    "Client disconnected: it has not sent the rest of a large request, and others are waiting for that memory",
   replies: "Client disconnected: it does not read its replies, and others need that memory",
 };
 
@@ -84,7 +84,8 @@ export class Admission {
     const spare = limits.sessionlessConnectionsMax;
     if (sessionless.size < spare || size < this.#memory.connectionsMax * reconnectFactor + spare) return;
     const [oldest] = sessionless;
-    const text = "Client disconnected: connections use all their memory, and it has not asked for a session";
+    const text =
+      "Client disconnected: the memory for connections is full, and it has not asked for a session";
     this.#refuse("connections", text, oldest);
     oldest.drop();
   }
@@ -100,7 +101,7 @@ export class Admission {
         "Out of file descriptors: new connections are refused until others end. Raise the limit (ulimit -n)",
         { connections },
       );
-    } else logger.info("There are file descriptors again: connections are accepted", { connections });
+    } else logger.info("File descriptors are available again: connections are accepted", { connections });
     return isFull;
   }
 
@@ -195,7 +196,7 @@ export class Admission {
   onWatchRefused(client: Connection, path: string): void {
     this.#refuse(
       "watches",
-      "Read refused: watches use all their memory, and this client keeps adding more. Make it watch fewer paths, or give the server more memory",
+      "Read refused: the memory for watches is full, and this client keeps adding more. Make it watch fewer paths, or give the server more memory",
       client,
       { path: path.slice(0, pathLengthLogged), bytesMax: this.#memory.watchBytesMax },
     );
@@ -205,7 +206,7 @@ export class Admission {
   onRestoredWatchesRefused(client: Connection, bytes: number): void {
     this.#refuse(
       "watches",
-      "Client disconnected: the watches that it sets again do not fit into the memory. Make clients watch fewer paths, or give the server more memory",
+      "Client disconnected: there is not enough memory to restore its watches. Make clients watch fewer paths, or give the server more memory",
       client,
       { bytes, bytesMax: this.#memory.watchBytesMax },
     );
@@ -222,14 +223,14 @@ export class Admission {
     if (connections >= this.#memory.connectionsMax * (isNew ? 1 : reconnectFactor)) {
       this.#refuse(
         "connections",
-        "Session refused: connections use all their memory. Stop the client that leaks connections, or give the server more memory",
+        "Session refused: the memory for connections is full. Stop the client that leaks connections, or give the server more memory",
         client,
         { connections },
       );
     } else if (isNew && sessions >= this.#options.budget.sessionsMax) {
       this.#refuse(
         "sessions",
-        "New session refused: sessions use all their memory. Stop the client that leaks sessions, or give the servers more memory",
+        "New session refused: the memory for sessions is full. Stop the client that leaks sessions, or give the servers more memory",
         client,
         { sessions },
       );
@@ -243,7 +244,7 @@ export class Admission {
 
   onLargeReplyRefused(client: Connection): void {
     this.#warn(
-      "Client disconnected at a reply over 1 MB. If it asks again, it gets an error. To accept such replies, it needs a larger jute.maxbuffer",
+      "Client disconnected after a reply over 1 MB. If it asks again, it gets an error. To accept such replies, it needs a larger jute.maxbuffer",
       client,
     );
   }

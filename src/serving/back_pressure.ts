@@ -296,7 +296,7 @@ export class BackPressure {
   onTick(nowMs: number): void {
     const { session, memory } = this.#connection;
     const reason = this.#reason;
-    assert(reason === null || this.#isWaitCertainToEnd(reason), "a connection waits for a reason that lasts");
+    assert(reason === null || this.#isWaitCertainToEnd(reason), "a connection's wait is certain to end");
     if (reason === null || reason === "end" || session === null) return;
     if (this.waitsForServer || memory.progressMs > session.heardMs) session.heardMs = nowMs;
   }
@@ -370,7 +370,10 @@ export class BackPressure {
     this.#reason = reason;
     if (named !== this.#queues) this.#moveTo(named);
     for (const name of queueNames) {
-      assert(queues[name].has(this) === named.includes(name), "a connection is in the queues of its reason");
+      assert(
+        queues[name].has(this) === named.includes(name),
+        "a connection is in the queues for its wait reason",
+      );
     }
     if (reason !== null) this.#splitter.stop();
     if (named[0] === "time") turn.continue();

@@ -180,7 +180,7 @@ export class ClientHub implements DatabaseEffects {
     this.clients.onServing(this.isReadOnly);
     this.leases.onServing(role);
     if (servesClients && !this.isReadOnly) this.held.onServing(role);
-    else this.held.closeAll("the new role does not serve them");
+    else this.held.closeAll("the new role cannot serve these clients");
     if (servesClients) this.workers?.onServing(role);
     this.#pendingHandshakes.end();
     this.#options.onRole?.(role.mode);
@@ -256,7 +256,7 @@ export class ClientHub implements DatabaseEffects {
   /** Refuses new clients and disconnects the others. Their sessions live on. */
   stop(): void {
     this.admission.isStopping = true;
-    this.held.closeAll("the server stops");
+    this.held.closeAll("the server is stopping");
     this.clients.stop();
     this.leases.stop();
     this.turn.soon.cancel();

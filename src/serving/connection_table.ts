@@ -34,10 +34,10 @@ export class ConnectionTable {
   refusal(address: string): string | null {
     const { connectionsMax, connectionsPerAddressMax } = this.#limits;
     if (connectionsMax > 0 && this.#connections.size >= connectionsMax) {
-      return `there are ${connectionsMax} connections already (maxCnxns)`;
+      return `there are already ${connectionsMax} connections (maxCnxns)`;
     }
     if (connectionsPerAddressMax > 0 && (this.#byAddress.get(address) ?? 0) >= connectionsPerAddressMax) {
-      return `its address has ${connectionsPerAddressMax} connections already (maxClientCnxns)`;
+      return `its address already has ${connectionsPerAddressMax} connections (maxClientCnxns)`;
     }
     return null;
   }

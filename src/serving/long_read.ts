@@ -160,7 +160,7 @@ export class LongRead {
 
   #hold(bytes: number): void {
     if (take(this.#memory, bytes)) this.#heldBytes += bytes;
-    else this.#fail(`large reads may use ${this.#memory.bytesMaxOf("longReads")} bytes together`);
+    else this.#fail(`large reads are limited to ${this.#memory.bytesMaxOf("longReads")} bytes in total`);
   }
 
   #fail(problem: string): void {

@@ -40,7 +40,7 @@ export class ReadOnlyRole implements Role {
   }
 
   sync(): void {
-    assert(false, "sync is refused before it comes here");
+    assert(false, "a read-only server refuses sync earlier");
   }
 
   onTurnEnd(): void {}

@@ -79,7 +79,7 @@ export class SessionTracker {
 
   /** @param tickMs Sessions expire at multiples of this (`tickTime`). */
   constructor(tickMs: number) {
-    assert(tickMs > 0, "a tick lasts some time");
+    assert(tickMs > 0, "the tick time is positive");
     this.#tickMs = tickMs;
   }
 
@@ -181,7 +181,7 @@ export class SessionTracker {
    * unless its client is heard before.
    */
   retryClosing(session: Session, nowMs: number): void {
-    assert(session.closing, "only a closing session is tried again");
+    assert(session.closing, "only the close of a closing session is retried");
     session.closing = false;
     session.heardMs = session.retriedMs = nowMs - session.timeoutMs;
     this.#place(session);

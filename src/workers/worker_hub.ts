@@ -85,7 +85,7 @@ export class WorkerHub implements ServerWorkers {
         onPacket: (packet) => this.#onPacket(worker, packet),
         onLinkClosed: (reason) => this.#onLinkClosed(worker, reason),
       });
-      if (this.#closed) link.close("the server stops");
+      if (this.#closed) link.close("the server is stopping");
       else this.#workers.add(worker);
       return link;
     });
@@ -96,7 +96,7 @@ export class WorkerHub implements ServerWorkers {
     this.#closed = true;
     this.#listener?.close();
     this.onIdle(null);
-    for (const worker of [...this.#workers]) worker.link.close("the server stops");
+    for (const worker of [...this.#workers]) worker.link.close("the server is stopping");
   }
 
   /** The main process serves clients in this role from now on. */
@@ -178,7 +178,7 @@ export class WorkerHub implements ServerWorkers {
       case "leaving":
         return;
     }
-    worker.link.close(`it sent ${packetName(packet.type)} where another packet was due`);
+    worker.link.close(`it sent ${packetName(packet.type)} when another packet was expected`);
   }
 
   #onLinkClosed(worker: WorkerLink, reason: string): void {

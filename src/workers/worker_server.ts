@@ -133,7 +133,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     this.#stopped = true;
     this.#periodicTasks.stop();
     this.#core.stop();
-    this.#main?.close("the worker stops");
+    this.#main?.close("the worker is stopping");
   }
 
   onUpToDate(role: LearnerRole): void {
@@ -223,7 +223,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
       }
       case WorkerPacketType.hold:
         this.#holdsFromMs = hub.turn.nowMs - reader.int();
-        return this.#main!.link!.close("the main process looks for a leader");
+        return this.#main!.link!.close("the main process is looking for a leader");
       case WorkerPacketType.refused:
         return this.#role?.onForwardRefused(decodeRefused(reader));
       case WorkerPacketType.ask: {

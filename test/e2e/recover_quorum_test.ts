@@ -63,7 +63,7 @@ test.each([{ size: 3 }, { size: 5 }])("an ensemble of $size loses its quorum", a
   // The others return with their old data and lists.
   const [, ...others] = ensemble.members;
   for (const member of others) member.start();
-  for (const member of others) await member.logs(/The ensemble has gone on without this server/);
+  for (const member of others) await member.logs(/The ensemble has continued without this server/);
   for (const member of others) expect(await member.word("srvr")).toContain("not currently serving");
   expect(await ensemble.member(1).mode()).toBe("leader");
 });

@@ -169,7 +169,7 @@ test("a server that had more waits for a person, and says what that gives up", a
   }
   start(1, 2, 3);
   for (const id of [2, 3]) {
-    runProcessSync(["sh", "-c", /`(touch .*)`/.exec(await advice(id, "all voters are there"))![1]], {
+    runProcessSync(["sh", "-c", /`(touch .*)`/.exec(await advice(id, "all voters are connected"))![1]], {
       mustSucceed: true,
     });
   }
@@ -271,7 +271,7 @@ test("the newest data counts, although an older one was repaired first", async (
   for (const { versionDir } of ensemble.members) hurt(versionDir);
   expect((await zoon("backup", "repair", zooCfg(1))).code).toBe(0);
   start(1, 2, 3);
-  const [, id] = /on server (\d) run `zoon backup repair/.exec(await advice(1, "all voters are there"))!;
+  const [, id] = /on server (\d) run `zoon backup repair/.exec(await advice(1, "all voters are connected"))!;
   await down(1, 2, 3);
   expect((await zoon("backup", "repair", zooCfg(Number(id)))).code).toBe(0);
   start(1, 2, 3);

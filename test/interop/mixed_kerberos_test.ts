@@ -40,7 +40,7 @@ test("each server logs in to the others, and a principal that is no server is re
     await servers.member(1).stop();
     servers.configure({ "java.security.auth.login.config": jaasFile("ada") });
     servers.member(1).start();
-    await servers.member(3).logs(/principal ada@ZOON.TEST has no host of a server.N line/);
+    await servers.member(3).logs(/principal ada@ZOON.TEST does not match the host of any server.N line/);
     expect(await servers.member(1).mode()).toBeUndefined();
   });
 });

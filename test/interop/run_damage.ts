@@ -46,7 +46,7 @@ if (values.help || chosen.length < values.with.length) {
 /** After this time without a leader nobody serves. It is long, as the machine may be busy. */
 const settleMs = 60_000;
 /** A member of Zoon's logs this if it waits for an operator. */
-const waits = /all voters are there, and none/;
+const waits = /all voters are connected, but none/;
 /** Three epochs, and so three logs. A snapshot is written in the first one. */
 const writesOfEpochs = [24, 3, 3];
 const cfg = { ...testCfg, snapCount: "20" };

@@ -86,7 +86,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "clients are held although the tree is replaced",
     file: followerSync,
-    from: '    host.held.closeAll("this server takes all data from the leader");\n',
+    from: '    host.held.closeAll("this server needs all data from the leader");\n',
     to: "",
     noticedBy: ["held-through-truncation"],
   },

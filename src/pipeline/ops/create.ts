@@ -164,6 +164,6 @@ function skimCreate(body: JuteReader, code: CreateCode): void {
   if (path < 0 || acl === null) throw new JuteError("a create in a multi needs a path and an acl");
   const known = flags >= CreateFlag.persistent && flags <= CreateFlag.persistentSequentialWithTtl;
   if (code !== OpCode.createTTL && (!known || isTtlFlag(flags))) {
-    throw new JuteError(`flags ${flags} do not fit a create in a multi`);
+    throw new JuteError(`flags ${flags} are not valid for a create in a multi`);
   }
 }

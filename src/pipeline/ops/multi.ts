@@ -151,7 +151,7 @@ export function skimParts(body: JuteReader, look?: (op: WriteOp) => void): numbe
     const type = readMultiHeader(body);
     if (type === null) return count;
     const op = opsInMulti.get(type);
-    if (op?.skim === undefined) throw new JuteError(`a multi does not take operation ${type}`);
+    if (op?.skim === undefined) throw new JuteError(`a multi cannot contain operation ${type}`);
     look?.(op);
     op.skim(body);
   }

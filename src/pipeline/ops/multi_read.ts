@@ -113,7 +113,7 @@ function partType({ isClickHouse }: ReadContext, body: JuteReader): number | nul
   if (isClickHouse ? clickHouseParts.has(type) : type === OpCode.getData || type === OpCode.getChildren) {
     return type;
   }
-  throw new JuteError(`a multiRead does not take operation ${type}`);
+  throw new JuteError(`a multiRead cannot contain operation ${type}`);
 }
 
 function readPart(context: ReadContext, type: number, body: JuteReader, reply: JuteWriter): number {

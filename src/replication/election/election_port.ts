@@ -328,10 +328,13 @@ export class ElectionPort {
     if (this.#host.clock.monotonicMs() - peer.linkedAtMs >= timeouts.electionPort.refusedMs) {
       peer.onGoodLink();
     } else if (peer.earlyCloses === earlyClosesMax) {
-      this.#host.log.warn("A server ends every election connection at once: its log says why", {
-        server: peer.sid,
-        check: "sslQuorum, portUnification, this server's certificate, quorum.auth.*",
-      });
+      this.#host.log.warn(
+        "A server closes every election connection immediately: see its log for the reason",
+        {
+          server: peer.sid,
+          check: "sslQuorum, portUnification, this server's certificate, quorum.auth.*",
+        },
+      );
     }
     this.#onDown(peer);
   }

@@ -160,7 +160,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     if (vote.leader === server) this.#ownVotes.set(server, vote);
     const { host, epochWaitMs } = this.#options;
     if (!this.#protocol.isWithoutFollowers || host.turn.nowMs - this.#beganMs < epochWaitMs) return;
-    this.stepDown(`server ${server} looks for a leader, and nobody has followed for ${epochWaitMs} ms`);
+    this.stepDown(
+      `server ${server} is looking for a leader, and no follower has joined for ${epochWaitMs} ms`,
+    );
   }
 
   /** @returns True if the server will ack what is proposed: a synchronized follower, or this server. */
@@ -223,7 +225,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   finish(): void {
     const { database } = this.#options;
     const { tree } = database;
-    assert(this.hasEnded, "a leader commits nothing more when its tree takes the log");
+    assert(this.hasEnded, "a leadership has ended before the rest of the log is applied");
     this.role?.finish(database);
     // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
     // votes with its log.

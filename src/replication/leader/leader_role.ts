@@ -430,7 +430,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * after a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
   finish(database: Pick<Database, "remember" | "snapshots">): void {
-    assert(!this.#isApplying, "a leadership ends once, and between two txns");
+    assert(!this.#isApplying, "a leadership never ends while a txn is being applied");
     this.#isApplying = true;
     for (; this.#batchCount > 0; this.#batchCount--) this.#proposals.pop();
     // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.

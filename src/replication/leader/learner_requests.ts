@@ -109,7 +109,7 @@ export class LearnerRequests {
     }, asker);
     if (waits) return;
     if (!isMember) this.#limits.onAnswered();
-    link.close("too many sessions wait to be looked up while the quorum is not confirmed");
+    link.close("too many session lookups are waiting for the quorum to be confirmed");
   }
 
   /** A quorum still followed when this round of `Learners.confirm` began. */
@@ -159,7 +159,7 @@ export class LearnerRequests {
     if (link.isClosed) return;
     const session = this.#options.host.clients.global.get(id);
     const isValid = session !== undefined && !session.closing;
-    this.#options.logger.debug("A client continues its session at another server", {
+    this.#options.logger.debug("A client is resuming its session on another server", {
       session: sessionIdToHex(id),
       server: progress.serverId,
       valid: isValid,

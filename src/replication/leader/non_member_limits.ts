@@ -81,6 +81,6 @@ export function dropSlowNonMembers(learners: Iterable<LearnerLink>, bytesMax: nu
   for (const { link } of slow) {
     if (bytes <= bytesMax) return;
     bytes -= link.waitingBytes;
-    link.close("it is not a member and does not receive what it is sent");
+    link.close("it is not a member and is not reading the data sent to it");
   }
 }

@@ -6,7 +6,7 @@ import type { Trace } from "../../base/trace.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { QuorumLink, type QuorumLinkHost } from "../quorum_link.ts";
 
-const notLeading = "this server does not lead";
+const notLeading = "this server is not the leader";
 
 export interface QuorumPortOptions {
   readonly network: Network;

@@ -237,7 +237,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   /** Makes the tree equal to the log. See {@link LearnerRole.finish}. */
   finish(): void {
-    assert(this.#hasEnded, "a follower takes no more packets when its tree takes the log");
+    assert(this.#hasEnded, "a follower has disconnected before the rest of the log is applied");
     this.#sync.finish(this.#role);
   }
 
@@ -253,7 +253,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     const changesFiles = packet.type === PacketType.trunc || packet.type === PacketType.snap ||
       (packet.type === PacketType.diff && this.#protocol.wantsSnapshot);
     if (changesFiles && this.#options.database.log.isBusy) {
-      this.#end("the leader replaces data here, and the disk has not finished its last writes");
+      this.#end("the leader must replace this server's data, but the disk has not finished its last writes");
       this.#status = "needs disk";
       return;
     }
@@ -383,7 +383,10 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   #onConnected(socket: Socket): QuorumLink {
     const { host, trace, leader } = this.#options;
-    assert(this.#link === null && !this.#hasEnded, "a follower has one connection, and none after its end");
+    assert(
+      this.#link === null && !this.#hasEnded,
+      "a follower connects only once, and never after its role has ended",
+    );
     const link = this.#link = new QuorumLink(host, socket, trace);
     link.peer = leader;
     link.setOwner(this);

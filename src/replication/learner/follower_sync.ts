@@ -150,7 +150,7 @@ export class FollowerSync implements LearnerSyncEffects {
   finish(role: { finish(): void } | null): void {
     const { database, membership } = this.#options;
     const state = this.#state;
-    assert(!database.isChanging, "the disk ends a TRUNC or SNAP before the tree is used");
+    assert(!database.isChanging, "a TRUNC or SNAP is complete on disk before the tree is used");
     assert((role !== null) === (state.name === "serving"), "a role exists from UPTODATE on");
     if (this.takesSnapshot || state.name === "truncating") {
       database.reload();
@@ -306,7 +306,7 @@ export class FollowerSync implements LearnerSyncEffects {
   /** @param zxid Zxid of the leader's tree; null if it sends none. @returns The file for that tree. */
   #beginReceiving(zxid: Zxid | null): ReceivedSnapshot | null {
     const { host, database } = this.#options;
-    host.held.closeAll("this server takes all data from the leader");
+    host.held.closeAll("this server needs all data from the leader");
     database.beginReceiving();
     const file = zxid === null ? null : database.receiveTree(zxid);
     this.#enter({ name: "receiving", file });
@@ -314,7 +314,7 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   applyUnlogged(entry: LoggedEntry): void {
-    assert(this.#state.name === "receiving", "only a SNAP makes a txn durable that the log lacks");
+    assert(this.#state.name === "receiving", "a txn is applied without being logged only during a SNAP");
     this.#apply(entry);
     this.#state.file?.addTxn(entry);
   }

@@ -284,7 +284,7 @@ export class LearnerRole implements Role {
    * a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
   finish(): void {
-    assert(!this.#hasEnded && !this.#isApplying, "a role ends once, and between two txns");
+    assert(!this.#hasEnded && !this.#isApplying, "a role ends only once, and between two txns");
     this.#hasEnded = true;
     const { tree, database, trace } = this.#options;
     // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
@@ -298,7 +298,7 @@ export class LearnerRole implements Role {
   }
 
   #keep({ zxid, bytes, start, end }: LoggedEntry): LoggedEntry {
-    assert(!this.#hasEnded, "the log gets no txn after the tree has taken it");
+    assert(!this.#hasEnded, "no txn is logged after the role has ended");
     const copies = this.#copies;
     copies.copy(zxid, bytes, this.#received.of(bytes), start, end);
     const kept = { zxid, bytes: copies.bytes, start: copies.start, end: copies.end };

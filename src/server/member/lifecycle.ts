@@ -123,7 +123,7 @@ export class Lifecycle {
       case "start":
         return this.#look();
       case "elected":
-        assert(state.name === "looking", "only a server that looks for a leader finds one");
+        assert(state.name === "looking", "a leader is elected only while the server is LOOKING");
         return this.#join(event.leader, { kind: "join elected" });
       case "serving":
         assert(state.name === "joining", "a server joins before it serves");
@@ -160,7 +160,7 @@ export class Lifecycle {
   #check(): Effect[] {
     const [state, facts] = [this.#state, this.#facts];
     if (facts.isDiskQueueFull && ["joining", "following", "leading"].includes(state.name)) {
-      return this.#onEnd("too many txns wait for the disk", null);
+      return this.#onEnd("too many txns are waiting for the disk", null);
     }
     switch (state.name) {
       case "looking":
@@ -302,14 +302,14 @@ export class Lifecycle {
 
   #onHandOverAsked(asked: ServerId | null, reason: string): Effect[] {
     const refuse = (reason: string): Effect[] => [{ kind: "refuse hand-over", to: asked, reason }];
-    if (this.awaitsLearners) return refuse("the leadership is being handed over already");
+    if (this.awaitsLearners) return refuse("a hand-over is already in progress");
     if (this.#state.name !== "leading") return refuse("this server is not the leader");
     const { followers, nowMs } = this.#facts;
     const to = this.#successors.choose(followers.filter(({ id }) => asked === null || id === asked), nowMs);
     if (to !== undefined) return this.#beginHandOver(to, reason);
     const who = asked === null ? "no follower can" : `server ${asked} cannot`;
     return refuse(
-      `${who} take over now. It must be up to date and keep up, and a quorum must run Zoon 0.2 or later`,
+      `${who} take over now. A successor must be up to date and not lagging, and a quorum must run Zoon 0.2 or later`,
     );
   }
 

@@ -302,7 +302,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #join(runsZoon = this.#election.runsZoon(this.leaderId)): void {
     const { hub, database, world: { clock, trace } } = this.core;
     const [state, vote] = [this.#election.state, this.#election.vote!];
-    assert(this.peer === null, "the last role has ended, and the tree has taken the log");
+    assert(this.peer === null, "the last role has ended, and the whole log is applied");
     assert(state !== "LEADING" || !database.log.isBusy, "a leader begins with exactly the txns on its disk");
     hub.turn.begin();
     this.readOnly.end();
@@ -462,7 +462,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   // Handing over.
 
   yieldLeadership(): string | null {
-    const [effect] = this.#handle({ kind: "hand over", to: null, reason: "an operator asks for it (ydld)" });
+    const [effect] = this.#handle({ kind: "hand over", to: null, reason: "an operator requested it (ydld)" });
     return effect?.kind === "refuse hand-over" ? effect.reason : null;
   }
 
@@ -471,12 +471,14 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     if (learner === null) return null;
     const { status } = this.core.sickness;
     if (status?.cause === "disk") return `this server is sick: ${status.reason}`;
-    if (this.isObserving || !this.members.mayLead(this.options.self)) return "this server may not lead";
+    if (this.isObserving || !this.members.mayLead(this.options.self)) {
+      return "this server is not allowed to lead";
+    }
     return learner.askForLeadership() ? null : "the leader does not run Zoon 0.2 or later";
   }
 
   onLeadershipAsked(follower: ServerId): void {
-    this.#handle({ kind: "hand over", to: follower, reason: "it asks for it (rqld)" });
+    this.#handle({ kind: "hand over", to: follower, reason: "the follower requested it (rqld)" });
   }
 
   async #probePort(server: ServerId): Promise<void> {

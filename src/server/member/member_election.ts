@@ -243,11 +243,11 @@ export class MemberElection {
     this.#missingLeader = leader;
     const line = configText?.split("\n").find((each) => each.startsWith(`server.${leader}=`));
     this.#logger.warn(
-      "The leader is missing in this server's list of servers, so this server cannot connect to it",
+      "The leader is missing from this server's member list, so this server cannot connect to it",
       {
         leader,
         toldBy: from,
-        remedy: `add to zoo.cfg and start again: ${
+        remedy: `add this to zoo.cfg and restart: ${
           line ?? `the line server.${leader}=… of the other servers`
         }`,
       },
@@ -292,8 +292,8 @@ export class MemberElection {
       stepDown: (candidacy) =>
         this.#host.scheduleEnd(
           candidacy === "forfeits"
-            ? "a voter has all txns of this server, and committed ones that this server lacks"
-            : "an operator has let a member go on without this server",
+            ? "another voter has all of this server's txns, plus committed txns that this server lacks"
+            : "an operator has let a member continue without this server",
         ),
       send: (to, notification) => {
         // Its quorum port may be blocked. A follower that has just given it up must not try it again.
@@ -312,7 +312,7 @@ export class MemberElection {
         return isNewer;
       },
       peerLooking: (from, vote) => this.#host.onPeerLooking(from, vote),
-      leaderLeft: () => this.#host.scheduleEnd("the elected leader takes part in another election"),
+      leaderLeft: () => this.#host.scheduleEnd("the elected leader has joined another election"),
     };
   }
 }

@@ -30,7 +30,7 @@ export class Mirror extends Replica<FollowerPeer> {
   readonly ports = null;
   readonly periodicTasks = [{
     everyMs: timeouts.health.checkMs,
-    run: () => this.isDiskQueueFull && this.scheduleEnd("too many txns wait for the disk"),
+    run: () => this.isDiskQueueFull && this.scheduleEnd("too many txns are waiting for the disk"),
   }];
   #state: "running" | "leaving" | "stopped" = "running";
   /** The voter to ask first, if the last leader has named one. */
@@ -174,7 +174,7 @@ export class Mirror extends Replica<FollowerPeer> {
         {
           reason,
           next:
-            `${first}to go on with the copy, stop this mirror and run zoon mirror --promote. To copy the ensemble as it is now, name another directory`,
+            `${first}to continue with the copy, stop this mirror and run zoon mirror --promote. To copy the ensemble as it is now, name another directory`,
         },
       );
     }

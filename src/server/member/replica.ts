@@ -173,7 +173,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     if (!this.learner?.isUpToDate) return false;
     if (!this.#replacement.begin(this.core.world, { leader: this.leaderId })) return false;
     this.wantsSnapshot = true;
-    this.scheduleEnd("the data here differs from the leader's, so the leader's replaces it", {
+    this.scheduleEnd("the data here differs from the leader's, so it is replaced with the leader's data", {
       leader: this.leaderId,
     });
     return true;
@@ -208,7 +208,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   /** Completes the end of a role: the tree gets exactly the txns of the log. */
   protected applyLog(): void {
     const { database } = this.core;
-    assert(this.isLeaving, "the tree takes uncommitted txns only between two roles");
+    assert(this.isLeaving, "uncommitted txns are applied only between two roles");
     try {
       this.peer?.finish();
       this.peer = null;

@@ -87,7 +87,7 @@ export class Waiting {
     if (cause === "election" && this.#refused !== null) return { ...common, ...this.#explain(this.#refused) };
     const { status: sickness } = this.#core.sickness;
     if (cause === "election" && sickness?.cause === "disk") {
-      return { ...common, cause, reason: "it waits for its slow disk", next: sicknessRemedy(sickness) };
+      return { ...common, cause, reason: "it is waiting for its slow disk", next: sicknessRemedy(sickness) };
     }
     return {
       ...common,
@@ -118,7 +118,7 @@ export class Waiting {
     const silent = probes.filter(({ address }) => !address).map(({ id }) => id);
     const start = silent.length === 0 ? [] : [this.#stepText({ action: "start", servers: silent })];
     if (running.length > 0) {
-      const found = running.map(({ id, address }) => `server ${id} takes connections at ${address}`);
+      const found = running.map(({ id, address }) => `server ${id} accepts connections at ${address}`);
       const check =
         "check the election ports, in the firewall and in the server.N lines, and look for a frozen " +
         `process: ${found.join(", and ")}`;
@@ -160,8 +160,8 @@ export class Waiting {
     this.#reported.add(reason + next);
     const isUsual = cause === "missing servers" || cause === "new ensemble" || cause === "not a member";
     const message = cause === "left behind"
-      ? "The ensemble has gone on without this server"
-      : "This server serves nobody";
+      ? "The ensemble has continued without this server"
+      : "This server is not serving clients";
     this.#core.world.logger[isUsual ? "warn" : "error"](message, { reason, has, next });
   }
 
@@ -177,7 +177,7 @@ export class Waiting {
     this.#damage = null;
     if (leader === this.#core.config.serverId) {
       return logger.error(
-        "This server leads with data that differed from its last leader's: no other one could lead",
+        "This server leads with data that differed from its last leader's: no other server could lead",
         {
           remedy: "compare the servers' data, and report this as a bug",
         },
@@ -211,11 +211,11 @@ export class Waiting {
       case "add":
         return "add this server to the list of members, by reconfig or in each zoo.cfg";
       case "initialize":
-        return `put missing files back and restart. To go on without what is lost, on ${where} ${
+        return `put the missing files back and restart. To continue without the lost data, on ${where} ${
           run(`touch ${path(`${parentOf(dirs.snapshots)}/initialize`, "DATADIR/initialize")}`)
         }, and restart`;
       case "repair":
-        return `put missing files back and restart, or restore a backup. To go on with what can be read, stop all servers, on ${where} ${
+        return `put the missing files back and restart, or restore a backup. To continue with the readable data, stop all servers, on ${where} ${
           run(`zoon backup repair ${zooCfg}`)
         }, and start all`;
       case "recover quorum":
@@ -242,13 +242,13 @@ const reasons: Readonly<Record<Advice["cause"], (servers: string) => string>> = 
       timeouts.election.bootstrapMs / 1000
     } s for ${servers}, and then begin a new ensemble`,
   "lost data": () =>
-    "all voters are there, and none has whole data with all txns that may have been committed",
+    "all voters are connected, but none has intact data with all txns that may have been committed",
   "other history": (servers) =>
     `there is another history on ${servers}, so one side would lose committed txns. No data is replaced`,
   "not a member": (servers) => `${servers} has a leader, and its list of members lacks this server`,
   "left behind": (servers) =>
-    `an operator has let ${servers} go on with a list of members that lacks this server`,
-  election: () => "it takes part in an election, or gets the leader's data. If that lasts, its log says why",
+    `an operator has let ${servers} continue with a list of members that lacks this server`,
+  election: () => "it is in an election, or is receiving the leader's data. If this persists, see its log",
 };
 
 /** @returns For example `whole data up to txn 0x100000003`. */

@@ -124,7 +124,7 @@ const blockedElectionPorts: Scenario = {
       const next = () => waitingOf(alone)?.next ?? "";
       const givesUp = () => next().includes("recover-quorum");
       stage.expect(!stage.ensemble.run(10_000, givesUp), `it advises: ${next()}`);
-      stage.expect(next().includes(`server ${leader.id} takes connections`), `it advises: ${next()}`);
+      stage.expect(next().includes(`server ${leader.id} accepts connections`), `it advises: ${next()}`);
       leader.kill();
       other.kill();
       stage.until("advice for lost servers", givesUp).settle();

@@ -156,11 +156,11 @@ describe("a leader that breaks the protocol", () => {
     const check = bytes.slice();
     check[31] = 13;
     const cases: [Uint8Array | null, string][] = [
-      [null, "what it calls 0x500000001 is not a txn with that zxid"],
-      [bytes.slice(0, 0), "what it calls 0x500000001 is not a txn with that zxid"],
-      [bytes.slice(0, 31), "what it calls 0x500000001 is not a txn with that zxid"],
-      [txn(zxid("5.2")).bytes, "what it calls 0x500000001 is not a txn with that zxid"],
-      [txn(zxid("4.1")).bytes, "what it calls 0x500000001 is not a txn with that zxid"],
+      [null, "its packet for 0x500000001 does not contain a txn with that zxid"],
+      [bytes.slice(0, 0), "its packet for 0x500000001 does not contain a txn with that zxid"],
+      [bytes.slice(0, 31), "its packet for 0x500000001 does not contain a txn with that zxid"],
+      [txn(zxid("5.2")).bytes, "its packet for 0x500000001 does not contain a txn with that zxid"],
+      [txn(zxid("4.1")).bytes, "its packet for 0x500000001 does not contain a txn with that zxid"],
       [unknown, "0x500000001 cannot be applied: it is of type 99, which is unknown here"],
       [check, "0x500000001 cannot be applied: it is of type 13, which is unknown here"],
     ];
@@ -179,7 +179,9 @@ describe("a leader that breaks the protocol", () => {
     ) observer.onPacket(leaderPacket(type, zxid(at)));
     observer.take();
     observer.onPacket(packet(PacketType.informAndActivate, zxid("5.1"), out.copy()));
-    expect(observer.take()).toEqual(["leave: what it calls 0x500000001 is not a txn with that zxid"]);
+    expect(observer.take()).toEqual([
+      "leave: its packet for 0x500000001 does not contain a txn with that zxid",
+    ]);
   });
 
   test("cannot get an epoch accepted that does not fit into a zxid", () => {

@@ -56,7 +56,9 @@ describe("while a leader is looked for", () => {
     two.port.connect([1]);
     await world.pass(10_000);
     expect(world.network.dials.length).toBeLessThan(20);
-    expect(two.warnings()).toEqual(["A server ends every election connection at once: its log says why 1"]);
+    expect(two.warnings()).toEqual([
+      "A server closes every election connection immediately: see its log for the reason 1",
+    ]);
   });
 
   test("each call of connect() dials at once, but no server twice at the same time", async () => {

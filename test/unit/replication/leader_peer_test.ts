@@ -173,7 +173,7 @@ describe("a leader and a follower", () => {
     for (const socket of group.network.sockets) socket.stalled = true;
     await group.pass(6000);
     expect(follower.take()).toEqual(["over: the leader was silent for 5000 ms"]);
-    expect(leader.take()).toEqual(["over: only the servers 1 are left, which is not a quorum"]);
+    expect(leader.take()).toEqual(["over: only servers 1 are left, which is not a quorum"]);
   });
 
   test("go back to the zxid before an epoch that had no txn", async () => {

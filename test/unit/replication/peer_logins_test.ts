@@ -194,7 +194,7 @@ describe("on the quorum port", () => {
     world = new World();
     const { heard, lines } = await meet(kerberos, kerberos, "ada@R");
     expect(heard).toEqual([]);
-    expect(lines[0]).toContain("principal ada@R has no host of a server.N line (zk1, ZK2)");
+    expect(lines[0]).toContain("principal ada@R does not match the host of any server.N line (zk1, ZK2)");
     // One has a password, the other expects a ticket.
     world = new World();
     expect((await meet(secured, kerberos, ticket.principal)).lines[0]).toContain(

@@ -61,7 +61,7 @@ test("a leader that the own list lacks is named once, with the line to add", asy
   expect(warnings).toEqual([{
     leader: 2,
     toldBy: 1,
-    remedy: "add to zoo.cfg and start again: server.2=host2:2888:3002:participant",
+    remedy: "add this to zoo.cfg and restart: server.2=host2:2888:3002:participant",
   }]);
 });
 
