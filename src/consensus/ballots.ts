@@ -16,7 +16,7 @@ export type Votes = ReadonlyMap<ServerId, Notification>;
 export interface Ballots {
   /** The votes of the voters that have no leader. A new server has none until its leader is established. */
   readonly cast: Votes;
-  /** The voters whose votes have not shown what data exists. */
+  /** The voters whose data is unknown, because no vote has revealed it. */
   readonly absent: readonly ServerId[];
   /** True if an absent voter has weight. Voters without weight elect nobody, so nobody waits for them. */
   readonly isAnyAbsent: boolean;
@@ -46,7 +46,7 @@ export function countBallots({ membership, heard }: ElectionInput, votes: Votes)
   };
   let best: Vote | null = null;
   for (const vote of cast.values()) {
-    // A server that has a leader may be voting for a server that this one refuses.
+    // Skip servers that already have a leader: this server may refuse that leader.
     if (vote.state !== "LOOKING") continue;
     if (abstains(vote) || vote.leader === membership.self || !tellsOfData(vote)) continue;
     const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||

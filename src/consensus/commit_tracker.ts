@@ -21,7 +21,7 @@ export interface CommitTrackerEffects {
  */
 export class CommitTracker {
   #tally: Tally;
-  /** During a reconfiguration: its txn and those behind it need the new quorum, too. */
+  /** During a reconfiguration: the new quorum, which must also ack the reconfig txn and all later ones. */
   #next: Tally | null = null;
   #nextFrom: Zxid = 0;
   #lastProposed: Zxid;
@@ -55,7 +55,7 @@ export class CommitTracker {
     return Math.max(this.#tally.ackedBy(voter) ?? -1, this.#next?.ackedBy(voter) ?? -1);
   }
 
-  /** A proposal was sent. Learners would stop at a gap. */
+  /** Records a sent proposal. Zxids must be consecutive, since learners stop at a gap. */
   propose(zxid: Zxid): void {
     assert(zxid === this.#lastProposed + 1, "proposals have consecutive zxids");
     this.#lastProposed = zxid;

@@ -65,7 +65,7 @@ export class CommittedLog {
     else this.appendKept({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
   }
 
-  /** Appends an entry whose bytes nobody changes. Ignored unless it is newer than all others. */
+  /** Appends an entry without a copy, so its bytes must not change. Ignored unless it is the newest. */
   appendKept(entry: LoggedEntry): void {
     if (!this.#isNew(entry.zxid)) return;
     this.#bytes += entry.end - entry.start;

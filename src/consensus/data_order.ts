@@ -49,7 +49,7 @@ export function chooseBestData<Data extends DataSummary>(all: readonly Data[]): 
   return rivals.find((one) => !forfeits(one)) ?? sorted[0];
 }
 
-/** Data with txns comes first, and then whole data: damage may have taken any part of the tree. */
+/** Ranks data with txns first, then intact data: damage may have destroyed any part of the tree. */
 function scoreData(data: DataSummary): number {
   return (newestTxnOf(data) > 0 ? 3 : 0) + ["empty", "damaged", "whole"].indexOf(data.state);
 }

@@ -47,12 +47,12 @@ export class Election {
   #state: PeerState = "LOOKING";
   /** The logical clock. */
   #round = 0;
-  /** The last result. */
+  /** The result of the last election. */
   #elected: ElectedLeader | undefined;
 
   /** This server's own data while it takes part in a round, else undefined. */
   #initial: InitialVote | undefined;
-  /** True if this server only waits for the others to reach a result. */
+  /** True if this server does not vote, and only waits for the result. */
   #observes = false;
   /**
    * From then on this server assumes that the others need it:
@@ -100,7 +100,7 @@ export class Election {
     this.#voters = collectVoters(membership);
   }
 
-  /** What this server does. LOOKING also before the first {@link look} and after {@link leave}. */
+  /** This server's state. It is also LOOKING before the first {@link look} and after {@link leave}. */
   get state(): PeerState {
     return this.#state;
   }
@@ -115,7 +115,7 @@ export class Election {
     return this.#elected?.vote;
   }
 
-  /** True if this server's vote said that the elected leader has all that it can have acknowledged. */
+  /** True if this server's vote vouched that the leader has every txn this server may have acked. */
   get hasVouched(): boolean {
     return this.#hasVouched;
   }
@@ -125,7 +125,7 @@ export class Election {
     return this.#decidedWith !== undefined || (this.#elected?.vote.electionEpoch ?? -1) < 0;
   }
 
-  /** True if the last leader moved on within the round that elected it, which {@link look} then continues. */
+  /** True if the last leader left during the round that elected it. {@link look} continues that round. */
   get isRoundUnfinished(): boolean {
     return this.#unfinishedWith !== undefined;
   }
@@ -155,7 +155,7 @@ export class Election {
     }
   }
 
-  /** This server is a candidate after all, in the same round. The votes of the others must be given again. */
+  /** Makes this server a candidate within the current round. The others' votes must be passed in again. */
   becomeCandidate(nowMs: number): void {
     assert(
       this.#initial?.isCandidate === false,
@@ -189,7 +189,7 @@ export class Election {
     this.#endRound();
   }
 
-  /** Takes a leader without an election: the one that a reconfiguration designated. */
+  /** Adopts the leader that a reconfiguration designated, without an election. */
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#endRound();
     this.#unfinishedWith = undefined;
@@ -224,7 +224,7 @@ export class Election {
     if (this.#state === "LEADING") this.#sendResult(to);
   }
 
-  /** Another configuration was committed or proposed. A server that looks begins a new round with it. */
+  /** Sets a committed or proposed configuration. A LOOKING server starts a new round with it. */
   setMembership(membership: ElectionMembership, nowMs: number): void {
     this.#membership = membership;
     this.#voters = collectVoters(membership);
@@ -252,7 +252,7 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
-  /** See {@link onSilent}. */
+  /** The leader that has fallen silent, if any: see {@link onSilent}. */
   get silentLeader(): ServerId | undefined {
     return this.#links.silent;
   }
@@ -294,7 +294,7 @@ export class Election {
     const isLooking = notification.state === "LOOKING";
     if (isLooking && elected.hasMovedOn(from, notification)) {
       if (notification.electionEpoch === this.#round) this.#unfinishedWith = this.#decidedWith;
-      // The leader gets no answer: it could lead after all if it heard of followers, while they look again.
+      // Do not answer the leader: it might count this server as a follower and lead after all.
       return this.#effects.leaderLeft();
     }
     if (elected.hasLostQuorum(from, notification, this.#membership)) return this.#effects.leaderLeft();
@@ -318,7 +318,7 @@ export class Election {
     else if (this.#initial !== undefined) this.#answerLooking(from, nowMs);
   }
 
-  /** A voter's vote, while this server looks. */
+  /** Handles a voter's vote while this server is LOOKING. */
   #onVote(from: ServerId, notification: Notification, nowMs: number): void {
     if (notification.state === "LOOKING") this.#onLookingVote(from, notification, nowMs);
     else if (notification.state !== "OBSERVING") this.#onSettledVote(from, notification, nowMs);
@@ -462,7 +462,7 @@ export class Election {
     return this.#peers().every(isThere) ? 0 : this.#initial!.awaitsAllUntilMs;
   }
 
-  /** True if a voter has nothing more to say about the proposal in this round. */
+  /** True if a voter's vote on the proposal is final for this round. */
   #hasVoted(voter: ServerId): boolean {
     if (this.#untrusted.has(voter)) return true;
     const vote = this.#received.get(voter);
@@ -542,7 +542,7 @@ export class Election {
     for (const sid of this.#peers()) this.#sendProposal(sid);
   }
 
-  /** Answers a server that looks too, unless it just got the same answer. */
+  /** Replies to another LOOKING server, unless it was just sent the same reply. */
   #answerLooking(to: ServerId, nowMs: number): void {
     if (this.#looking.mayReply(to, this.#proposal, nowMs)) this.#sendProposal(to);
   }

@@ -42,7 +42,7 @@ export interface ElectionEffects {
    *   is ignored.
    */
   configSeen(from: ServerId, text: string): boolean;
-  /** While this server leads, a voter looks for a leader and proposes `vote`. */
+  /** Called when a voter is LOOKING and proposes `vote` while this server is the leader. */
   peerLooking(from: ServerId, vote: Vote): void;
   /**
    * The elected leader will not lead: it votes for another server now, or its voters do. The host starts to
@@ -57,9 +57,9 @@ export interface ElectionTimes {
   readonly notificationMsMax: number;
 }
 
-/** What a server votes with when it starts to look: its own data. */
+/** The vote with which a server starts an election. It describes the server's own data. */
 export interface InitialVote {
-  /** If false, it votes only as `Election.voteFor` says. */
+  /** If false, the server casts only the votes given to `Election.voteFor`. */
   readonly isCandidate: boolean;
   /** Newest zxid of its log, committed or not; `untrustedZxid` if others must not elect it. */
   readonly zxid: number;

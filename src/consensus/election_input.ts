@@ -22,7 +22,7 @@ export type IneligibleReason =
   /** The server's tree differs from its last leader's, and that leader's snapshot has not arrived yet. */
   | "wrong tree";
 
-/** What a server knows of itself. */
+/** A server's own state, as input to an election. */
 export interface Self {
   /** For an empty server, `hadAtLeast` is a txn that the server has only heard of. */
   readonly data: DataSummary;
@@ -66,14 +66,14 @@ export interface Heard {
   readonly hasLedOtherHistory: boolean;
 }
 
-/** A member that has a leader, and whose list of members lacks this server. */
+/** A member that has a leader, and whose member list does not include this server. */
 export interface Elsewhere {
   readonly member: ServerId;
   readonly vote: Notification;
   readonly atMs: number;
 }
 
-/** Records what the other members say. It decides nothing. */
+/** Stores the votes received from other members. It makes no decisions. */
 export class ReceivedVotes {
   /** Bound: one entry for each member. */
   readonly heard = new Map<ServerId, Heard>();
@@ -188,7 +188,7 @@ export function historyFromVote(vote: Notification | undefined, zxid?: Zxid): Hi
   return { history, zxid: zxid ?? Infinity };
 }
 
-/** True unless the text is a list of members without this server. */
+/** False only if the text is a member list that does not include this server. */
 function listsServer(configText: string | null, server: ServerId): boolean {
   return !configText?.includes("server.") || `\n${configText}`.includes(`\nserver.${server}=`);
 }

@@ -164,7 +164,7 @@ function assertInvariants(
 
 function decideCandidacy(input: ElectionInput): Candidacy {
   const { data, state } = input;
-  // Only a decision deposes a leader, not a later epoch: its own followers would show it one.
+  // Only an operator's decision deposes a leader. A later epoch does not: its own followers report one.
   if (isLeftBehind(input, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "left behind";
   if (data.state !== "whole") return "lacks data";
   if (state !== "LEADING" && isDiverged(input)) return "diverged";
@@ -280,7 +280,7 @@ function bootstrapsAtMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: nu
 function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
   const { data, ineligibleReason, membership } = input;
   if (ineligibleReason === null) return 0;
-  // Empty servers are candidates among themselves.
+  // If all servers are empty, an empty one may be a candidate.
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
   if (hasQuorum(membership, able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;
   if (best !== null && compare(best, rankOf(data)) >= 0) return timeouts.election.ineligibleMs;
@@ -315,14 +315,14 @@ function makeOwnVote(
     isCandidate,
     // A new server votes for itself from the start, as Apache's servers could not elect it otherwise.
     zxid: isCandidate || (mayBeNew && ineligibleReason === null) ? 0 : untrustedZxid,
-    // With `initialize` only what can be read counts.
+    // With the `initialize` file, only the readable txns count.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
     sender: { acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax, isNew: mayBeNew },
     awaitsAllUntilMs,
   };
 }
 
-/** True if a server has whole data that must not be spread: rules 5 and 6. */
+/** True if a server's data is intact but must not be copied to others (rules 5 and 6). */
 export function withholdsData(candidacy: Candidacy): boolean {
   return candidacy === "forfeits" || candidacy === "diverged";
 }
@@ -373,7 +373,7 @@ function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification)
   if (data.state === "whole" && !withholdsData(candidacy)) {
     // A candidate behind this server loses anyway.
     if (compare(vote, rankOf(data)) < 0) return false;
-    // If this server has txns that another voter knows were committed, it must not give those up either.
+    // Also keep the txns of this server that another voter knows to be committed.
     const contained = dataOfVoters(input).map(({ data }) => data).filter((each) =>
       !lacksCommitted(data, each)
     );
@@ -428,7 +428,7 @@ function waitsForAbsent({ data }: ElectionInput, { isAnyAbsent }: Ballots): bool
   return isAnyAbsent && !data.isDeclaredNew;
 }
 
-/** In Apache's terms only zxid -1 abstains. New servers vote as usual once all are new. */
+/** Converts votes to Apache's form, where only zxid -1 abstains. If all servers are new, none abstains. */
 function toElectionVotes(votes: Votes, own: OwnVote): Votes {
   if (own.isCandidate && own.sender?.isNew) return votes;
   return new Map([...votes].map(([server, vote]) => [

@@ -55,7 +55,7 @@ export class EpochChoice {
     return false;
   }
 
-  /** This server has accepted {@link epoch}. */
+  /** Records that this server has accepted {@link epoch}. */
   accept(): void {
     this.#accepted = this.#epoch;
   }

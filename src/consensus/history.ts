@@ -47,7 +47,7 @@ export type Answer =
   | "contains"
   /** A decision allows the other server's data to replace all data here. */
   | "replaces"
-  /** To take the other server's data would give up a committed txn. */
+  /** Copying the other server's data would lose a committed txn. */
   | "lacks";
 
 /** @returns Whether a server with the data `own` may vote for `other`, and take its data. */
@@ -59,7 +59,7 @@ export function compareHistories(own: DataSummary, other: HistoryUpTo): Answer {
     const isTwin = (entry: HistoryEntry) =>
       entry.fingerprint === unused.fingerprint && !has(own.history, entry);
     if (other.history.some(isTwin)) return "replaces";
-    // A repair is not needed if the other server has all that was damaged here.
+    // A repair is not needed if the other server has every txn that was damaged here.
     if (unused.decision!.kind === "repair") return replacesIf(contains(other, own.history, unused.follows));
   }
   const decision = decisionAfter(own, other);
@@ -111,7 +111,7 @@ export function newestTxnOf(data: HistoryUpTo): Zxid {
   return unused?.decision?.kind === "repair" ? unused.follows : data.zxid;
 }
 
-/** True if `other` went on from a decision that is not in `history`. A later gap may hide one. */
+/** True if `other` contains an operator's decision that `history` lacks. A later gap may hide one. */
 export function lacksDecision(history: History, other: History): boolean {
   const lastEpoch = history.at(-1)?.epoch ?? 0;
   return other.some((entry) =>
@@ -140,7 +140,7 @@ function decisionAfter(own: DataSummary, other: HistoryUpTo): HistoryEntry | und
   return other.history.find(({ epoch, decision }) => decision && epoch > epochOf(own.hadAtLeast));
 }
 
-/** @returns The decision that made this data, if no txn has followed it. */
+/** @returns The operator's decision that produced this data, if no txn has been written since. */
 function unusedDecision({ history, zxid }: HistoryUpTo): HistoryEntry | undefined {
   return history.find(({ decision }) => decision?.begins === zxid);
 }

@@ -39,9 +39,9 @@ export class LeaderProtocol {
   readonly #options: LeaderProtocolOptions;
   readonly #effects: LeaderProtocolEffects;
   readonly #learners: LearnerConnections;
-  /** Chooses the new epoch during W1. */
+  /** Chooses the new epoch while the leader waits for learners to connect (W1). */
   readonly #choice: EpochChoice;
-  /** The voters that have acked in W2 and in W3. */
+  /** The voters that have acked the epoch (W2) and NEWLEADER (W3). */
   readonly #accepted = new Set<ServerId>();
   readonly #synced = new Set<ServerId>();
   #quorums: readonly Quorum[];
@@ -49,7 +49,7 @@ export class LeaderProtocol {
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
   /** The leader counts itself in W2 and W3 only once its epoch file is written. */
   #isWriting = false;
-  /** Learners hear of the epoch only once it is staged, or a winner with a full disk would use it up. */
+  /** The epoch is sent only once it is staged on disk. Otherwise a leader with a full disk would waste it. */
   #isEpochStaged = false;
   /** Deadline of the current step. In broadcast: when the quorum is checked next. */
   #dueMs: number;
@@ -119,7 +119,7 @@ export class LeaderProtocol {
       .sort(([, one], [, other]) => other - one);
     const heard = new Set([this.#options.self]);
     let sinceMs = nowMs;
-    // Even all of them may not be a quorum, if the voters of a proposed membership have not connected yet.
+    // All of these servers may still not be a quorum, if voters of a proposed membership have not connected.
     for (const [server, heardMs] of newestFirst) {
       if (this.#isQuorum(heard)) break;
       heard.add(server);
@@ -206,7 +206,7 @@ export class LeaderProtocol {
     return !this.#learners.isFollowing(info.serverId, nowMs);
   }
 
-  /** W1: a learner told its accepted epoch. */
+  /** Handles the accepted epoch that a learner reported (W1). */
   #onAcceptedEpoch(learner: LearnerProgress, acceptedEpoch: number, nowMs: number): void {
     if (!this.#votes(learner)) return;
     const { voters, votersAhead } = this.#choice;
@@ -353,7 +353,7 @@ export class LeaderProtocol {
     }
   }
 
-  /** A follower that says that it is sick may lag for as long as a quorum commits without it. */
+  /** A follower that reports being sick may lag as long as a quorum commits without it. */
   #isTooLate(learner: LearnerProgress, nowMs: number): boolean {
     const isInTime = (one: LearnerProgress) => one.ackLagMs(nowMs) <= this.#syncMs;
     if (learner.phase !== "broadcast" || isInTime(learner)) return false;

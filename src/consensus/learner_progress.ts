@@ -6,7 +6,7 @@ import { FollowerBacklog, stoppedMs } from "./follower_backlog.ts";
 /** Number of a learner's connection, given by the host. */
 export type LinkId = number;
 
-/** Replaces `stoppedMs` during synchronization: a learner sends nothing while it fsyncs a snapshot. */
+/** Used instead of `stoppedMs` during synchronization: a learner is silent while it fsyncs a snapshot. */
 const stoppedInSyncMs = 2000;
 
 /**

@@ -26,7 +26,7 @@ export interface LearnerProtocolOptions {
    * Default: `!wantsSnapshot`.
    */
   readonly hasVouched?: boolean;
-  /** The leader must have what this data knows to be committed. Default: any leader will do. */
+  /** This server's data. The leader must have all of its committed txns. Default: accept any leader. */
   readonly data?: DataSummary;
 }
 
@@ -99,7 +99,7 @@ export interface LearnerSyncEffects {
   sendAck(zxid: Zxid): void;
 }
 
-/** Everything else that a learner asks of its host. Calls never call the protocol back. */
+/** The remaining effects that a learner needs from its host. They never call back into the protocol. */
 export interface LearnerProtocolEffects {
   /** Sends FOLLOWERINFO or OBSERVERINFO. */
   sendInfo(acceptedEpoch: number): void;
@@ -134,7 +134,7 @@ export interface LearnerProtocolEffects {
   onHeartbeat(heartbeatTimeoutMs: number): void;
   /** The leader leaves, and names the next one. */
   onHandOver(successor: number): void;
-  /** Disconnects from the leader: what it sent does not fit this server's data or the protocol. */
+  /** Disconnects from a leader whose packets conflict with this server's data or with the protocol. */
   leave(reason: string, cause: LeaveCause): void;
 }
 
@@ -161,7 +161,7 @@ export class LearnerProtocol {
   #epoch = 0;
   #acceptedEpoch: number;
   #leader: ToldData = { data: undefined, replaces: false };
-  /** Txns are applied at once and not logged, as the log goes on only from the received tree. */
+  /** True if txns are applied without being logged, because the log restarts after the received snapshot. */
   #isUnlogged = false;
   /** Proposals up to here may repeat: the received tree already contains some of the txns that follow it. */
   #repeatsUpTo: Zxid = -1;
@@ -272,7 +272,7 @@ export class LearnerProtocol {
     this.#phase = "sync";
     // Apache's leader does not count an ack with zxid -1.
     const noZxid = hasVouched ? 0 : -1;
-    // This server's epoch belongs to the data that it lacks, and may be later than the leader's.
+    // This server's epoch refers to data that it has lost, and may be later than the leader's.
     const dataEpoch = wantsSnapshot ? 0 : currentEpoch;
     this.#sync.sendAckEpoch(wantsSnapshot ? noZxid : lastZxid, isAck ? dataEpoch : -1);
   }
@@ -293,7 +293,7 @@ export class LearnerProtocol {
   }
 
   #onSyncKind(packet: QuorumPacket): void {
-    // DIFF, TRUNC and SNAP each name a txn of the leader. Without its history, nothing else is known.
+    // DIFF, TRUNC and SNAP each name one of the leader's txns. Without a history, only that can be checked.
     const isKind = packet.type === PacketType.diff || packet.type === PacketType.trunc ||
       packet.type === PacketType.snap;
     const committed = this.#options.data?.committed ?? -Infinity;

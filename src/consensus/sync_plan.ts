@@ -159,7 +159,7 @@ class Walk {
     this.last = zxid;
   }
 
-  /** The next entry follows this one, which the learner may have. */
+  /** Records the zxid just before the next entry. The learner may have that txn. */
   onOlder(zxid: Zxid): void {
     this.last = zxid;
   }
@@ -194,7 +194,7 @@ class Walk {
       this.#how = "DIFF";
       this.#zxid = this.#max;
     } else if (before > 0 && counterOf(before) > 0 && epochOf(before) === epochOf(this.#learnerZxid)) {
-      // An epoch has one leader, so the learner has all txns of it that this server has before its own.
+      // Each epoch has one leader, so the learner has all of this epoch's txns up to `before`.
       this.#how = "TRUNC";
       this.#zxid = before;
     } else {

@@ -19,10 +19,10 @@ import { untrustedZxid, type Vote } from "./vote.ts";
 export interface VoterHost extends ElectionEffects {
   /** The server as it is now. */
   self(): Self;
-  /** This empty server has heard of a txn. {@link self} has it as `hadAtLeast` from now on. */
+  /** Records a txn that this empty server has heard of. {@link self} then reports it as `hadAtLeast`. */
   noteZxidSeen(zxid: Zxid): void;
   isMember(server: ServerId): boolean;
-  /** This server leads, and must not go on. */
+  /** Makes this server give up its leadership. */
   stepDown(candidacy: "forfeits" | "left behind"): void;
 }
 
@@ -141,7 +141,7 @@ export class Voter {
     this.#idleSinceMs = Math.min(this.#idleSinceMs, nowMs);
   }
 
-  /** Takes the leader that a reconfiguration designated, without an election. */
+  /** Adopts the leader that a reconfiguration designated, without an election. */
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#progress = noProgress;
     this.#onSettled();
@@ -185,7 +185,7 @@ export class Voter {
     this.#received.onVote(from, vote, this.#input(nowMs));
     this.#counted.delete(from);
     this.review(nowMs, from);
-    // A server that finds its leader tells nobody. So a vote from before a search is outdated in it.
+    // Servers do not announce that they found a leader, so this vote is stale in the next election.
     if (this.#phase === "settled") this.#received.markOutdated(from);
   }
 
@@ -247,7 +247,7 @@ export class Voter {
     this.#dueMs = dueMs;
   }
 
-  /** A vote that was refused may count later. A vote that counts is final. */
+  /** Counts a vote. A refused vote may still be counted later; a counted vote is final. */
   #count(from: ServerId, vote: Notification, nowMs: number): void {
     const last = this.#counted.get(from);
     const now = vote.zxid === untrustedZxid ? "abstention" : "vote";

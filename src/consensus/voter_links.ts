@@ -39,7 +39,7 @@ export class VoterLinks {
    * @returns How long to wait from the agreement to the result, ms.
    */
   waitMs(leader: ServerId, others: readonly ServerId[], hasVoted: (voter: ServerId) => boolean): number {
-    // An unreachable leader is no reason to hurry.
+    // If the proposed leader is unreachable, wait the full time.
     if (this.#links.get(leader) === "down") return timeouts.election.finalizeMs;
     let waitMs = 0;
     for (const voter of others) {

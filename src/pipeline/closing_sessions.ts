@@ -4,7 +4,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import { ZnodeNumbers } from "../tree/znode_numbers.ts";
 import type { ZnodeRef } from "../tree/znode_store.ts";
 
-/** What pending closeSession txns change in the parent of their ephemerals. */
+/** The changes that pending closeSession txns make to a parent of their ephemerals. */
 interface LostChildren {
   count: number;
   pzxid: Zxid;

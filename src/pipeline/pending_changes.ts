@@ -217,7 +217,7 @@ export class PendingChanges {
     this.#closing.add(session, zxid, parents);
   }
 
-  /** Like {@link #loseChild}. A parent that is not pending stays so, and is added to `parents` instead. */
+  /** Like {@link #loseChild}, but a parent with no pending changes is only added to `parents`. */
   #loseEphemeral(ref: ZnodeRef, zxid: Zxid, parents: ZnodeRef[]): void {
     const pending = this.#pendingAt(ref);
     if (pending !== null) return this.#loseChild(pending, zxid);

@@ -202,7 +202,7 @@ export class PlainMulti {
   }
 }
 
-/** The plain type of a request that changes something. A removeRecursive becomes any number of deletes. */
+/** The ZooKeeper opcode that each Keeper write translates to. A removeRecursive becomes several deletes. */
 const plainTypes: ReadonlyMap<number, number> = new Map([
   [OpCode.createIfNotExists, OpCode.create],
   [OpCode.tryRemove, OpCode.delete],

@@ -22,12 +22,12 @@ export class RemovedSubtrees {
     return this.#removed.length;
   }
 
-  /** Txn `zxid` deletes the znode at `path` and all below it. */
+  /** Txn `zxid` deletes the znode at `path` and all its descendants. */
   add({ bytes, start, length }: RequestPath, zxid: Zxid): void {
     this.#removed.push({ path: new DataView(bytes.slice(start, start + length).buffer), zxid });
   }
 
-  /** @returns True if the path `view[start, start + length)` is in such a subtree. */
+  /** @returns True if the path `view[start, start + length)` is in a removed subtree. */
   has(view: DataView, start: number, length: number): boolean {
     for (const { path } of this.#removed) {
       const top = path.byteLength;
@@ -37,7 +37,7 @@ export class RemovedSubtrees {
     return false;
   }
 
-  /** Forgets all but the first `count`. */
+  /** Forgets all but the first `count` subtrees. */
   cut(count: number): void {
     this.#removed.length = count;
   }

@@ -24,7 +24,7 @@ export class ApplySlices {
     this.#host = host;
   }
 
-  /** Input has come that may let txns be applied. */
+  /** Called when new input may allow more txns to be applied. */
   begin(): void {
     this.#beganMs ??= this.#host.turn.nowMs;
   }

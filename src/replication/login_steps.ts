@@ -26,7 +26,7 @@ export interface LoginEnd {
   failed(reason: string): void;
 }
 
-/** What both sides have in common: they take the packets of a login one by one. */
+/** Base of both sides of a login. It handles the login packets one at a time. */
 abstract class LoginSteps<End extends LoginEnd> extends Opening {
   protected readonly end: End;
   /** True while this side is making its next token. The next packet waits until then. */
@@ -89,7 +89,7 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
   protected abstract onOther(): void;
 }
 
-/** The side that connected: logs in. */
+/** The connecting side, which logs in. */
 export class OutgoingLogin extends LoginSteps<LoginEnd> {
   readonly #mechanism: LoginExchange;
 
@@ -142,7 +142,7 @@ export interface IncomingLoginRules {
 /** A {@link LoginEnd} that also hears of a tolerated login failure; {@link LoginEnd.done} follows. */
 export interface IncomingLoginEnd extends LoginEnd {
   tolerated(reason: string): void;
-  /** Called instead of an end if the other side closed without sending anything, as a port probe does. */
+  /** Called instead of done or failed if the peer closes without sending anything, as a port probe does. */
   left(): void;
 }
 
@@ -161,7 +161,7 @@ export interface LoginJudge {
   step(token: Uint8Array): JudgeStep;
 }
 
-/** The side that accepted the connection: lets the other one log in. */
+/** The accepting side, which checks the other server's login. */
 export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
   readonly #judge: LoginJudge;
   readonly #rules: IncomingLoginRules;

@@ -29,7 +29,7 @@ export interface MembershipKeeperOptions {
   /** Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
   readonly zooCfg: string | undefined;
   readonly logger: Logger;
-  /** Does the work, and blocks. @throws {DiskError} */
+  /** Runs the disk work synchronously. @throws {DiskError} */
   writeAtStart(work: DiskWork): void;
   /** See `Database.writeOtherFiles`. */
   write(work: DiskWork, holdsLog: boolean, done: WorkDone): void;

@@ -34,7 +34,7 @@ export abstract class Opening implements SocketEvents {
     this.#owner?.onClose(error);
   }
 
-  /** Calls `run` once if the opening is not over by then. A later call replaces an earlier one. */
+  /** Calls `run` once if the handshake is not complete by then. A later call replaces an earlier one. */
   protected setDeadline(clock: Clock, delayMs: number, run: () => void): void {
     this.#timer?.cancel();
     this.#timer = clock.setTimer(delayMs, run);

@@ -57,7 +57,7 @@ export interface TreeSending {
   onSent(): void;
 }
 
-/** Something that is too large to be written at once. */
+/** Data that is too large to be written at once, and is sent in pieces. */
 interface Pieces {
   /** Writes about {@link pieceBytes}. @returns True if this was the last piece. */
   writeSome(out: JuteWriter): boolean;
@@ -99,7 +99,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** `behind` has the packets that follow the last piece. */
   #transfer: { pieces: Pieces; sending: TreeSending; out: JuteWriter; behind: ByteQueue } | null = null;
   #unsentBytes = 0;
-  /** The present read has completed a packet. */
+  /** True if the current read has completed a packet. */
   #hasPacket = false;
   #dirty = false;
   #closed = false;
@@ -197,7 +197,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     if (!this.#closed) this.socket.pause();
   }
 
-  /** Reads again. */
+  /** Resumes reading. */
   resume(): void {
     if (!this.#closed) this.socket.resume();
   }

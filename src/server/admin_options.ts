@@ -32,7 +32,7 @@ export function makeAdminOptions(
     snapshots: {
       ...common,
       isEnabled: http.sendsSnapshots,
-      // For snapshots, Apache takes this setting for microseconds. Scripts may rely on that.
+      // For snapshots, Apache reads this setting as microseconds. Scripts may rely on that.
       intervalMs: http.rateLimitMs / 1000,
       errors: metrics.snapshotErrors,
       rateLimited: metrics.snapshotsRateLimited,

@@ -6,7 +6,7 @@ import type { ServerWorkers } from "./environment.ts";
 export interface ClientPortsOptions {
   readonly network: Network;
   readonly tls: ServerConfig["tls"];
-  /** Takes a new connection. */
+  /** Accepts a new connection. */
   readonly accept: (socket: Socket) => SocketEvents;
   /** How a worker shares the ports with the other processes of the server; undefined outside a worker. */
   readonly portSharing: PortSharing | undefined;
@@ -68,7 +68,7 @@ export class ClientPorts {
     const before = this.#ordinary;
     const keepsPort = before?.port === client.port;
     if (keepsPort) before.close();
-    // If the number stays, the workers are still listening on it, so this process joins them.
+    // If the port number is unchanged, the workers are still listening on it, so this process joins them.
     const ofMain = keepsPort ? "joins" : "first";
     this.#ordinary = await network.listen(
       client.host,

@@ -95,7 +95,7 @@ export interface ServerEnvironment {
   packerFor(compression: Compression): SnapshotPacker | null;
 }
 
-/** What the parts of a running server get. They reach files only through the database, which never blocks. */
+/** The environment of a running server. Files are accessed only through the database, which never blocks. */
 export type ServingEnvironment = Omit<ServerEnvironment, "disk">;
 
 export interface RunningServer {

@@ -53,7 +53,7 @@ export interface ServerCoreOptions {
   onDigestMismatch?(): void;
   /** All input of this event-loop turn is handled. */
   onTurnEnd?(): void;
-  /** The process cannot go on. */
+  /** Called on an error that the process cannot survive. */
   onFatal(error: Error): void;
 }
 
@@ -195,7 +195,7 @@ export class ServerCore {
     });
   }
 
-  /** Changes files, and blocks. Only for the start. @throws {DiskError} */
+  /** Runs blocking disk work. Allowed only during startup. @throws {DiskError} */
   writeAtStart(work: DiskWork): void {
     assert(this.ports.port === undefined, "blocking file calls are made only before the client port is open");
     runNow(this.#options.world.disk, work);

@@ -140,7 +140,7 @@ export class StandaloneServer implements RunningServer {
     }
   }
 
-  /** No change of a file blocks, so the HTTP ports answer meanwhile. @throws {RestoreError} */
+  /** File changes do not block, so the HTTP ports keep answering. @throws {RestoreError} */
   async #replace(data: Omit<NewData, "old">): Promise<void> {
     const { disk, logger } = this.#world;
     const { port } = this;

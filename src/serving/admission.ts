@@ -178,7 +178,7 @@ export class Admission {
     this.#warn("Client failed to authenticate", client, { reason });
   }
 
-  /** Disconnects the client that holds the most memory of a use that is over its bound. */
+  /** Disconnects the client that holds the most of a kind of memory that is over its limit. */
   onOutOfMemory(client: Connection, use: ClosingUse, bytes: number, bytesMax: number): void {
     this.#refuse(use, outOfMemoryTexts[use], client, {
       [use === "replies" ? "unsentBytes" : "bytes"]: bytes,
@@ -202,7 +202,7 @@ export class Admission {
     );
   }
 
-  /** Disconnects a client, so that it does not believe in a watch that it lacks. */
+  /** Disconnects a client, so that it does not rely on a watch that was not set. */
   onRestoredWatchesRefused(client: Connection, bytes: number): void {
     this.#refuse(
       "watches",

@@ -105,7 +105,7 @@ function readChange(code: number, reader: JuteReader, created: string | undefine
   return [{ operation, znode: path, ...acl }];
 }
 
-/** @returns The paths that the creates of a request got. */
+/** @returns The paths of the znodes that a request created. */
 function createdPaths(code: number, reply: Uint8Array): string[] {
   const reader = new JuteReader(reply);
   if (operations.get(code) === "create") return [reader.string() ?? ""];

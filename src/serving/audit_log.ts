@@ -36,7 +36,7 @@ export class AuditLog {
     }
   }
 
-  /** All that was applied for a held client is committed. */
+  /** Logs the delayed lines of a held client, now that its writes are committed. */
   onReleased(client: Connection): void {
     for (const log of this.#held.get(client) ?? []) log();
     this.#held.delete(client);

@@ -70,7 +70,7 @@ const reasons = {
 
 export type WaitReason = keyof typeof reasons;
 
-/** Largest input that counts as small. More may be much work: setWatches takes 1 µs for each path. */
+/** Largest input that counts as small. Larger input may be costly: setWatches takes 1 µs per path. */
 const smallInputBytesMax = 1024;
 
 /**
@@ -130,7 +130,7 @@ function serveQueue(queue: ReadonlySet<BackPressure>, flow: FlowControl, hasRoom
   return true;
 }
 
-/** Why one connection waits. */
+/** Tracks why one connection is waiting. */
 export class BackPressure {
   /** Null while requests are taken. */
   #reason: WaitReason | null = null;
@@ -175,7 +175,7 @@ export class BackPressure {
     else this.#slice.begin(turn.nowMs);
   }
 
-  /** @returns False if the request `bytes[start, end)` has to wait. It is asked again after the wait. */
+  /** @returns False if the request `bytes[start, end)` has to wait. It is checked again after the wait. */
   admits(bytes: Uint8Array, start: number, end: number): boolean {
     const kind = findOp(int32At(bytes, start + 4))?.kind;
     let reason: WaitReason | null = null;
@@ -252,14 +252,14 @@ export class BackPressure {
 
   // Events that begin or end a wait.
 
-  /** Takes no more requests. A connection that waits already finds this reason when its wait ends. */
+  /** Stops taking requests. If the connection is already waiting, the reason is rechecked after that wait. */
   waitFor(reason: WaitReason): void {
     if (this.#reason !== null) return;
     if (!this.#isSocketPaused && reason !== "session") this.#host.metrics.throttleWaits.add(1);
     this.#setReason(reason);
   }
 
-  /** The reason has ended. If the connection waited for it, it goes on at the end of this event-loop turn. */
+  /** Ends the wait for `reason`, if any. The connection resumes at the end of this event-loop turn. */
   onEnded(reason: WaitReason): void {
     if (this.#reason === reason) this.#setReason("timeSlice");
   }
@@ -285,7 +285,7 @@ export class BackPressure {
     if (this.#reason !== null && this.#host.flow.isFull && this.#host.queues.commits.has(this)) this.retry();
   }
 
-  /** The connection ends. What it frees may let others go on. */
+  /** The connection is closing. The memory that it frees may let others resume. */
   onEnd(): void {
     this.#setReason("end");
     this.#host.flow.bulk.forget(this);

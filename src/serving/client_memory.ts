@@ -38,7 +38,7 @@ const scarceRepliesFraction = 1 / 4;
 export const memoryQueues = ["replyMemory", "kernelMemory", "requestMemory"] as const;
 export type MemoryQueue = typeof memoryQueues[number];
 
-/** A use for which a connection is closed. */
+/** The kinds of memory for which a connection can be closed when they run out. */
 export type ClosingUse = "requests" | "replies";
 
 export class ClientMemory {
@@ -55,11 +55,11 @@ export class ClientMemory {
   readonly refusals = Object.fromEntries(limitNames.map((name) => [name, 0])) as Record<LimitName, number>;
   readonly #host: ClientHub;
   readonly #store: ZnodeStore;
-  /** Below this many bytes of replies no read waits, whatever the other uses hold. */
+  /** While replies take fewer bytes than this, no read waits, however much other memory is in use. */
   readonly #fewReplyBytes: number;
   /** When the last pause of the process ended. No client could show progress during it. */
   #pauseEndMs = -Infinity;
-  /** Bytes of each use when it was last within its bound, or fewer if it has shrunk since. */
+  /** For each kind of memory: its size when last within its limit, or less if it has shrunk since. */
   readonly #bytesWithinBound = { requests: 0, replies: 0 };
 
   constructor(host: ClientHub) {
@@ -88,7 +88,7 @@ export class ClientMemory {
     return this.replies > this.#host.budget.clientUses.replies.share * scarceRepliesFraction;
   }
 
-  /** @returns True if the next connection of this queue may go on. */
+  /** @returns True if the next connection in this queue may proceed. */
   hasRoom(queue: MemoryQueue): boolean {
     if (queue === "requestMemory") return this.admitted < this.largeRequestsMax;
     return queue === "replyMemory" ? this.replies < this.largeRepliesMax : this.kernel < this.#kernelMax;
@@ -131,7 +131,7 @@ export class ClientMemory {
     return budget.watchShare + Math.max(this.#lastingLoanMax - budget.connectionLoan(connections.size), 0);
   }
 
-  /** Number of connections from which new sessions are refused. */
+  /** New sessions are refused once there are this many connections. */
   get connectionsMax(): number {
     return this.#host.budget.connectionsMax(Math.max(this.#lastingLoanMax - this.#watchLoan, 0));
   }
@@ -144,7 +144,7 @@ export class ClientMemory {
     return Math.max(this.#host.watches.bytes - this.#host.budget.watchShare, 0);
   }
 
-  /** @returns Bytes that a use may have at present. */
+  /** @returns The current limit for one kind of memory, in bytes. */
   bytesMaxOf(use: ClientUse): number {
     const { share, bytesMax } = this.#host.budget.clientUses[use];
     return Math.max(share, Math.min(this[use] + this.#freeBytes, bytesMax));
@@ -200,7 +200,7 @@ export class ClientMemory {
     this.#pauseEndMs = endMs;
   }
 
-  /** Closes each client that has moved no byte for its own session timeout, if others wait for its memory. */
+  /** Closes each client that has transferred nothing for its session timeout, if others need its memory. */
   closeStalled(nowMs: number): void {
     const { connections, queues, admission } = this.#host;
     const doReadsWait = this.#doReadsWait;

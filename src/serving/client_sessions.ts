@@ -135,7 +135,7 @@ export class ClientSessions {
     role.sync({ sessionId: local.id, authIds: [], onSyncDone }, ownSync());
   }
 
-  /** The session is open: the client continues it. */
+  /** Resumes a session that was confirmed to be open. */
   reattach(claimant: SessionClaimant, id: SessionId, timeoutMs: number, moveZxid = -1): void {
     const session = this.global.add(id, timeoutMs, this.#turn.nowMs);
     session.moveZxid = moveZxid;
@@ -146,7 +146,7 @@ export class ClientSessions {
   adopt(connection: Connection): void {
     if (!connection.isConnected || connection.session!.isLocal) return;
     const { id, timeoutMs } = connection.session!;
-    // The createSession of an upgrade may still come. Otherwise the history has no such session.
+    // An upgraded local session may still get its createSession txn. Any other missing session is lost.
     if (!this.#options.tree.sessions.has(id) && !this.opensLocal) return connection.close();
     this.#assignSession(connection, this.global.add(id, timeoutMs, this.#turn.nowMs));
   }
@@ -294,7 +294,7 @@ export class ClientSessions {
     if (connection.session?.owner === connection) connection.session.owner = disconnected;
   }
 
-  /** The disk did not take the createSession txn. */
+  /** The disk refused the createSession txn. */
   onSessionRefused(session: Session, client: SessionClaimant | null): void {
     this.global.remove(session.id);
     client?.close();
@@ -310,7 +310,7 @@ export class ClientSessions {
     else connection.close();
   }
 
-  /** The disk did not take the closeSession txn: the session expires again at the next tick. */
+  /** The disk refused the closeSession txn: the session expires again at the next tick. */
   onSessionCloseRefused(session: Session): void {
     this.global.retryClosing(session, this.#turn.nowMs);
   }

@@ -36,7 +36,7 @@ import { LongRequest } from "./long_read.ts";
 
 /** Phases of a connection. */
 type Phase =
-  /** The first four bytes have not arrived. They tell a frame from a four-letter word. */
+  /** The first four bytes have not arrived. They distinguish a frame from a four-letter word. */
   | "fresh"
   /** The connect request has not arrived. */
   | "sessionless"
@@ -273,7 +273,7 @@ export class Connection
     return this.backPressure.afterRequest(length);
   }
 
-  /** Tells a four-letter word from the first frame. */
+  /** Decides whether the first bytes are a four-letter word or a frame. */
   #onFirstBytes(bytes: Uint8Array): void {
     const first = this.#head === null ? bytes : concatBytes([this.#head, bytes]);
     if (first.length < 4) {
@@ -456,7 +456,7 @@ export class Connection
     return !this.host.leases.maySend(this, this.#output.hasBuffer);
   }
 
-  /** Its output may be sent now, or has to wait again. */
+  /** A lease renewal was answered. The output is sent now, or has to wait again. */
   onLeaseAnswered(): void {
     this.#output.queue();
     this.backPressure.onEnded("lease");

@@ -46,7 +46,7 @@ export class ConnectionMemory {
     return bytes;
   }
 
-  /** May close this connection. */
+  /** Sets the bytes held by requests. May close this connection. */
   setRequests(bytes: number): void {
     const growth = bytes - this.requests;
     this.requests = bytes;
@@ -99,7 +99,7 @@ export class ConnectionMemory {
   #countReplies(unsent: number): void {
     const all = this.#all;
     const unshared = unsent - this.#releaseSent(this.#written - unsent) + this.#withheld;
-    // What the kernel holds is known only when its queue is full.
+    // The size of the kernel's queue is known only when the queue is full.
     all.kernel += (Math.sign(unsent) - Math.sign(this.unsent)) * kernelBytes;
     all.unsharedReplies += unshared - this.#unshared;
     const hasGrown = unsent > this.unsent || unshared > this.#unshared;

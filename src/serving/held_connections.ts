@@ -64,7 +64,7 @@ export class HeldConnections {
       return this.#disconnect([...connections].filter(({ isConnected }) => isConnected), held.reason);
     }
     const { heardMs } = held;
-    // A client may do better at another server.
+    // The client may be served sooner by another server.
     const { holdClientsMs } = this.#options.config;
     if (this.#held.size === 0) this.#sinceMs = heardMs;
     this.#epoch = epochOf(this.#options.tree.lastProcessedZxid);
@@ -79,7 +79,7 @@ export class HeldConnections {
     this.#closeOverdue();
   }
 
-  /** Step 3. The lists of sessions are those of the new role. */
+  /** The server has a role again (step 3 above). The session lists are already those of the new role. */
   onServing(role: Role): void {
     if (this.#held.size === 0) return;
     const epoch = epochOf(this.#options.tree.lastProcessedZxid);

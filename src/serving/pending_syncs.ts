@@ -7,7 +7,7 @@ interface PendingSync<Asker> {
   readonly upTo: Zxid;
   /** The newest txn that was proposed when the sync came. */
   readonly proposed: Zxid;
-  /** The round of confirmations (`QuorumCheck`) that began after it. */
+  /** The `QuorumCheck` round that began after the sync arrived. */
   readonly round: number;
 }
 
@@ -35,7 +35,7 @@ export class PendingSyncs<Asker> {
     return this.#waiting.length;
   }
 
-  /** @param round The round of confirmations that answers it. */
+  /** @param round The `QuorumCheck` round that must complete before the sync is answered. */
   push(asker: Asker, upTo: Zxid, proposed: Zxid, round: number): void {
     this.#waiting.push({ asker, upTo, proposed, round });
   }

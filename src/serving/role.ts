@@ -23,7 +23,7 @@ export interface HubWorkers {
   };
   /** The txn `bytes[start, end)` was applied. The bytes are valid during the call only. */
   onApplied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void;
-  /** The disk did not take a request that a worker forwarded: no txn follows. */
+  /** The disk refused a request that a worker forwarded, so no txn follows. */
   onRefused(from: unknown, request: RefusedRequest): void;
   /** The server serves clients in this role from now on. */
   onServing(role: Role): void;
@@ -85,7 +85,7 @@ export interface Role extends Renewer {
   onTurnEnd(): void;
   /** The log is durable up to `zxid`. */
   onDurable(zxid: Zxid): void;
-  /** The disk did not take `firstZxid` and what follows. */
+  /** The disk refused txn `firstZxid` and all later ones. */
   onRefused(firstZxid: Zxid, error: DiskError): void;
 
   // Only a leader and a standalone server have the following.

@@ -69,7 +69,7 @@ const renewalsPerTimeout = 10;
  */
 const reserveIntervals = 1.5;
 
-/** @returns The end of a lease, if both terms of the rule are `sinceMs` or later. */
+/** @returns When a lease ends, if `sinceMs` is the earlier of the two times in the lease rule above. */
 function leaseEnd({ timeoutMs }: Session, sinceMs: number): number {
   return sinceMs + leasePart * timeoutMs;
 }
@@ -79,7 +79,7 @@ export class SessionLeases {
   readonly #host: ClientHub;
   /** Connections with output and without a lease. */
   readonly #waiting = new Set<Connection>();
-  /** The term `followed` of the rule. */
+  /** The time called `followed` in the lease rule above. */
   #followedMs = -Infinity;
   /** When the newest renewal began; null once it is answered. */
   #askedMs: number | null = null;
@@ -132,7 +132,7 @@ export class SessionLeases {
     const session = connection.session!;
     const { nowMs } = this.#host.turn;
     if (!session.closing) {
-      // A late reply, as after a slow fsync, counts as a sign of life. Its client waits for it.
+      // The client is waiting for a late reply, as after a slow fsync, so count it as heard.
       if (hasReplies) session.heardMs = nowMs;
       this.#extendWithoutRenewal(connection);
       if (nowMs <= connection.leaseUntilMs) return true;
@@ -161,7 +161,7 @@ export class SessionLeases {
     this.#extend(connection, Math.min(session.heardMs, this.#followedFor(session)));
   }
 
-  /** @returns The term `followed` of the rule. No leader can end a local session. */
+  /** @returns `followed` of the lease rule; Infinity for a local session, which no leader can end. */
   #followedFor(session: Session): number {
     return session.isLocal ? Infinity : this.#followedMs;
   }

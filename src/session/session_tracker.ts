@@ -22,7 +22,7 @@ export class Session {
   retriedMs = -1;
   /** Only this server knows it (`localSessionsEnabled`). */
   isLocal = false;
-  /** Its client disconnected right after a large reply: the next one is replaced by an error. */
+  /** True if the client disconnected right after a large reply. The next one is replaced by an error. */
   refusesLargeReplies = false;
   /**
    * The connection or server that the client uses now; null while it is unknown. Writes from elsewhere get

@@ -7,7 +7,7 @@
  */
 
 const hashBits = 20;
-/** A count that has reached this value is no longer exact, and stays. */
+/** A count that reaches this value is no longer exact, and never changes again. */
 const countMax = 255;
 const slash = 0x2f;
 

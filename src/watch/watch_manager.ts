@@ -32,7 +32,7 @@ const inData = dataStandard | dataPersistent | dataRecursive;
 const inChild = childStandard | childPersistent;
 const everyMode = inData | inChild;
 
-/** What a request can ask for, and its modes. */
+/** The mode bits for each kind of watch that a request can set. */
 const askedModes = {
   data: dataStandard,
   child: childStandard,
@@ -79,7 +79,7 @@ export class WatchManager {
   /** Number of paths with recursive watches, by length. Ancestors of other lengths need no lookup. */
   readonly #recursiveLengths = new Map<number, number>();
   readonly #watchers = new Set<WatcherPaths>();
-  /** Disconnected watchers that the tables still contain, and the remaining paths of the first. */
+  /** Disconnected watchers that are still in the tables, and the paths left to sweep for the first one. */
   readonly #removed = new Deque<WatcherPaths>();
   #sweeping: Iterator<[string, number]> | null = null;
   #dataWatches = 0;
@@ -473,7 +473,7 @@ function listRemainingWatchers(
   return stays;
 }
 
-/** A client that comes back takes the place of its old connection, if the sweep has not come to that yet. */
+/** Adds a watcher to a path. A reconnected client replaces its old connection if that is not swept yet. */
 function link(table: PathMap<Watchers>, path: string, paths: WatcherPaths): void {
   const watchers = table.get(path);
   if (watchers instanceof Set) watchers.add(paths);

@@ -25,20 +25,20 @@ export interface Watcher {
  */
 export class WatcherPaths {
   readonly watcher: Watcher;
-  /** Number of its paths in the data table and in the child table. */
+  /** Number of this watcher's paths in the data table and in the child table. */
   dataPaths = 0;
   childPaths = 0;
   /** Approximate memory of this watcher's watches and withheld events. */
   bytes = 0;
   /** {@link bytes} after its last watch that was within the limit: see `WatchLimit`. */
   bytesWithinLimit = 0;
-  /** Number of the last change that was reported to it: one change sends it one event at most. */
+  /** Number of the last change reported to this watcher. One change sends it at most one event. */
   lastChange = 0;
-  /** Number of the last change that used up one of its standard watches. */
+  /** Number of the last change that triggered one of this watcher's standard watches. */
   lastUsedUp = 0;
-  /** Null unless its client has sent setWatches. */
+  /** Null unless the client has sent setWatches. */
   withheld: WithheldEvents | null = null;
-  /** True once it is disconnected. The manager's tables may still contain it for a while, without effect. */
+  /** True once the watcher is disconnected. The manager's tables may still list it for a while. */
   isRemoved = false;
   /** The only path, while {@link #modes} is null. */
   #path: string | null = null;

@@ -60,7 +60,7 @@ export function encodeStatusShare(share: StatusShare): string {
   );
 }
 
-/** @throws {SyntaxError} It is not JSON. */
+/** @throws {SyntaxError} If the text is not JSON. */
 export function decodeStatusShare(text: string): StatusShare {
   return JSON.parse(
     text,

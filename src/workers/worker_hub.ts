@@ -39,7 +39,7 @@ export function workersBehind(door: WorkerDoor): WorkerSupport {
   return { sessionIds: makeSessionIdShare(0), connect: (server) => new WorkerHub({ ...server, door }) };
 }
 
-/** A worker is replaced after this many silent ticks, but not before this many ms. */
+/** A worker is replaced after it has been silent for both this many ticks and this many ms. */
 const silentTicksMax = 5;
 const silentMsMin = 5000;
 
@@ -57,7 +57,7 @@ export class WorkerHub implements ServerWorkers {
   #role: MainRole | null = null;
   #listener: Listener | null = null;
   #closed = false;
-  /** See {@link serveAt}; null before the first call. */
+  /** The address passed to {@link serveAt}; null before the first call. */
   #client: ClientAddress | undefined | null = null;
   #config: ConfigZnode | null = null;
 

@@ -20,19 +20,19 @@ export class WorkerLink implements SessionOwner {
   /** The number of the worker, from 1 on; -1 until it has introduced itself. */
   index = -1;
   phase:
-    /** Its first packet is awaited. */
+    /** Waiting for the worker's first packet. */
     | "hello"
-    /** It waits until this server serves clients. */
+    /** The worker waits until this server serves clients. */
     | "waiting"
-    /** It was told the epoch; its ACKEPOCH is awaited. */
+    /** The worker was sent the epoch. Waiting for its ACKEPOCH. */
     | "ackEpoch"
-    /** It is being sent the txns or the snapshot that it lacks. */
+    /** The worker is being sent the missing txns or a snapshot. */
     | "syncing"
-    /** It is up to date and has clients. */
+    /** The worker is up to date and serves clients. */
     | "serving"
-    /** It was told to hold its clients. Its packets are ignored until it disconnects. */
+    /** The worker was told to hold its clients. Its packets are ignored until it disconnects. */
     | "leaving" = "hello";
-  /** All txns up to here were sent to it. */
+  /** All txns up to this zxid were sent to the worker. */
   sentUpTo: Zxid = -1;
   heardMs: number;
   holdsClients = false;

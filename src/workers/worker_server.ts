@@ -32,7 +32,7 @@ export interface WorkerOptions {
   /** Number of this worker, from 1 on. 0 is the main process. */
   readonly index: number;
   readonly config: ServerConfig;
-  /** Its network connects every dial to the main process. */
+  /** Every connection made through this network goes to the main process. */
   readonly world: ServerEnvironment;
 }
 
@@ -249,7 +249,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     }
     const { status, settings } = this.#core.hub.words;
     const word = fourLetterWords.find((one) => one === name)!;
-    // The main process has checked the whitelist, which does not hold for HTTP commands.
+    // The main process has already checked the whitelist, which does not apply to HTTP commands.
     if (word === "crst") settings.actions.resetConnectionStats();
     if (word === "srst") this.#core.metrics.reset();
     sendPieces(this.#main!.link!, number, encodeStatusShare(statusShare(status(), word)));

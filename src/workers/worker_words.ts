@@ -7,7 +7,7 @@ import type { WordAnswers } from "../serving/word_answers.ts";
 import { Pieces, sendPieces } from "./pieces.ts";
 import type { WorkerLink } from "./worker_link.ts";
 
-/** Longest wait for a worker's part of an answer, ms; after it the answer is given without. */
+/** Longest wait for a worker's part of an answer, ms. After that the part is left out. */
 const shareMs = 1000;
 
 /** A four-letter word that waits for the workers' parts of its answer. */
@@ -53,7 +53,7 @@ export class WorkerWords {
   collect(word: FourLetterWord, done: (view: StatusView) => void): void {
     const { status } = this.#own;
     if (!groupWords.has(word)) return done(status());
-    // These reset statistics, which each process does by itself: there is nothing to collect.
+    // `srst` and `crst` only reset each process's own statistics, so there is nothing to collect.
     const isReset = word === "srst" || word === "crst";
     this.#askAll(
       word,

@@ -58,7 +58,7 @@ function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFiel
   return setAskedWatch(context, body, at, "child");
 }
 
-/** @returns The children of one kind; null if the client may not read all children, of whatever kind. */
+/** @returns The children of one kind; null unless the client may read every child, of any kind. */
 function filterChildren(context: ReadContext, parent: ZnodeRef, { kind }: ChildFields): ZnodeRef[] | null {
   const { tree } = context;
   const { store } = tree;

@@ -16,7 +16,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
   readonly #host: ElectionLinkHost;
   readonly #splitter: FrameSplitter;
   #isClosed = false;
-  /** True while the network has not taken all of the last message. */
+  /** True while part of the last message is still unsent. */
   #isStalled = false;
   /** The newest message that waits for the network. Older ones are obsolete. */
   #next: Uint8Array | null = null;

@@ -29,7 +29,7 @@ export interface ElectionPortHost {
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Servers log in to each other behind the handshake. Absent without SASL. */
+  /** The SASL login that follows the handshake. Absent without SASL. */
   readonly logins?: PeerLogins;
 }
 
@@ -54,7 +54,7 @@ export interface ElectionPortEvents {
   onLinkDown(sid: ServerId): void;
 }
 
-/** After this many refused connections in a row, the log says so. */
+/** Number of consecutive refused connections after which a warning is logged. */
 const earlyClosesMax = 3;
 
 /** Keeps one connection to each server, and carries notifications. */

@@ -47,7 +47,7 @@ export function forwardedRequest(
   const idLow = body.int();
   const cxid = body.int();
   const code = body.int();
-  // Look up by halves, or a bigint would be allocated for each request.
+  // Look up the id by its 32-bit halves, to avoid allocating a bigint for each request.
   const session = sessions.find(idHigh, idLow) ?? null;
   const op = code === closeSession.code ? closeSession : findOp(code);
   return {

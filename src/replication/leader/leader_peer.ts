@@ -278,7 +278,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#options.logger[level]("Learner disconnected", { server: serverId, reason });
   }
 
-  // LeaderProtocolEffects: what the quorum protocol demands.
+  // LeaderProtocolEffects: the actions that the quorum protocol requests.
 
   acceptEpoch(epoch: number, onStaged: () => void, then: (nowMs: number) => void): void {
     this.#options.database.stageAcceptedEpoch(epoch, () => this.hasEnded || onStaged());
@@ -390,7 +390,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#options.peer.onLeadershipEnded(reason);
   }
 
-  // Learners: what the role asks of them.
+  // The `Learners` interface, which the role calls.
 
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean {
     return this.#protocol.check.whenConfirmed(answer, asker);

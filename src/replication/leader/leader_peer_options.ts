@@ -11,7 +11,7 @@ export interface LeaderPeerHost {
   onEstablished(role: LeaderRole, epoch: number): void;
   /** The leadership has ended. The server cleans up at the end of the event-loop turn. */
   onLeadershipEnded(reason: string): void;
-  /** The disk did not take an epoch or a txn. */
+  /** The disk failed to write an epoch or a txn. */
   onDiskFailed(): void;
   /** The timeout that this server's heartbeats carry. */
   readonly heartbeatTimeoutMs?: number;
@@ -30,7 +30,7 @@ export interface LeaderMembership {
   onReconfigCommitted(proposal: Proposal): ServerId;
 }
 
-/** The options of a leader's protocol and role that the server decides. The others follow from its data. */
+/** The protocol and role options that the server sets. The rest are derived from its data. */
 type Settings =
   & Omit<LeaderProtocolOptions, "acceptedEpoch" | "currentEpoch" | "lastZxid" | "isUnapplied" | "nowMs">
   & Pick<LeaderRoleOptions, "zxidCounterMax" | "localSessions">;

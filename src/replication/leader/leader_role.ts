@@ -107,7 +107,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return this.#options.commits.lastCommitted;
   }
 
-  /** The newest proposal that the log and the followers were given. */
+  /** The newest proposal that was passed to the log and the followers. */
   get lastSent(): Zxid {
     return this.lastProposed - this.#batchCount;
   }
@@ -233,7 +233,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return this.#proposeOwn(op, 0n, body, null);
   }
 
-  /** Proposes an error txn of no session. It changes nothing, and its acks show whose disks work. */
+  /** Proposes an error txn without a session. It changes nothing, and its acks show which disks work. */
   proposeNothing(): void {
     if (!this.#mayPropose()) return;
     const { preparation, host: { turn } } = this.#options;
@@ -307,7 +307,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   sync(claimant: SyncClaimant, request: ClientRequest): void {
     const { learners } = this.#options;
     assert(learners !== null, "a standalone server answers sync at once");
-    // A local session has no mark, and any proposal may be a write of its previous connection.
+    // A local session has no move mark, so any proposal may be a write from its previous connection.
     const moveZxid = this.#options.host.clients.global.get(claimant.sessionId)?.moveZxid ??
       (this.#options.localSessions ? this.lastProposed : -1);
     this.#syncs.push(
@@ -365,7 +365,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#onAck(this.#options.serverId, zxid);
   }
 
-  /** A learner's disk has `zxid` and all before it. */
+  /** A learner has made all txns up to `zxid` durable. */
   onLearnerAck(from: ServerId, zxid: Zxid): void {
     if (!this.#isSteppingDown) this.#onAck(from, zxid);
   }
@@ -433,7 +433,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     assert(!this.#isApplying, "a leadership never ends while a txn is being applied");
     this.#isApplying = true;
     for (; this.#batchCount > 0; this.#batchCount--) this.#proposals.pop();
-    // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
+    // A snapshot in progress would contain txns that may be truncated later, under an older zxid.
     if (this.#proposals.length > 0) database.snapshots.stop();
     const { tree, trace } = this.#options;
     for (let next = this.#proposals.shift(); next !== undefined; next = this.#proposals.shift()) {

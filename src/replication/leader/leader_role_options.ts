@@ -46,7 +46,7 @@ export interface Learners {
   confirm(): number;
   /** Pauses the role until a quorum confirms it, if this leader was silent for longer than it promised. */
   confirmAfterPause(): void;
-  /** Ends this leadership: the disk refuses what followers have already, or the epoch has no zxids left. */
+  /** Ends this leadership: the disk refused txns that followers have, or the epoch is out of zxids. */
   stepDown(reason: string): void;
 }
 

@@ -104,7 +104,7 @@ export class LearnerLink implements QuorumLinkEffects {
     }
     const isObserver = packet.type === PacketType.observerInfo;
     const { serverId, configVersion, fieldBytesMax, features = 0 } = decodeLearnerInfo(packet);
-    // A port probe has its name where a learner has its features.
+    // A port probe sends its name in the field where a learner sends its features.
     this.features = isProbe(packet.bytes.subarray(packet.dataStart, packet.dataEnd)) ? 0 : features;
     link.peer = serverId;
     if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;

@@ -27,7 +27,7 @@ export class LearnerRequests {
   readonly #options: RoleOptions;
   readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
-  /** Each answer is sent at the commit of its move mark at the latest, so no later mark comes in between. */
+  /** Each move is answered by the time its mark commits, so a later mark cannot overtake the answer. */
   readonly #moves = new PendingMoves();
   readonly #syncs = new PendingSyncs<{ readonly link: QuorumLink; readonly isMember: boolean }>(
     ({ link, isMember }) => {
@@ -139,7 +139,7 @@ export class LearnerRequests {
     this.#limits.onClosed(learner.link);
   }
 
-  /** A sync is answered after all that was proposed before it. */
+  /** A sync is answered after all txns that were proposed before it. */
   #onSync({ link, progress }: LearnerLink, { lastProposed, lastCommitted }: LeaderRole): void {
     // Read this now: the membership may change before the answer.
     const isMember = progress.isMember;

@@ -29,13 +29,13 @@ const gainMin = 0.15;
 const closedLoopScore = 12;
 const scoreMax = 24;
 const latePoints = 3;
-/** On a fast disk, a write that comes later than this after the commit is never prompt, ms. */
+/** On a fast disk, the longest delay after a commit at which a write still counts as prompt, ms. */
 const promptMsMax = 2;
 /** A disk is fast if its fsyncs take less than this, ms. The time includes the wait for the event loop. */
 const fastDiskMs = 1.9;
 /** On a fast disk, a batch waits for most of the concurrent writes if there are at least this many. */
 const concurrentMin = 8;
-/** Longest wait for concurrent writes, ms, unless the previous batch has shown that they come. */
+/** Longest wait for concurrent writes, ms, unless such writes did arrive for the previous batch. */
 const briefMs = 0.8;
 /** Cap on the fsync duration, ms. A longer fsync is a disk fault, and does not lengthen the waits. */
 const fsyncMsMax = 50;

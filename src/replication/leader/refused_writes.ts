@@ -25,7 +25,7 @@ export class RefusedWrites {
     this.#writes.push(write);
   }
 
-  /** Answers all of them, oldest first. */
+  /** Answers all refused writes, oldest first. */
   answer(): void {
     for (const write of this.#writes.splice(0)) {
       if (write instanceof Proposal) this.#answerProposal(write);

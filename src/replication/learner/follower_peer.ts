@@ -41,7 +41,7 @@ export interface FollowerPeerHost {
   onLeaderSilent?(leader: ServerId): void;
   /** The leader has handed its leadership over to this server or another one. */
   onHandedOver?(successor: ServerId): void;
-  /** The disk did not take an epoch, a txn, or the leader's snapshot. */
+  /** The disk failed to write an epoch, a txn, or the leader's snapshot. */
   onDiskFailed(wasSnapshot: boolean): void;
   /** @returns True if there is a connection to this server on the election port. */
   isLinked(server: ServerId): boolean;
@@ -275,7 +275,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     else this.#end(reason);
   }
 
-  // LearnerProtocolEffects: what the quorum protocol demands.
+  // LearnerProtocolEffects: the actions that the quorum protocol requests.
 
   sendInfo(acceptedEpoch: number): void {
     const { self, isObserver, configVersion, host } = this.#options;

@@ -235,7 +235,7 @@ export class FollowerSync implements LearnerSyncEffects {
     const { database: { log }, isLogged } = this.#options;
     this.#enter({ name: "logging", unapplied: entries });
     if (isLogged) { for (const { bytes, start, end, zxid } of entries) log.append(bytes, start, end, zxid); }
-    // Apply after logging: if a full disk refuses the txns, maybe at each attempt, no reload is needed.
+    // Log first, then apply: if a full disk refuses the txns, the tree does not have to be reloaded.
     this.#afterDisk(() => this.#applyLogged());
   }
 

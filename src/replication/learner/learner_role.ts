@@ -231,7 +231,7 @@ export class LearnerRole implements Role {
     this.#options.link.send(PacketType.ack, epochZxid, null);
   }
 
-  /** COMMIT of this txn, and so of all before it. */
+  /** Handles COMMIT, which commits this txn and all earlier ones. */
   onCommit(zxid: Zxid): void {
     this.#options.trace?.({ kind: "commit", zxid });
     this.#options.metrics.learnerCommits.add(1);
@@ -269,7 +269,7 @@ export class LearnerRole implements Role {
     this.#afterCommitted(() => this.sessions.onRenewed(ending));
   }
 
-  /** Runs `pass` when all that is committed by now is applied. */
+  /** Runs `pass` once all txns committed so far are applied. */
   #afterCommitted(pass: () => void): void {
     this.#answers.push({ after: this.#committed, pass });
     this.#passAnswers();
@@ -287,7 +287,7 @@ export class LearnerRole implements Role {
     assert(!this.#hasEnded && !this.#isApplying, "a role ends only once, and between two txns");
     this.#hasEnded = true;
     const { tree, database, trace } = this.#options;
-    // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
+    // A snapshot in progress would contain txns that may be truncated later, under an older zxid.
     if (this.#entries.length > 0) database.snapshots.stop();
     for (let next = this.#entries.shift(); next !== undefined; next = this.#entries.shift()) {
       if (!this.#options.isLogged && next.zxid > this.#committed) continue;

@@ -56,7 +56,7 @@ export class TxnDelivery {
     if (type === OpCode.closeSession) this.#clients.onSessionClosed(session);
   }
 
-  /** The leader's disk did not take a request of this worker: no txn follows. */
+  /** The leader's disk refused a request from this worker, so no txn follows. */
   onRefused({ sessionId, cxid, error }: RefusedRequest): void {
     const session = this.#clients.find(...sessionIdHalves(sessionId));
     const connection = session?.owner;

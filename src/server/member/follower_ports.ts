@@ -46,7 +46,7 @@ export class FollowerPorts {
     this.#options = options;
   }
 
-  /** The addresses that take no connection, by server. */
+  /** The addresses that accept no connections, by server. */
   get blocked(): ReadonlyMap<ServerId, string> {
     return new Map(
       this.#options.followers().flatMap(({ id, sinceMs }) => {

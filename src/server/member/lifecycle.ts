@@ -40,9 +40,9 @@ export type State =
   | { readonly name: "following" }
   /** ZAB's broadcast, as leader. */
   | { readonly name: "leading" }
-  /** It still leads, and makes the follower `to` the next leader. See {@link HandOverStep}. */
+  /** The server still leads, and is handing over to the follower `to`. See {@link HandOverStep}. */
   | { readonly name: "handing over"; readonly to: ServerId; readonly untilMs: number } & HandOverStep
-  /** The links are closed. The disk finishes its work, and the tree takes all txns of the log. */
+  /** The links are closed. The disk finishes its work, and all logged txns are applied to the tree. */
   | { readonly name: "leaving"; readonly next: DesignatedLeader | null; readonly sinceMs: number }
   /** The server waits before the next election. The wait is zero unless roles keep failing. */
   | { readonly name: "backing off"; readonly untilMs: number }
@@ -55,7 +55,7 @@ export type State =
  * election, but the new epoch is found as always, so a wrong choice is safe.
  */
 type HandOverStep =
-  /** The successor's quorum port must take a connection. */
+  /** The successor's quorum port must accept a connection. */
   | { readonly step: "probing port" }
   /** The successor must ack a txn that changes nothing. */
   | { readonly step: "probing disk"; readonly zxid: Zxid }
@@ -81,11 +81,11 @@ export class Lifecycle {
   /** The facts of the event that is being handled. */
   #facts!: Facts;
   #state: State = { name: "starting" };
-  /** Rule 4: winners in a row that this learner has waited for in vain. */
+  /** Rule 4: number of consecutive elected leaders that this learner timed out waiting for. */
   #joinTimeouts = 0;
-  /** Rule 4: it won, and no quorum connected. True until its quorum port takes a connection. */
+  /** Rule 4: this server won, but no quorum connected. True until its quorum port accepts a connection. */
   #isUnreachable = false;
-  /** Rule 4: its quorum fell silent, perhaps because of a blocked port. True until it serves again. */
+  /** Rule 4: this leader's quorum fell silent, perhaps due to a blocked port. True until it serves again. */
   #wasCutOff = false;
   /** The disk has refused txns in this role. Other servers may have them, so their fate is unknown here. */
   #hasRefusedTxns = false;
@@ -104,7 +104,7 @@ export class Lifecycle {
     return "untilMs" in this.#state ? this.#state.untilMs : Infinity;
   }
 
-  /** True if it waits for acks or disconnects. Then it needs a "check" after each event-loop turn. */
+  /** True while waiting for acks or disconnects. A "check" is then needed after each event-loop turn. */
   get awaitsLearners(): boolean {
     return this.#state.name === "handing over" || this.#state.name === "stopping";
   }

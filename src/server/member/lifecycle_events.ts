@@ -1,4 +1,4 @@
-/** What goes into a member's state machine (`lifecycle.ts`), and what comes out. */
+/** The input events and output effects of a member's state machine (`lifecycle.ts`). */
 import type { IneligibleReason } from "../../consensus/election_input.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -22,9 +22,9 @@ export type Event =
   /** Comes every 100 ms, at the deadline, and when the disk has finished some work. */
   | { readonly kind: "check" }
   | { readonly kind: "disk failed"; readonly wasSnapshot: boolean }
-  /** The disk did not take txns. "disk failed" and "end" follow. */
+  /** The disk refused txns. "disk failed" and "end" follow. */
   | { readonly kind: "txns refused" }
-  /** The quorum port has taken a connection, such as the leader's probe. */
+  /** The quorum port has accepted a connection, such as the leader's probe. */
   | { readonly kind: "port reached" }
   /** `rqld`, or `ydld` if `to` is null. */
   | { readonly kind: "hand over"; readonly to: ServerId | null; readonly reason: string }

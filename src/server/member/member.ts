@@ -61,7 +61,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #lastFailure: string | null = null;
   /** When {@link timer} is due, monotonic ms. */
   #timerMs = Infinity;
-  /** See {@link finishWrites}. */
+  /** The callback of {@link finishWrites}. */
   #onStopped = () => {};
 
   constructor(options: ReplicaOptions) {
@@ -427,7 +427,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     core.world.logger.info("Now following", { leader: this.#election.leader, epoch, mode: role.mode });
   }
 
-  /** This server took part in the election in case a reconfiguration had given it a vote. It had not. */
+  /** This observer joined the election in case a reconfiguration had made it a voter, but none had. */
   #observeAgain(): void {
     this.scheduleEnd("this server is an observer, and a leader was found without its vote", {
       leader: this.leaderId,

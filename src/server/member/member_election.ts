@@ -26,7 +26,7 @@ type Data = Pick<
 >;
 
 export interface MemberElectionHost {
-  /** This server cannot go on with its tree, and asks its next leader for a snapshot. */
+  /** True if this server's tree is unusable, so it asks its next leader for a snapshot. */
   readonly wantsSnapshot: boolean;
   /** This server leads, and has heard no quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
@@ -34,7 +34,7 @@ export interface MemberElectionHost {
   onElected(leader: ServerId): void;
   /** {@link MemberElection.deadlineMs} may have changed. */
   onElectionStep(): void;
-  /** While this server leads, another one looks for a leader and proposes `vote`. */
+  /** Called when another server is LOOKING and proposes `vote` while this server is the leader. */
   onPeerLooking(from: ServerId, vote: Vote): void;
   /** This server gives up its role: the elected leader will not lead, or must not. */
   scheduleEnd(reason: string): void;
@@ -125,12 +125,12 @@ export class MemberElection {
     return this.#voter.eligibility(this.#clock.monotonicMs()).advice();
   }
 
-  /** True if this server has usable data, and is not a candidate all the same. */
+  /** True if this server has usable data but is still not a candidate. */
   get withholdsData(): boolean {
     return withholdsData(this.#voter.candidacy);
   }
 
-  /** See {@link requiredHistory}. */
+  /** The data that a leader must have: see {@link requiredHistory}. */
   get demand(): DataSummary {
     return requiredHistory(this.#database.summary, this.#voter.candidacy);
   }
@@ -176,7 +176,7 @@ export class MemberElection {
     this.#step((nowMs) => this.#voter.onClient(seenZxid, nowMs));
   }
 
-  /** Takes the leader that a reconfiguration designated, without an election. */
+  /** Adopts the leader that a reconfiguration designated, without an election. */
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.port.stopRetries();
     this.#voter.settle(state, vote);
@@ -296,7 +296,7 @@ export class MemberElection {
             : "an operator has let a member continue without this server",
         ),
       send: (to, notification) => {
-        // Its quorum port may be blocked. A follower that has just given it up must not try it again.
+        // This leader's quorum port may be blocked. Send no vote, so that followers do not try it again.
         if (!this.#host.hasQuorumTimedOut) this.port.send(to, encodeNotification(notification));
       },
       connect: (peers) => this.port.connect(peers),

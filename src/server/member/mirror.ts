@@ -45,7 +45,7 @@ export class Mirror extends Replica<FollowerPeer> {
   #isDiverged = false;
   /** Attempts in a row that reached the leader and failed. */
   #failures = 0;
-  /** When the mirror began to follow, and when it last did, monotonic ms. */
+  /** When the mirror began to follow, and the last time that it was following, monotonic ms. */
   #followingSinceMs = Infinity;
   #followedMs: number | undefined;
   #problem: string | undefined;
@@ -109,7 +109,7 @@ export class Mirror extends Replica<FollowerPeer> {
     const at = voters.findIndex(({ id }) => id === this.#voter?.id);
     const voter = voters.find(({ id }) => id === this.#nextLeader) ?? voters[(at + 1) % voters.length];
     this.#voter = voter;
-    // The time for reaching the voter counts from the time of this turn.
+    // Read the clock now: the connect timeout is measured from this event-loop turn.
     core.hub.turn.begin();
     const peer = this.peer = new FollowerPeer({
       ...this.learnerParts,
@@ -199,7 +199,7 @@ export class Mirror extends Replica<FollowerPeer> {
       database.endServing();
       hub.becomeIdle();
     }
-    // A reason from a leader says more than the news that another voter does not lead.
+    // Prefer a reason from the leader to the report that another voter is not the leader.
     if (this.#isLed || this.#failures === 0) this.#problem = `${voter}: ${reason}`;
     database.log.flush();
     this.#finishLeaving();

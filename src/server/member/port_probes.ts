@@ -23,7 +23,7 @@ export interface PortProbesOptions {
 
 interface Probe {
   beganMs: number;
-  /** An address that has taken a connection; null for none; undefined before the first probe ends. */
+  /** An address that accepted a connection; null for none; undefined before the first probe ends. */
   address?: string | null;
 }
 
@@ -51,7 +51,7 @@ export class PortProbes {
     return probe.address;
   }
 
-  /** True while nothing is known of a server that was asked for. */
+  /** True while the first probe of any server is still running. */
   get isFirstProbeRunning(): boolean {
     return [...this.#probes.values()].some(({ address }) => address === undefined);
   }

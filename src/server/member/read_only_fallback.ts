@@ -26,7 +26,7 @@ export class ReadOnlyFallback {
 
   #serve(): void {
     const { hub, tree, database, world } = this.#core;
-    // An empty disk may have had data.
+    // Serve only intact data. Even an empty disk may have lost its data.
     if (database.summary.state !== "whole") return;
     hub.becomeServing(new ReadOnlyRole(hub));
     world.trace?.({ kind: "readOnly", zxid: tree.lastProcessedZxid });

@@ -90,7 +90,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#leaderConfig = null;
   }
 
-  /** The disk did not take a proposed membership. */
+  /** The disk failed to write a proposed membership. */
   onRefused(): void {
     this.showInTree();
     this.#host.onDiskFailed();
@@ -223,7 +223,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   onActivate(_zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void {
     if (entry !== null) this.onProposal(entry);
-    // A non-member goes on in the role with which it began (QuorumPeer.updateLearnerType).
+    // A non-member keeps the role that it started with (QuorumPeer.updateLearnerType).
     const before = this.#members.own;
     const wasObserver = before?.observer ?? this.#host.isObserving;
     this.#commit(this.#members.lastSeen);

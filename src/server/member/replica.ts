@@ -98,7 +98,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   abstract isLinked(server: ServerId): boolean;
   /** The log has finished some work. Called while a call of the log is still running. */
   abstract onLogProgress(): void;
-  /** See {@link scheduleEnd}. */
+  /** Ends the role, as requested by {@link scheduleEnd}. */
   protected abstract onEnd(end: ScheduledEnd): void;
 
   onTurnEnd(): void {}
@@ -137,7 +137,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     peer?.close(reason);
   }
 
-  /** Tells the tree, and a member's election, leader and ports. */
+  /** Passes the new membership to the tree and, on a member, to the election, the leader and the ports. */
   onMembershipChanged(): void {
     this.reconfiguration.showInTree();
   }
@@ -147,7 +147,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     this.onLogProgress();
   }
 
-  /** The disk did not take `firstZxid` and what follows. */
+  /** The disk refused txn `firstZxid` and all later ones. */
   onRefused(firstZxid: Zxid, error: DiskError): void {
     const { peer, core: { hub } } = this;
     this.onDiskFailed();
@@ -184,7 +184,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     this.scheduleEnd(reason);
   }
 
-  /** Ends the role when this event-loop turn ends: the caller is in the middle of something. */
+  /** Ends the role at the end of this event-loop turn, because the caller may still be using it. */
   scheduleEnd(reason: string, next?: DesignatedLeader): void {
     if (this.isLeaving) return;
     const end = this.scheduledEnd ??= { reason, next: null };

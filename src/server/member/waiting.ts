@@ -111,7 +111,7 @@ export class Waiting {
     };
   }
 
-  /** Advice that gives up data is given only once none of the missing servers has taken a connection. */
+  /** Suggests giving up data only if none of the missing servers accepts a connection. */
   #missingText(missing: readonly ServerId[], ifLost: Step | undefined): string {
     const probes = missing.map((id) => ({ id, address: this.#probes.pollAddress(id) }));
     const running = probes.filter(({ address }) => address);
@@ -187,7 +187,7 @@ export class Waiting {
     logger.warn("This server has healed itself: the leader's data has replaced its own", { leader, reason });
   }
 
-  /** The command is complete for this server. For others it leaves out paths, which their own advice has. */
+  /** Formats a step. Paths are filled in only for this server; the others show theirs in their own advice. */
   #stepText({ action, servers }: Step): string {
     const { config, dirs, world } = this.#core;
     const isHere = servers.includes(config.serverId!);

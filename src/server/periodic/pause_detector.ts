@@ -3,10 +3,10 @@ import { timeouts } from "../../base/timeouts.ts";
 
 export type Timers = Pick<Clock, "monotonicMs" | "setTimer">;
 
-/** A time in which the process read no input. */
+/** A period in which the process read no input. */
 export interface Pause {
   readonly ms: number;
-  /** Lower bounds for the time of the pause that was spent working, and the time that was not. */
+  /** Lower bounds for the busy time and the idle time within the pause. */
   readonly busyMs: number;
   readonly idleMs: number;
 }

@@ -11,7 +11,7 @@ import { Reaper } from "./reaper.ts";
  * tick.
  */
 const sessionCheckMsMax = 500;
-/** Time between two checks for a due purge, and the longest one for due deletions of containers, in ms. */
+/** Interval of the purge check, and the maximum interval of the check for containers to delete, in ms. */
 const checkMs = 100;
 /**
  * A server that does not serve purges nothing for this long after its start, in ms: a repair may need the old

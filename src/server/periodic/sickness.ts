@@ -37,7 +37,7 @@ export class Sickness {
     const { fsyncs, database } = this.#options;
     // Txns wait for other files only during a step of the log, such as a new epoch.
     const slow = database.log.hasSteps ? fsyncs.slow : fsyncs.slowLog;
-    // If all disks are slow, one of them is still the last to have each txn.
+    // Slow commits mean that all disks are slow. This server then does not count as behind.
     const isBehind = database.isTreeAhead && !this.#commits.isSlow;
     if (slow !== undefined) return { cause: "disk", reason: this.#describeSlowCall(slow), isBehind };
     const cause = (["port", "standstill"] as const).find((each) => this.#past.has(each));
@@ -46,7 +46,7 @@ export class Sickness {
 
   onPause({ ms, idleMs }: Pause): void {
     const { silentLeaderMs, world: { clock } } = this.#options;
-    // Long work is no sickness: any other server would need as long for it.
+    // A long computation is not sickness: any other server would need as long for it.
     if (idleMs < Math.max(timeouts.silentLeaderMs, silentLeaderMs)) return;
     const reason = `the process stood still for ${seconds(ms)}`;
     this.#past.set("standstill", { reason, atMs: clock.monotonicMs() });
@@ -69,7 +69,7 @@ export class Sickness {
     this.#logChange();
   }
 
-  /** Its quorum port works again. */
+  /** This server's quorum port is reachable again. */
   onReached(): void {
     this.#past.delete("port");
   }
