@@ -118,7 +118,7 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
   if (problem !== null) throw new TypeError(`startEnsemble(): ${problem}`);
   const { servers = 3, config = {} } = options;
   if (!Number.isInteger(servers) || servers < 1 || servers > serversMax) {
-    throw new RangeError(`an ensemble for tests has 1 to ${serversMax} servers, not ${servers}`);
+    throw new RangeError(`a test ensemble must have 1 to ${serversMax} servers, not ${servers}`);
   }
   const own = Object.keys(config).find((key) => ownKeys.test(key));
   if (own !== undefined) throw new RangeError(`"${own}" is set by startEnsemble() itself`);

@@ -167,7 +167,7 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
       const ended = among.find(({ isRunning }) => !isRunning);
       if (ended !== undefined || performance.now() > endMs) {
         const problem = ended === undefined
-          ? `The servers do not serve under one leader within ${timeoutMs} ms`
+          ? `The servers did not start serving under one leader within ${timeoutMs} ms`
           : `Server ${ended.label} has ended`;
         throw new Error(`${problem}\n${await this.describe()}`);
       }

@@ -130,7 +130,7 @@ export class LocalServer {
 
   /** Gives a server that is down an empty data directory. */
   wipe(): void {
-    if (this.isRunning) throw new Error(`Server ${this.label} still runs`);
+    if (this.isRunning) throw new Error(`Server ${this.label} is still running`);
     rmSync(this.dataDir, { recursive: true, force: true });
     mkdirSync(this.dataDir, { recursive: true });
     writeFileSync(join(this.dataDir, "myid"), `${this.id}\n`);

@@ -79,7 +79,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The process of {{ $labels.instance }} was paused"
-          description: "Look for a used-up CPU quota, swapping, or a paused machine. Its log says for how long."
+          description: "Look for an exhausted CPU quota, swapping, or a paused machine. Its log says for how long."
 
       - alert: ZooKeeperFollowerCouldNotLead
         expr: zoon_blocked_quorum_ports > 0

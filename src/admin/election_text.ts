@@ -4,7 +4,7 @@ import type { ElectionStatus } from "./status_view.ts";
 const reasons: Readonly<Record<ElectionStatus["decidedBy"], string>> = {
   epoch: "it had the latest epoch",
   zxid: "the epochs were equal, and it had the highest zxid",
-  id: "epochs and zxids were equal, and it has the highest id",
+  id: "epochs and zxids were equal, and it had the highest id",
   default: "it knew of no other candidate",
 };
 

@@ -20,7 +20,8 @@ export const limitTable = {
     // If one of three servers fails, each other one gets half of its clients.
     warningPart: 2 / 3,
     effect: "new sessions are refused",
-    advice: `find the client that leaks connections (the word cons lists them), add a server, ${moreMemory}`,
+    advice:
+      `find the client that leaks connections (the four-letter word cons lists them), add a server, ${moreMemory}`,
   },
   sessions: {
     unit: "count",
@@ -32,12 +33,12 @@ export const limitTable = {
     unit: "bytes",
     warningPart: 0.8,
     effect: "reads fail for the client that keeps adding watches",
-    advice: `make clients watch fewer paths (the word wchc lists them by session), ${moreMemory}`,
+    advice: `make clients watch fewer paths (the four-letter word wchc lists them by session), ${moreMemory}`,
   },
   requests: {
     unit: "bytes",
     warningPart: 0.8,
-    effect: "large requests wait, and clients that do not finish theirs are disconnected",
+    effect: "large requests wait, and clients that do not finish sending one are disconnected",
     advice: `send fewer large requests at once, ${moreMemory}`,
   },
   replies: {
@@ -49,7 +50,7 @@ export const limitTable = {
   long_reads: {
     unit: "bytes",
     warningPart: 0.8,
-    effect: "large reads of ClickHouse fail",
+    effect: "large reads by ClickHouse fail",
     advice: `run fewer queries of system.zookeeper at once, ${moreMemory}`,
   },
 } as const satisfies Record<string, LimitRow>;

@@ -5,7 +5,7 @@ const remedies: Readonly<Record<SicknessStatus["cause"], string>> = {
   disk:
     "look for a failing or overloaded device (dmesg, iostat -x 1), or give dataLogDir a disk of its own. " +
     "The server recovers by itself when the disk does",
-  standstill: "look for a used-up CPU quota, swapping, or a paused machine. " +
+  standstill: "look for an exhausted CPU quota, swapping, or a paused machine. " +
     "If such pauses are normal there, raise silentLeaderMs on all servers",
   port: "open that port for the other servers, and check its address in their server.N lines",
 };

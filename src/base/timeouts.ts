@@ -156,20 +156,24 @@ function assertOrder(reason: string, ...durations: number[]): void {
   assert(durations.every((ms, at) => at === 0 || durations[at - 1] <= ms), reason);
 }
 
-assertOrder("short work does not cost a heartbeat timeout", 2 * health.shortWorkMs, silentLeaderMs);
+assertOrder("short work does not trigger a heartbeat timeout", 2 * health.shortWorkMs, silentLeaderMs);
 assertOrder(
   "clients are held through a failover, even if the first winner is unreachable",
   silentLeaderMs + join.answer.firstMs + 2 * election.finalizeMs,
   holdClientsMs,
 );
-assertOrder("a winner keeps its learners for as long as they wait", join.answer.firstMs, join.earlyLearnerMs);
 assertOrder(
-  "a voter abstains for its disk only when nobody waits for it any more",
+  "an elected leader keeps a learner's connection for as long as the learner waits",
+  join.answer.firstMs,
+  join.earlyLearnerMs,
+);
+assertOrder(
+  "a voter with a slow disk abstains only after the others have stopped waiting for its vote",
   election.finalizeMs,
   join.ownDiskMs,
 );
 assertOrder(
-  "a learner joins without its disk before that counts as sick",
+  "a learner stops waiting for its disk and joins before the disk counts as sick",
   2 * (join.ownDiskMs + health.checkMs),
   health.slowDiskMs,
 );
@@ -180,13 +184,13 @@ assertOrder(
   handOver.probeMs,
 );
 assertOrder(
-  "a server knows that all disks are slow before it blames its own, and says so before its leader does",
+  "slow commits are detected before a slow local disk, and a slow disk before a late ack",
   health.slowCommitMs + 2 * health.checkMs,
   health.slowDiskMs,
   health.lateAckMs - 2 * health.checkMs,
 );
 assertOrder(
-  "an election waits longer for each less likely source of a leader",
+  "an election waits longer before each fallback",
   election.firstDialMs,
   election.finalizeMs,
   election.neededAfterMs,

@@ -74,14 +74,16 @@ export function optionsProblem(
 ): string | null {
   if (options === undefined) return null;
   if (typeof options !== "object" || options === null) {
-    return `options are an object with ${known.join(", ")}, not ${kindOf(options)}`;
+    return `options must be an object with ${known.join(", ")}, not ${kindOf(options)}`;
   }
   for (const name in options) {
     if (known.includes(name) || ofCaller?.includes(name) === true) continue;
     const meant = meaning?.(name, (options as Record<string, unknown>)[name]) ??
       (Object.hasOwn(foreign, name) ? foreign[name] : nearest(name, known));
     if (meant !== null) return `there is no option "${name}": write ${meant}`;
-    const warning = `The option "${name}" is unknown and ignored; known here: ${known.join(", ") || "none"}`;
+    const warning = `The option "${name}" is unknown and ignored; known options: ${
+      known.join(", ") || "none"
+    }`;
     if (!warnings.has(warning)) warn(warning);
     warnings.add(warning);
   }
@@ -110,28 +112,28 @@ export function valuesProblem(
 }
 
 export const isNumber: Check = (value, name) =>
-  typeof value === "number" && !Number.isNaN(value) ? null : `${name} is a number, not ${kindOf(value)}`;
+  typeof value === "number" && !Number.isNaN(value) ? null : `${name} must be a number, not ${kindOf(value)}`;
 
 export const isFlag: Check = (value, name) =>
-  typeof value === "boolean" ? null : `${name} is true or false, not ${kindOf(value)}`;
+  typeof value === "boolean" ? null : `${name} must be true or false, not ${kindOf(value)}`;
 
 export const isText: Check = (value, name) =>
-  typeof value === "string" ? null : `${name} is text, not ${kindOf(value)}`;
+  typeof value === "string" ? null : `${name} must be a string, not ${kindOf(value)}`;
 
 export const isFunction: Check = (value, name) =>
-  typeof value === "function" ? null : `${name} is a function, not ${kindOf(value)}`;
+  typeof value === "function" ? null : `${name} must be a function, not ${kindOf(value)}`;
 
 export const isOneOf = (...choices: readonly string[]): Check => (value, name) =>
   choiceProblem(name, value, choices);
 
 export const isList: Check = (value, name) =>
-  Array.isArray(value) ? null : `${name} is a list, not ${kindOf(value)}`;
+  Array.isArray(value) ? null : `${name} must be an array, not ${kindOf(value)}`;
 
 /** Checks for PEM text of certificates and keys. Programs often pass a file name by mistake. */
 const isPem: Check = (value, name) => {
   const all = Array.isArray(value) ? value : [value];
   const isWrong = all.some((each) => typeof each === "string" && !each.includes("-----BEGIN "));
-  return isWrong ? `${name} is the text of a PEM file, not its name: read it by readFileSync()` : null;
+  return isWrong ? `${name} must be the text of a PEM file, not its name: read it with readFileSync()` : null;
 };
 
 const isTls: Check = (value) =>
@@ -156,13 +158,15 @@ const connectChecks: Readonly<Record<string, Check>> = {
   connectTimeoutMs: isNumber,
   onAttemptFailed: isFunction,
   auth: (value) =>
-    Array.isArray(value) ? null : 'auth is a list such as [{ scheme: "digest", auth: "user:password" }]',
+    Array.isArray(value)
+      ? null
+      : 'auth must be an array such as [{ scheme: "digest", auth: "user:password" }]',
   tls: isTls,
   readOnlyAllowed: isFlag,
   session: (value) =>
     typeof (value as { readonly id?: unknown }).id === "bigint"
       ? null
-      : "session is { id, password }: sessionId and sessionPassword of another client",
+      : "session must be { id, password }: the sessionId and sessionPassword of another client",
   replyBytesMax: isNumber,
   requestBytesMax: isNumber,
   requestsMax: isNumber,
@@ -184,8 +188,8 @@ export function connectProblem(options: unknown): string | null {
     cert: "tls: { cert, key }",
     credentials: "auth",
     username: "sasl: { username, password }",
-    chroot: "it at the end of the connection string: host:port/chroot",
-    namespace: "it at the end of the connection string: host:port/chroot",
+    chroot: "the path at the end of the connection string: host:port/chroot",
+    namespace: "the path at the end of the connection string: host:port/chroot",
   });
 }
 
@@ -194,18 +198,18 @@ export function reconfigProblem(request: unknown): string | null {
   const isMembers: Check = (value, name) =>
     typeof value === "string" || Array.isArray(value)
       ? null
-      : `${name} is text or a list, not ${kindOf(value)}`;
+      : `${name} must be a string or an array, not ${kindOf(value)}`;
   const checks = { joining: isMembers, leaving: isMembers, newMembers: isMembers, fromConfig: isNumber };
   const foreign = { add: "joining", remove: "leaving", members: "newMembers" };
   const problem = valuesProblem(request ?? null, checks, foreign);
   if (problem !== null) return problem;
   const { joining, leaving, newMembers } = request as Record<string, unknown>;
   const isMixed = newMembers !== undefined && (joining !== undefined || leaving !== undefined);
-  return isMixed ? "newMembers excludes joining and leaving" : null;
+  return isMixed ? "newMembers cannot be combined with joining or leaving" : null;
 }
 
 export function pathTypeProblem(path: unknown): string | null {
-  return typeof path === "string" ? null : `a path is text such as "/a/b", not ${kindOf(path)}`;
+  return typeof path === "string" ? null : `a path must be a string such as "/a/b", not ${kindOf(path)}`;
 }
 
 export function pathArgumentProblem(path: unknown): string | null {
@@ -215,20 +219,20 @@ export function pathArgumentProblem(path: unknown): string | null {
 export function dataProblem(data: unknown): string | null {
   if (typeof data === "string" || data === null || data instanceof Uint8Array) return null;
   let remedy = "use String()";
-  if (data === undefined) remedy = "pass null for none";
+  if (data === undefined) remedy = "pass null for no data";
   else if (data instanceof ArrayBuffer || ArrayBuffer.isView(data)) remedy = "use new Uint8Array()";
   else if (typeof data === "object") remedy = "use JSON.stringify()";
-  return `data is text, a Uint8Array or null, not ${kindOf(data)}: ${remedy}`;
+  return `data must be a string, a Uint8Array or null, not ${kindOf(data)}: ${remedy}`;
 }
 
 export function versionProblem(version: unknown): string | null {
   if (Number.isInteger(version)) return null;
-  return `a version is a whole number such as stat.version, not ${kindOf(version)}`;
+  return `a version must be a whole number such as stat.version, not ${kindOf(version)}`;
 }
 
 export function listenerProblem(listener: unknown): string | null {
   if (listener === undefined || typeof listener === "function") return null;
-  return `a watch is a function that takes the event, not ${kindOf(listener)}`;
+  return `a watch must be a function that takes the event, not ${kindOf(listener)}`;
 }
 
 /** @param options Options of a read, which may set a watch. */
@@ -242,7 +246,7 @@ export function aclProblem(acl: unknown): string | null {
     typeof entry === "object" && entry !== null && "perms" in entry && Number.isInteger(entry.perms) &&
     "scheme" in entry && typeof entry.scheme === "string" && "id" in entry && typeof entry.id === "string";
   if (Array.isArray(acl) && acl.every(isEntry)) return null;
-  return 'an ACL is a list such as [{ perms: Perms.read, scheme: "world", id: "anyone" }]';
+  return 'an ACL must be an array such as [{ perms: Perms.read, scheme: "world", id: "anyone" }]';
 }
 
 /** @param options Limits of a wait, and perhaps options of the call itself. */
@@ -251,21 +255,23 @@ export function waitProblem(options: unknown): string | null {
   if (problem !== null || options === undefined) return problem;
   const { signal, timeoutMs } = options as { readonly signal?: unknown; readonly timeoutMs?: unknown };
   if (signal !== undefined && typeof (signal as AbortSignal | null)?.addEventListener !== "function") {
-    return `signal is an AbortSignal, not ${kindOf(signal)}: pass the controller's signal`;
+    return `signal must be an AbortSignal, not ${kindOf(signal)}: pass the controller's signal`;
   }
   if (timeoutMs === undefined || (typeof timeoutMs === "number" && !Number.isNaN(timeoutMs))) return null;
-  return `timeoutMs is a number of ms, not ${kindOf(timeoutMs)}`;
+  return `timeoutMs must be a number of ms, not ${kindOf(timeoutMs)}`;
 }
 
 /** @param what Such as "a mode". */
 export function choiceProblem(what: string, value: unknown, choices: readonly string[]): string | null {
-  return choices.includes(value as string) ? null : `${what} is ${choices.join(", ")}, not ${kindOf(value)}`;
+  return choices.includes(value as string)
+    ? null
+    : `${what} must be one of ${choices.join(", ")}, not ${kindOf(value)}`;
 }
 
 /** @param auth What a scheme needs, such as `user:password`. It may be secret, so no message shows it. */
 export function credentialsProblem(scheme: unknown, auth: unknown): string | null {
   if (typeof scheme === "string" && (typeof auth === "string" || auth instanceof Uint8Array)) return null;
-  return 'credentials are a scheme and text, such as "digest" and "user:password"';
+  return 'credentials must be a scheme and a string, such as "digest" and "user:password"';
 }
 
 /** @returns A value for a message. Short: an object's content could be long, or a password. */

@@ -192,7 +192,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   multi(...operations: readonly unknown[]): Transaction {
-    const remedy = "operations are added to it: write multi().create(path, data).commit()";
+    const remedy = "multi() takes no arguments: write multi().create(path, data).commit()";
     if (operations.length > 0) throw badArguments("multi", null, remedy);
     return new MultiTransaction((steps) => this.#commit(steps));
   }

@@ -17,7 +17,7 @@ export async function connectClient(
   const warning = environment.clock.setTimer(warnAfterMs, () => {
     if (options.onAttemptFailed !== undefined) return;
     environment.warn?.(
-      `connect() waits for a ZooKeeper server, up to ${timeoutMs} ms in all: ${client.connectionFailures}`,
+      `connect() is waiting for a ZooKeeper server, for up to ${timeoutMs} ms: ${client.connectionFailures}`,
     );
   });
   try {

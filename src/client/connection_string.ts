@@ -32,13 +32,15 @@ export const srvScheme = "dns-srv://";
  * @see Apache's ConnectStringParser, NetUtils
  */
 export function parseConnectionString(text: string): ConnectionTarget {
-  if (typeof text !== "string") throw refuse(String(text), "it is text such as host:2181,host:2181/chroot");
+  if (typeof text !== "string") {
+    throw refuse(String(text), "it must be a string such as host:2181,host:2181/chroot");
+  }
   const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(text)?.[0];
   if (/,\s*dns-srv:\/\//i.test(text)) throw refuse(text, `${srvScheme}NAME cannot be part of a list`);
   const isSrv = scheme?.toLowerCase() === srvScheme;
   if (scheme !== undefined && !isSrv) {
     const forms = `host:port[,host:port…][/chroot], or ${srvScheme}NAME for SRV records`;
-    throw refuse(text, `leave out "${scheme}": it is ${forms}`);
+    throw refuse(text, `leave out "${scheme}": the format is ${forms}`);
   }
   const [, list, path = "/"] = /^([^/]*)(\/.*)?$/s.exec(text.slice(scheme?.length))!;
   if (!isSrv) refuseRepeatedChroot(text);
@@ -75,9 +77,9 @@ function refuseRepeatedChroot(text: string): void {
     host !== "" && !host.includes("/") && (host !== parts[index] || /:\d+$/.test(host));
   if (!hosts.every(isServer)) {
     if (!parts.slice(1).every((part) => /^[^/]+:\d+\//.test(part))) return;
-    throw refuse(text, "a client has one chroot, behind the last server, and these are different");
+    throw refuse(text, "a client has one chroot, after the last server, but this string has different ones");
   }
-  throw refuse(text, `write the chroot once, behind the last server: ${hosts.join(",")}${chroot}`);
+  throw refuse(text, `write the chroot once, after the last server: ${hosts.join(",")}${chroot}`);
 }
 
 function parseServer(text: string, part: string): ServerAddress {
@@ -85,7 +87,7 @@ function parseServer(text: string, part: string): ServerAddress {
   if (separator !== undefined) {
     throw refuse(
       text,
-      `servers are separated by commas, not by ${separator.trim() === "" ? "blanks" : `"${separator}"`}`,
+      `servers must be separated by commas, not by ${separator.trim() === "" ? "blanks" : `"${separator}"`}`,
     );
   }
   let host = part;

@@ -41,18 +41,20 @@ export function createProblem(path: string, data: DataInput, options: CreateOpti
   const wrongType = pathTypeProblem(path) ?? dataProblem(data) ?? optionsProblem(options, createOptionNames);
   if (wrongType !== null) return wrongType;
   const { mode = "persistent", sequential = false, parents = false, ttlMs, acl } = options;
-  if (typeof sequential !== "boolean") return "sequential is true or false";
-  if (typeof parents !== "boolean") return "parents is true or false";
+  if (typeof sequential !== "boolean") return "sequential must be true or false";
+  if (typeof parents !== "boolean") return "parents must be true or false";
   // The server appends digits, so that "/a/" is fine here.
   const problem = pathProblem(sequential ? `${path}1` : path);
   if (problem !== null) return problem;
   // JavaScript has no types to catch a misspelt mode, and a persistent znode in place of an ephemeral one
   // would stay.
-  if (!createModes.includes(mode)) return `a mode is ${createModes.join(", ")}, not ${JSON.stringify(mode)}`;
+  if (!createModes.includes(mode)) {
+    return `a mode must be one of ${createModes.join(", ")}, not ${JSON.stringify(mode)}`;
+  }
   if (ttlMs !== undefined) {
     if (mode !== "persistent") return `only persistent znodes take a time to live, not ${mode} ones`;
     if (!Number.isInteger(ttlMs) || ttlMs < 1 || ttlMs > ttlMsMax) {
-      return `a time to live is 1 to ${ttlMsMax} ms, not ${kindOf(ttlMs)}`;
+      return `a time to live must be 1 to ${ttlMsMax} ms, not ${kindOf(ttlMs)}`;
     }
   }
   if (mode === "container" && sequential) return "containers cannot be sequential";

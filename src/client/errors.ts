@@ -225,12 +225,12 @@ type ErrorClass = new (code: number, details: ZkErrorDetails) => ZkError;
 /** The class of each code, and what the code means. */
 const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string]>([
   [ErrorCode.noNode, [NoNodeError, "there is no such znode"]],
-  [ErrorCode.nodeExists, [NodeExistsError, "the znode exists already"]],
+  [ErrorCode.nodeExists, [NodeExistsError, "the znode already exists"]],
   [ErrorCode.badVersion, [
     BadVersionError,
-    "the version is not the current one, the znode was changed in between",
+    "the version is not the current one: the znode has changed in the meantime",
   ]],
-  [ErrorCode.noAuth, [NoAuthError, "the ACL does not allow it to any id of this session"]],
+  [ErrorCode.noAuth, [NoAuthError, "the ACL does not give this session permission"]],
   [ErrorCode.notEmpty, [NotEmptyError, "the znode has children"]],
   [ErrorCode.noChildrenForEphemerals, [
     NoChildrenForEphemeralsError,
@@ -267,7 +267,7 @@ const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string
     "the server cannot write to its disk, which may be full, or the tree has reached maxTreeBytes, " +
     "or the parent has no sequence numbers left; its log says which",
   ]],
-  [ErrorCode.throttledOp, [ThrottledOpError, "too many requests are waiting, it was not executed"]],
+  [ErrorCode.throttledOp, [ThrottledOpError, "too many requests are waiting, so this one was not executed"]],
   [ErrorCode.runtimeInconsistency, [RuntimeInconsistencyError, "another operation of the same multi failed"]],
   [ErrorCode.sessionExpired, [SessionExpiredError, "the session has expired"]],
   [clientClosedCode, [ClientClosedError, "the client is closed"]],
@@ -285,7 +285,7 @@ export function createZkError(code: number, details: ZkErrorDetails): ZkError {
   return new (kinds.get(code)?.[0] ?? ZkError)(code, details);
 }
 
-/** For `catch`: gives null if the znode exists already, and throws other errors again. */
+/** For `catch`: gives null if the znode already exists, and throws other errors again. */
 export function ifExists(error: unknown): null {
   if (error instanceof NodeExistsError) return null;
   throw error;

@@ -125,11 +125,11 @@ function decodeParts<Part, Result>(
 ): Result[] {
   const results: Result[] = [];
   for (let type; (type = readMultiHeader(reader)) !== null;) {
-    if (results.length === parts.length) throw new JuteError(`more than ${parts.length} results came`);
+    if (results.length === parts.length) throw new JuteError(`received more than ${parts.length} results`);
     results.push(decode(type, parts[results.length]));
   }
   if (results.length === parts.length) return results;
-  throw new JuteError(`${results.length} results came for ${parts.length} operations`);
+  throw new JuteError(`received ${results.length} results for ${parts.length} operations`);
 }
 
 function stepResult(

@@ -108,7 +108,7 @@ export class RequestPipe {
     }
     const bytes = this.#out.length + this.#waitingBytes;
     if (bytes >= limits.clientWaitingBytesMax) {
-      const reason = `${bytes} bytes of earlier requests wait for the network; it was not sent`;
+      const reason = `${bytes} bytes of earlier requests are waiting to be sent; it was not sent`;
       return new ThrottledOpError(ErrorCode.throttledOp, { op, path, reason });
     }
     return null;
@@ -236,7 +236,7 @@ export class RequestPipe {
         return this.#onAuthReply(code);
     }
     const request = this.#inFlight.peek();
-    if (request === undefined) return `a reply came with xid ${xid}, but no request waits for one`;
+    if (request === undefined) return `a reply came with xid ${xid}, but no request is pending`;
     if (request.xid !== xid) {
       return `a reply came with xid ${xid}, but the oldest request, ${request.kind.op}, has xid ${request.xid}`;
     }
@@ -261,7 +261,7 @@ export class RequestPipe {
     this.#contacts.clear();
     for (let request; (request = this.#inFlight.shift()) !== undefined; sentCount--) {
       const mayHaveHappened = request.kind.writes === true && sentCount > 0;
-      const fate = mayHaveHappened ? "it may have been done or not" : "nothing was changed";
+      const fate = mayHaveHappened ? "it may or may not have been applied" : "nothing was changed";
       const size = request.bytes > limits.frameBytesMax
         ? `. Its ${request.bytes} bytes may be more than the server's jute.maxbuffer`
         : "";
@@ -333,7 +333,7 @@ export class RequestPipe {
 
   #onAuthReply(code: number): string | null {
     const credential = this.#auths.shift();
-    if (credential === undefined) return "an answer to auth came, but none was sent";
+    if (credential === undefined) return "received an auth reply, but sent no auth request";
     if (code !== 0) {
       const { scheme } = credential;
       this.#machine.onAuthFailed(`the server refused credentials of scheme "${scheme}" (${errorName(code)})`);

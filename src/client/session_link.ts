@@ -83,7 +83,11 @@ export class SessionLink implements SessionEffects {
   ) {
     const sessionTimeoutMs = options.sessionTimeoutMs ?? defaultSessionTimeoutMs;
     if (!(sessionTimeoutMs >= 1 && sessionTimeoutMs <= 0x7fffffff)) {
-      throw badArguments("connect", null, `a session timeout is 1 to 2147483647 ms, not ${sessionTimeoutMs}`);
+      throw badArguments(
+        "connect",
+        null,
+        `a session timeout must be 1 to 2147483647 ms, not ${sessionTimeoutMs}`,
+      );
     }
     const { tls, replyBytesMax, onAttemptFailed } = options;
     const { network, clock } = this.environment = environment;
@@ -349,7 +353,7 @@ export class SessionLink implements SessionEffects {
               this.#addresses.prefer(server.host, address);
               const reason = `${formatCandidate(own)} has not answered for ${
                 Math.round(silenceMs)
-              } ms, and another server does`;
+              } ms, but another server is answering`;
               this.drive((machine, nowMs) => machine.moveToProbed(reason, nowMs));
             }),
         );

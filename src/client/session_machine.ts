@@ -100,7 +100,7 @@ const probeDelayMsMax = 60_000;
 /** Error texts for a server that was too slow, by the step of its attempt. */
 const unfinished = {
   dialing: "could not be reached",
-  handshaking: "did not agree on a session",
+  handshaking: "did not finish the session handshake",
   loggingIn: "did not finish the login",
 } as const;
 
@@ -109,7 +109,7 @@ const cutOff: Readonly<Record<Attempt["step"], (reason: string) => string>> = {
   dialing: (reason) => `: ${reason}`,
   handshaking: (reason) =>
     ` ended the connection instead of serving the session (${reason}): ` +
-    "it has no quorum, its disk is full, or it knows less than this session has seen",
+    "it has no quorum, its disk is full, or it is behind the last zxid that this session has seen",
   loggingIn: (reason) => ` ended the connection during the login: ${reason}`,
 };
 
@@ -512,7 +512,7 @@ export class SessionMachine {
     const silenceMs = Math.round(nowMs - this.#heardAtMs);
     this.#die(
       "expired",
-      `session ${sessionIdToHex(this.#sessionId)} has expired: no server heard for ${silenceMs} ms, ` +
+      `session ${sessionIdToHex(this.#sessionId)} has expired: no server has answered for ${silenceMs} ms, ` +
         `its timeout is ${this.#timeoutMs} ms; ${this.failures}`,
     );
   }

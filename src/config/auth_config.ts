@@ -55,7 +55,7 @@ function enforcedSchemes(input: ConfigInput, available: readonly string[]): read
     const rule = missing === undefined
       ? "needs enforce.auth.schemes, such as digest"
       : `asks for scheme ${missing}, which is not available: ${schemeRemedies[missing] ?? ""}` +
-        `take one of ${available.join(", ")}`;
+        `use one of ${available.join(", ")}`;
     input.problems.push({ ...findEntry(input, "enforce.auth.schemes", "enforce.auth.enabled"), rule });
   }
   return schemes;
@@ -68,7 +68,7 @@ function checkSuperUsers(
   algorithm: string,
 ): void {
   const warn = (key: string, rule: string) => {
-    notices.push(notice("No client can be this super user", { key, reason: rule }));
+    notices.push(notice("No client can log in as this super user", { key, reason: rule }));
   };
   const superDigest = values["DigestAuthenticationProvider.superDigest"];
   const [, digest] = /^[^:]*:([A-Za-z0-9+/]+=*)$/.exec(superDigest ?? "") ?? [];

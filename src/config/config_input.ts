@@ -58,7 +58,7 @@ export function missing({ file, misspelt }: ConfigInput, key: KnownKey, example:
   const line = misspelt.get(key);
   const remedy = line === undefined
     ? `add a line such as ${key}=${example}`
-    : `${line.where} has "${line.key}", which is another key`;
+    : `${line.where} has "${line.key}", which is a different key`;
   return { where: file ?? "flags", key, rule: `is not set: ${remedy}` };
 }
 

@@ -182,7 +182,7 @@ function checkServerId(input: ConfigInput, membership: Membership): void {
   } else if (values.peerType !== undefined && (values.peerType === "observer") !== own.observer) {
     const role = own.observer ? "observer" : "participant";
     input.notices.push(
-      notice("The server list decides, and peerType does not match it", { id: serverId, role }),
+      notice("peerType does not match the server list, and is ignored", { id: serverId, role }),
     );
   }
 }

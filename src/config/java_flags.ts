@@ -213,7 +213,7 @@ class FlagReader implements JavaFlags {
   #warn(part: string, line: string): void {
     addOnce(
       this.notices,
-      notice("Zoon cannot evaluate a part of the JVM flags, and ignores it", { line, part }),
+      notice("Zoon cannot evaluate part of the JVM flags, and ignores it", { line, part }),
     );
   }
 }

@@ -82,11 +82,11 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       const row = rows[key];
       if (row.isIgnored?.(entry.value)) {
         const fields = { key, value: entry.value, expected: row.expected };
-        notices.push(notice("A key has a value that changes nothing", fields));
+        notices.push(notice("A key has a value that is ignored", fields));
       }
       const leftOut = row.listUnusedItems?.(entry.value) ?? [];
       if (leftOut.length > 0) {
-        notices.push(notice("Zoon leaves out these obsolete values", { key, values: leftOut.join(", ") }));
+        notices.push(notice("Zoon ignores these obsolete values", { key, values: leftOut.join(", ") }));
       }
       if (row.isMissed === undefined || !row.isMissed(values[key])) continue;
       if (row.refusal !== undefined) problems.push(describeRefusal(entry, row.refusal));

@@ -27,9 +27,9 @@ export function findMistake(
   if (/\s#/.test(raw)) return "has a comment after its value: give the comment a line of its own";
   if (/^(["']).*\1$/.test(raw)) return "must not have quotes, which would be part of the value";
   const [word] = placeholder.exec(isPath ? raw : raw.replace(dollarInName, "")) ?? [];
-  if (word !== undefined) return `must have the value itself: nothing replaces ${word} in this file`;
+  if (word !== undefined) return `must be a literal value: ${word} is not expanded in this file`;
   if (!isPath) return undefined;
-  if (/^~(?:\/|$)/.test(value)) return "must have the whole path: nothing replaces ~ in this file";
+  if (/^~(?:\/|$)/.test(value)) return "must be a full path: ~ is not expanded in this file";
   if (lostBackslash.test(raw)) {
     return `must be written with slashes, as a backslash is an escape in this file: ${
       raw.replace(/\\+/g, "/")

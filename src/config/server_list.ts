@@ -32,7 +32,7 @@ function sharedAddresses({ servers }: Membership, lines: readonly ConfigEntry[])
         if (owner !== undefined && owner !== line) {
           problems.push({
             ...line,
-            rule: `has ${host}:${port}, which ${owner.key} has already (${owner.where})`,
+            rule: `has ${host}:${port}, which ${owner.key} already uses (${owner.where})`,
           });
           break;
         }

@@ -65,7 +65,7 @@ function tokenize(script: string): Token[] {
     if (arrow === "") tokens.push(token);
     else if (/^\d*<<-?$/.test(arrow)) hereDocuments.push(token.text.replace(/["'\\]/g, ""));
     while (token.text === "\n" && hereDocuments.length > 0) {
-      if (rest === "") throw new LineError(token.line, "a here-document without an end");
+      if (rest === "") throw new LineError(token.line, "an unterminated here-document");
       if (match(/^[^\n]*\n?/).replace(/^\t+|\r?\n/g, "") === hereDocuments[0]) hereDocuments.shift();
     }
   }

@@ -126,7 +126,7 @@ export function list(what: string): ValueType<string[]> {
 
 export const serverIds: ValueType<number[]> = {
   schema: () => matching(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/, (text) => commaList(text).map(Number)),
-  expected: "ids of servers with commas between them, such as 1,2",
+  expected: "server ids separated by commas, such as 1,2",
 };
 
 /** Any of some words, in upper or lower case, with commas between them. */
@@ -137,7 +137,7 @@ export function someOf<Word extends string>(words: readonly Word[]): ValueType<W
         z.pipe(z.string(), z.transform((text) => commaList(text.toLowerCase()))),
         z.array(z.enum(words)),
       ),
-    expected: `some of these, with commas between them: ${words.join(", ")}`,
+    expected: `any of these, separated by commas: ${words.join(", ")}`,
   };
 }
 

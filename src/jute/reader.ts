@@ -141,7 +141,7 @@ export class JuteReader {
 
   #need(count: number): void {
     if (this.position + count > this.end) {
-      throw new JuteError(`${count} bytes wanted, ${this.end - this.position} left`);
+      throw new JuteError(`${count} bytes needed, ${this.end - this.position} left`);
     }
   }
 }

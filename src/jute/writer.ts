@@ -72,7 +72,7 @@ export class JuteWriter {
 
   /** Keeps only the first `length` bytes. */
   rewind(length: number): void {
-    assert(length <= this.length, "a writer rewinds only backwards");
+    assert(length <= this.length, "a writer cannot rewind past its end");
     this.length = length;
     if (this.inserts !== null) this.dropInsertsAfter(length);
   }

@@ -25,7 +25,7 @@ export type ChildKind = (typeof ChildKind)[keyof typeof ChildKind];
 /** @throws {JuteError} */
 export function decodeChildKind(reader: JuteReader): ChildKind {
   const kind = reader.byte();
-  if (kind > ChildKind.ephemeral) throw new JuteError(`unknown kind of children ${kind}`);
+  if (kind > ChildKind.ephemeral) throw new JuteError(`unknown child filter ${kind}`);
   return kind as ChildKind;
 }
 

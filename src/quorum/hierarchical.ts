@@ -26,7 +26,7 @@ export class Hierarchical implements Quorum {
     weights: ReadonlyMap<ServerId, number>,
   ) {
     this.voters = [...new Set(voters)].sort((a, b) => a - b);
-    assert(this.voters.length > 0, "an ensemble has a voter");
+    assert(this.voters.length > 0, "an ensemble has at least one voter");
     const isVoter = new Set(this.voters);
     const total = new Map<number, number>();
     for (const [id, group] of groups) {
@@ -39,7 +39,7 @@ export class Hierarchical implements Quorum {
     this.#weights = this.voters.map((id) => weights.get(id) ?? 1);
     this.#groups = this.voters.map((id) => {
       const group = groups.get(id);
-      assert(group !== undefined, "a voter is in a group, as there are groups");
+      assert(group !== undefined, "if there are groups, every voter is in one");
       return counted.indexOf(group);
     });
   }
@@ -49,7 +49,7 @@ export class Hierarchical implements Quorum {
   }
 
   reachedByQuorum(reached: readonly number[]): number {
-    assert(reached.length === this.voters.length, "one place for each voter");
+    assert(reached.length === this.voters.length, "there is one entry per voter");
     let best = -Infinity;
     for (const candidate of reached) {
       if (candidate > best && this.#isReached(candidate, reached)) best = candidate;

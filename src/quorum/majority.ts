@@ -9,7 +9,7 @@ export class Majority implements Quorum {
   /** @param voters At least one, in any order. */
   constructor(voters: Iterable<ServerId>) {
     this.voters = [...new Set(voters)].sort((a, b) => a - b);
-    assert(this.voters.length > 0, "an ensemble has a voter");
+    assert(this.voters.length > 0, "an ensemble has at least one voter");
     this.#needed = Math.floor(this.voters.length / 2) + 1;
   }
 
@@ -20,7 +20,7 @@ export class Majority implements Quorum {
   }
 
   reachedByQuorum(reached: readonly number[]): number {
-    assert(reached.length === this.voters.length, "one place for each voter");
+    assert(reached.length === this.voters.length, "there is one entry per voter");
     if (reached.length === 1) return reached[0];
     let best = -Infinity;
     for (const candidate of reached) {

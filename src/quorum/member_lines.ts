@@ -83,7 +83,7 @@ export function parseMemberLines<Line extends MemberLine>(
     for (const server of servers.values()) {
       if (server.observer || groups.has(server.id)) continue;
       const line = serverLines.get(server.id)!;
-      problems.push({ line, rule: "must be in one of the groups, as there are groups" });
+      problems.push({ line, rule: "must be in a group, because groups are defined" });
     }
     for (const [id, group] of groups) {
       const server = servers.get(id);
@@ -183,7 +183,7 @@ function splitAddress(text: string): string[] | undefined {
   return [text.slice(1, end), ...text.slice(end + 2).split(":")];
 }
 
-const hostRule = "must have hosts without blanks, commas, brackets and backslashes";
+const hostRule = "must have hosts without blanks, commas, brackets or backslashes";
 
 /** Rejects characters that would not survive in the membership text that servers send each other. */
 function isHost(host: string): boolean {

@@ -23,7 +23,7 @@ export function parseMembershipText(text: string): Membership {
   for (const [key, { value }] of properties(text)) {
     if (isMemberKey(key)) lines.push({ key, value });
     else if (key === "version") version = parseVersion(value);
-    else throw new MembershipTextError(`${key} is not a key of a membership`);
+    else throw new MembershipTextError(`${key} is not a membership key`);
   }
   const { membership, problems } = parseMemberLines(lines, { version, multiAddress: true });
   if (problems.length > 0) {
@@ -37,7 +37,7 @@ export function parseMembershipText(text: string): Membership {
     );
   }
   if (!votersOf(membership).some(({ id }) => weightOf(membership, id) > 0)) {
-    throw new MembershipTextError("the servers that vote have no weight, so they make no quorum");
+    throw new MembershipTextError("the servers that vote have no weight, so they cannot form a quorum");
   }
   return membership;
 }

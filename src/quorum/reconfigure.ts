@@ -70,7 +70,7 @@ export function reconfigure(
     };
   }
   if (request.fromVersion !== -1 && request.fromVersion !== lastSeen.version) {
-    const reason = `it is for version ${hex(request.fromVersion)}, but the present one is ${
+    const reason = `it is for version ${hex(request.fromVersion)}, but the current version is ${
       hex(lastSeen.version)
     }`;
     return { refused: "other version", reason };
@@ -106,7 +106,9 @@ function changedMembership(
   { lastSeen, multiAddress }: ReconfigState,
   version: number,
 ): Membership | string {
-  if (lastSeen.groups !== undefined) return "servers in groups are changed by naming the whole membership";
+  if (lastSeen.groups !== undefined) {
+    return "an ensemble with groups can only be changed by giving the whole membership";
+  }
   const servers = new Map(lastSeen.servers.map((server) => [server.id, server]));
   for (const text of items(leaving, ",")) {
     const id = parseId(text);

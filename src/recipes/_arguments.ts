@@ -45,12 +45,12 @@ function sourceProblem(source: unknown, isLasting: boolean): string | null {
   const { getData, then } = (source ?? {}) as { readonly getData?: unknown; readonly then?: unknown };
   if (typeof getData === "function") return null;
   return typeof then === "function"
-    ? "the first argument is a client, not a promise of one: write await connect(…)"
-    : "the first argument is a client, as connect() and openClient() return it";
+    ? "the first argument must be a client, not a promise of one: write await connect(…)"
+    : "the first argument must be a client from connect() or openClient()";
 }
 
 /** Names of members, services and the like become names of znodes. */
 export const isName: Check = (value, name) =>
   typeof value === "string" && value !== "" && !value.includes("/")
     ? null
-    : `${name} is text without a slash, and not empty`;
+    : `${name} must be a non-empty string without a slash`;

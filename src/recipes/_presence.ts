@@ -159,7 +159,7 @@ export class Presence {
         return await creating;
       } catch (error) {
         if (!this.#hasJoined || this.#isOver) throw error;
-        await this.#status.waitToRetry(session, error, "cannot create its znode, and tries again");
+        await this.#status.waitToRetry(session, error, "cannot create its znode, and will retry");
       }
     }
   }

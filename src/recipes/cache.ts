@@ -262,7 +262,9 @@ export class Cache implements AsyncDisposable {
       this.#watchError = null;
     }, (error: ZkError) => {
       if (!this.#isOpen || !session.isRefusal(error)) return this.#onFailure(session, error);
-      if (this.#watchError === null) this.#status.reportRefusal(error, "has no watch, and tries again");
+      if (this.#watchError === null) {
+        this.#status.reportRefusal(error, "could not set its watch, and will retry");
+      }
       this.#watchError = error;
       this.#checkLater();
     });
@@ -355,7 +357,7 @@ export class Cache implements AsyncDisposable {
     if (isWhole && (!this.#isReady || this.#status.problem !== null)) this.#status.reportReady();
     else if (!this.#isReady) this.#status.report("ready", null);
     if (!isWhole && this.#newRefusal !== null) {
-      this.#status.reportRefusal(this.#newRefusal, "leaves out what it cannot read, and tries again");
+      this.#status.reportRefusal(this.#newRefusal, "omits znodes that it cannot read, and will retry");
       this.#checkLater();
     }
     this.#newRefusal = null;

@@ -78,7 +78,7 @@ export class Config<T> implements AsyncDisposable {
   ): Promise<Config<T>> {
     checkRecipe("config", { source, path, isLasting: true });
     const isSchema = typeof schema?.["~standard"]?.validate === "function";
-    refuse("config", path, isSchema ? null : "a configuration needs a schema, of zod, Valibot or ArkType");
+    refuse("config", path, isSchema ? null : "a configuration needs a schema from zod, Valibot or ArkType");
     if (options.parse !== undefined) refuse("config", path, isFunction(options.parse, "parse"));
     const config = new Config(source, path, schema, options);
     const opening = new Promise<void>((resolve, reject) => void config.#follow(resolve, reject));
@@ -172,7 +172,7 @@ export class Config<T> implements AsyncDisposable {
         await watched.next();
       } catch (error) {
         if (!this.#isOpen) throw error;
-        await this.#status.waitToRetry(session, error, "keeps its last value, and tries again");
+        await this.#status.waitToRetry(session, error, "keeps its last value, and will retry");
       }
     }
   }

@@ -96,7 +96,9 @@ export class Counter extends Recipe {
 
 function encode(value: number, format: CounterFormat, path: string): string | Uint8Array {
   const fits = format === "int32" ? value === (value | 0) : Number.isSafeInteger(value);
-  if (!fits) throw new InvalidDataError("add", path, `${value} is no whole number that fits into ${format}`);
+  if (!fits) {
+    throw new InvalidDataError("add", path, `${value} is not a whole number that fits into ${format}`);
+  }
   if (format === "text") return String(value);
   const bytes = new Uint8Array(format === "int32" ? 4 : 8);
   const view = new DataView(bytes.buffer);
@@ -116,6 +118,6 @@ function decode(data: Uint8Array, format: CounterFormat, path: string): number {
   throw new InvalidDataError(
     "count",
     path,
-    `its ${data.length} bytes are no whole number of format ${format}`,
+    `its ${data.length} bytes are not a whole number in format ${format}`,
   );
 }

@@ -38,7 +38,11 @@ export class DoubleBarrier extends Recipe {
   constructor(zk: ZooKeeper, path: string, memberCount: number, options: AclOption = {}) {
     super("barrier", { source: zk, path, options });
     const isCount = Number.isInteger(memberCount) && memberCount > 0;
-    refuse("barrier", path, isCount ? null : `a round has 1 member or more, not ${kindOf(memberCount)}`);
+    refuse(
+      "barrier",
+      path,
+      isCount ? null : `a round must have at least 1 member, not ${kindOf(memberCount)}`,
+    );
     this.memberCount = memberCount;
   }
 

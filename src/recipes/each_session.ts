@@ -29,8 +29,8 @@ export async function eachSession<T>(
   options: SignalOption = {},
 ): Promise<T> {
   const problem = typeof connect !== "function"
-    ? "it begins with a function that opens a session: () => connect(…)"
-    : isFunction(work, "what follows it");
+    ? "the first argument must be a function that opens a session: () => connect(…)"
+    : isFunction(work, "the second argument");
   refuse("eachSession", null, problem);
   const { signal } = options;
   for (;;) {

@@ -47,7 +47,7 @@ const electionOptions: OptionChecks = {
     graceMs: isNumber,
     strict: isFlag,
   },
-  foreign: { name: "id", data: "id", timeoutMs: "it in campaign()" },
+  foreign: { name: "id", data: "id", timeoutMs: "timeoutMs in campaign()" },
 };
 
 /** The leader, or a candidate that waits. */

@@ -38,7 +38,7 @@ export class LockTimeoutError extends WaitTimeoutError {
 
   constructor(op: string, path: string, timeoutMs: number, ahead: number, holder: string | null) {
     const who = holder === null ? "" : `, the first is ${JSON.stringify(holder)}`;
-    super(op, path, `not free within ${timeoutMs} ms: ${ahead} before us${who}`);
+    super(op, path, `not free within ${timeoutMs} ms: ${ahead} ahead in line${who}`);
     this.ahead = ahead;
     this.holder = holder;
   }

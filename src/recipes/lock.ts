@@ -80,7 +80,7 @@ const lockOptions: OptionChecks = {
     strict: isFlag,
     reentrant: isFlag,
   },
-  foreign: { timeoutMs: "it in acquire() or run()", timeout: "timeoutMs in acquire() or run()" },
+  foreign: { timeoutMs: "timeoutMs in acquire() or run()", timeout: "timeoutMs in acquire() or run()" },
 };
 
 /** A lock on one path. This object has no state: each `acquire()` returns a new {@linkcode Lock}. */
@@ -157,7 +157,7 @@ export abstract class Lockable {
     }
     if (this.claim === "exclusive" && claim === "shared") {
       const reason =
-        "called within run() of the read lock, the write lock would wait for itself; take it first";
+        "called within run() of the read lock, the write lock would wait forever; acquire the write lock first";
       throw new SelfDeadlockError("lock", this.path, reason);
     }
     // Only the outer call releases the lock.

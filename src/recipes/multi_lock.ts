@@ -23,9 +23,9 @@ export class MultiLock extends Lockable {
   readonly #mutexes: readonly Mutex[];
 
   constructor(zk: ZooKeeper, paths: readonly string[], options: LockOptions = {}) {
-    refuse("lock", null, isList(paths, "what follows the client"));
+    refuse("lock", null, isList(paths, "the second argument"));
     const sorted = [...new Set(paths)].sort();
-    refuse("lock", null, sorted.length > 0 ? null : "no path is given");
+    refuse("lock", null, sorted.length > 0 ? null : "at least one path is required");
     super(zk, sorted.join(" "), options);
     this.#mutexes = sorted.map((path) => new Mutex(zk, path, options));
   }

@@ -88,7 +88,7 @@ export class Queue extends Recipe {
     refuse("put", this.path, optionsProblem(options, putOptionNames));
     const { priority = 100 } = options;
     if (!Number.isInteger(priority) || priority < 0 || priority > priorityMax) {
-      const reason = `a priority is a whole number from 0 to ${priorityMax}, not ${kindOf(priority)}`;
+      const reason = `a priority must be a whole number from 0 to ${priorityMax}, not ${kindOf(priority)}`;
       throw badArguments("put", this.path, reason);
     }
     const path = childPath(this.#entries, `entry-${String(priority).padStart(3, "0")}-`);
@@ -113,7 +113,7 @@ export class Queue extends Recipe {
     // `timeoutMs: 0` takes an item if there is one.
     const firstLook = options.timeoutMs === 0 ? { ...options, timeoutMs: firstLookMs } : options;
     const timeoutError = () =>
-      new WaitTimeoutError("take", this.path, `no item came within ${options.timeoutMs} ms`);
+      new WaitTimeoutError("take", this.path, `no item arrived within ${options.timeoutMs} ms`);
     try {
       const item = await this.within(
         "take",

@@ -53,7 +53,7 @@ export class ReadWriteLock {
     const writer = nodeName(writeLock.path);
     const number = writerNumber(writer);
     if (number === null || parentPath(writeLock.path) !== this.path) {
-      const reason = `${writeLock.path} is no write lock of ${this.path}`;
+      const reason = `${writeLock.path} is not a write lock of ${this.path}`;
       throw badArguments("lock", this.path, reason);
     }
     const lost = () => new NotHeldError(writeLock.path, "it was lost, so it cannot become a read lock");

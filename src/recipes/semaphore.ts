@@ -31,7 +31,7 @@ export class Semaphore extends Lockable {
     super(zk, path, options);
     this.holdersMax = holdersMax;
     if (Number.isInteger(holdersMax) && holdersMax > 0) return;
-    const reason = `a semaphore has room for 1 holder or more, not ${kindOf(holdersMax)}`;
+    const reason = `a semaphore must allow at least 1 holder, not ${kindOf(holdersMax)}`;
     throw badArguments("lock", path, reason);
   }
 
@@ -65,7 +65,7 @@ export class Semaphore extends Lockable {
   protected override joinOuter(): Lock | null {
     const scopes: Scope[] = scopesAround(this.zk, this.path);
     if (scopes.length < this.holdersMax) return null;
-    const reason = `called within ${scopes.length} run() of this semaphore, which has no more places`;
+    const reason = `called within ${scopes.length} run() calls that hold all permits of this semaphore`;
     throw new SelfDeadlockError("lock", this.path, reason);
   }
 

@@ -75,7 +75,7 @@ const instanceChecks: Readonly<Record<keyof ServiceInstance, Check>> = {
 function registrationProblem(registration: unknown): string | null {
   const { name, address } = (registration ?? {}) as Partial<Registration>;
   if (typeof registration !== "object" || typeof address !== "string") {
-    return 'a service has a name and an address: { name: "api", address: "10.0.0.7", port: 8080 }';
+    return 'a service needs a name and an address: { name: "api", address: "10.0.0.7", port: 8080 }';
   }
   return isName(name, "a service's name") ?? valuesProblem(registration, instanceChecks);
 }

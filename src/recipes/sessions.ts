@@ -24,7 +24,7 @@ export class Sessions implements AsyncDisposable {
   /** @param open Begins to open a session and does not wait for it, as `openClient()` does. */
   constructor(open: () => ZooKeeper) {
     if (typeof open !== "function") {
-      throw badArguments("sessions", null, "it takes a function: () => openClient(…)");
+      throw badArguments("sessions", null, "the argument must be a function: () => openClient(…)");
     }
     this.#open = open;
     this.#client = this.#begin();
@@ -61,7 +61,7 @@ export class Sessions implements AsyncDisposable {
       throw badArguments(
         "sessions",
         null,
-        "its function returns a client at once: write openClient(…), not connect(…)",
+        "the function must return a client, not a promise: write openClient(…), not connect(…)",
       );
     }
     client.onState(({ state, reason }) => {
@@ -69,7 +69,9 @@ export class Sessions implements AsyncDisposable {
       if (type !== undefined) tell(this, { recipe: "session", path: null, type, reason });
       if (state === "authFailed") {
         tell(this, { recipe: "session", path: null, type: "stopped", reason });
-        environmentOf(client).warn?.(`Sessions opens no further session, since the login failed: ${reason}`);
+        environmentOf(client).warn?.(
+          `Sessions will not open another session, because the login failed: ${reason}`,
+        );
       }
       // The next session begins at once, even if no recipe asks for it.
       void this.client;

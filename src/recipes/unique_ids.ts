@@ -37,7 +37,7 @@ export class UniqueIds {
     this.#counter = new Counter(zk, path, { format: options.format, acl: options.acl });
     this.#blockSize = options.blockSize ?? 100;
     const isSize = Number.isInteger(this.#blockSize) && this.#blockSize > 0;
-    refuse("reserve", path, isSize ? null : `blockSize is 1 or more, not ${this.#blockSize}`);
+    refuse("reserve", path, isSize ? null : `blockSize must be 1 or more, not ${this.#blockSize}`);
   }
 
   /** @throws {WaitTimeoutError} No id was reserved in time. */

@@ -35,7 +35,7 @@ export class WorkSplit extends Recipe {
 
   constructor(zk: ZooKeeper, path: string, items: readonly string[], options: AclOption = {}) {
     super("split", { source: zk, path, options });
-    refuse("split", path, isList(items, "what follows the path"));
+    refuse("split", path, isList(items, "items"));
     this.items = items;
   }
 
@@ -106,4 +106,4 @@ export class WorkSplit extends Recipe {
   }
 }
 
-const movedOn = new Error("the item goes to another member");
+const movedOn = new Error("the item was reassigned to another member");

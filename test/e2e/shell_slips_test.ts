@@ -158,7 +158,7 @@ describe("a lost reply", () => {
   ])("to %j ends with 3", async (script) => {
     const { code, out, err } = await runCut(script, "--json");
     expect([code, JSON.parse(out.trimEnd().split("\n").at(-1)!).error.mayHaveHappened]).toEqual([3, true]);
-    expect(err).toContain("may have been done");
+    expect(err).toContain("may or may not have been applied");
   });
 
   test.each([

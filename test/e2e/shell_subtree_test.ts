@@ -106,7 +106,7 @@ describe("deleteall", () => {
     expect([code, err]).toEqual([
       1,
       "Failed to delete some node(s) in the subtree!\n" +
-      "Some znodes below /kept were not deleted: /kept/config/port: the ACL does not allow it to any id of this session\n",
+      "Some znodes below /kept were not deleted: /kept/config/port: the ACL does not give this session permission\n",
     ]);
   });
 });

@@ -43,7 +43,7 @@ test("a lock outlives the freeze of its server", async () => {
   const lock = await new Mutex(zk, "/lock").acquire();
   const frozen = ensemble.servers.find(({ address }) => address === zk.server)!;
   await frozen.pause();
-  expect(await zk.sync().catch((error) => error.message)).toContain("and another server does");
+  expect(await zk.sync().catch((error) => error.message)).toContain("but another server is answering");
   await zk.sync();
   expect([zk.server === frozen.address, lock.held]).toEqual([false, true]);
   await lock.release();

@@ -158,7 +158,7 @@ export class AdminService {
 const prometheusType = "text/plain; version=0.0.4; charset=utf-8";
 const noCommands =
   "This port has only /metrics, /health and /ready. The commands are on the port of admin.serverPort.\n";
-const foreignPage = "Refused: a page of another site asked for this.\n";
+const foreignPage = "Refused: this request came from a web page on another site.\n";
 
 function links(commandPath: string): string {
   return httpCommands.map(({ name }) => `<a href="${commandPath}/${name}">${name}</a>\n<br/>\n`).join("");

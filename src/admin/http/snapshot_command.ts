@@ -81,7 +81,7 @@ export class SnapshotCommand {
       const stream = host.export();
       if (stream === null) {
         rateLimited.add(1);
-        return done({ status: 429, error: "another snapshot is being sent: try again when it has ended" });
+        return done({ status: 429, error: "another snapshot is being sent: try again when it has finished" });
       }
       return done({ status: 200, headers: makeSnapshotHeaders(stream), stream });
     }
@@ -124,7 +124,7 @@ export function refuseIfTooSoon(
 ): FileOutcome | undefined {
   if (host.nowMs() - lastMs >= host.intervalMs) return undefined;
   host.rateLimited.add(1);
-  const error = `one ${command} in ${host.intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`;
+  const error = `only one ${command} per ${host.intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`;
   return { status: 429, error };
 }
 

@@ -4,7 +4,7 @@ import { bytes, decimalInteger, flag, javaInteger, ms, named, port, someOf, text
 
 /** Keys for the client port, sessions and requests. */
 export const clientKeys = {
-  clientPort: setting(fileOnly(port), { about: "port for clients without TLS; 0 takes a free one" }),
+  clientPort: setting(fileOnly(port), { about: "port for clients without TLS; 0 picks a free one" }),
   clientPortAddress: setting(fileOnly(named("a host name or address")), {
     defaultText: "all addresses",
     about: "address on which `clientPort` listens",
@@ -56,11 +56,11 @@ export const clientKeys = {
   }),
   "multiRead.maxOps": setting(javaInteger(), {
     default: 0,
-    about: "a multiRead with more reads fails; 0 is no limit. Apache's default is 1000",
+    about: "maximum number of reads in a multiRead; 0 is no limit. Apache's default is 1000",
   }),
   "multiRead.maxResponseBytes": setting(javaInteger({ max: Infinity, unit: bytes }), {
     default: 0,
-    about: "a multiRead fails if its data and names are larger; 0 leaves the [limit for all " +
+    about: "maximum size of a multiRead's data and names; 0 applies only the [limit for all " +
       "replies](limits.md#memory)",
   }),
   // Java starts with any value of these two.

@@ -21,7 +21,7 @@ export const diskKeys = {
   }),
   "fsync.warningthresholdms": setting(javaInteger({ min: 0, unit: ms }), {
     default: 1000,
-    about: "a slower fsync is logged",
+    about: "log any fsync slower than this",
   }),
   flushDelay: setting(javaInteger({ min: 0, unit: ms }), {
     default: 0,

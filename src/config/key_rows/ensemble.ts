@@ -103,6 +103,6 @@ export const ensembleKeys = {
   }),
   "observer.election.DelayMs": setting(javaInteger({ min: 0, unit: ms }), {
     default: 200,
-    about: "further random wait of such an observer, before it looks for the next leader",
+    about: "additional random wait before an observer looks for the next leader",
   }),
 };

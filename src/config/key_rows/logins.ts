@@ -27,7 +27,7 @@ export const loginKeys = {
   "enforce.auth.schemes": setting(text, {
     about: "the schemes for `enforce.auth.enabled`, separated by commas",
   }),
-  ensembleAuthName: setting(list("the ensemble's names, with commas between them"), {
+  ensembleAuthName: setting(list("the ensemble's names, separated by commas"), {
     about: "a client that names another ensemble is disconnected",
   }),
   "DigestAuthenticationProvider.enabled": setting(flag, {

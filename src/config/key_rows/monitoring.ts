@@ -17,7 +17,7 @@ const metricsProvider: KeyRow<string> = { ...text, isMissed: (name) => !metricsP
 export const monitoringKeys = {
   "4lw.commands.whitelist": setting(text, {
     default: "srvr",
-    about: "four-letter words that are answered, with commas between them; `*` for all",
+    about: "four-letter words that are answered, separated by commas; `*` for all",
   }),
   "audit.enable": setting(flag, { default: false, about: "log who changed what" }),
   "admin.enableServer": setting(flag, {
@@ -67,6 +67,6 @@ export const monitoringKeys = {
   }),
   "metricsProvider.ssl.want.client.auth": setting(flag, {
     default: true,
-    about: "if they need no certificate, they are still asked for one",
+    about: "ask clients for a certificate even if none is required",
   }),
 };

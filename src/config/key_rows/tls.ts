@@ -28,7 +28,7 @@ const versions: ValueType<readonly TlsVersion[]> = {
         )
       ),
     ),
-  expected: "TLSv1.3, TLSv1.2, or both with a comma between them",
+  expected: "TLSv1.3, TLSv1.2, or both, separated by a comma",
   listUnusedItems: (text) => commaList(text).filter((name) => obsolete.test(name)),
 };
 
@@ -67,7 +67,7 @@ export function storeKeys<Prefix extends string>(prefix: Prefix) {
     ...store("keyStore", "this server's key and certificate"),
     ...store("trustStore", "the trusted certificate authorities"),
     enabledProtocols: setting(versions, { default: allVersions, about: "versions of TLS" }),
-    ciphersuites: setting(list("cipher suites by their names in Java, with commas between them"), {
+    ciphersuites: setting(list("cipher suites by their Java names, separated by commas"), {
       about: "cipher suites for TLS 1.2",
     }),
   });
@@ -85,7 +85,7 @@ function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: strin
       ...store("client.keyStore", clientKeyStore, "`keyStore.location`"),
       ...store(
         "server.trustStore",
-        "the authorities of those that connect to this server; see [single usage](security.md#certificates-with-a-single-usage)",
+        "certificate authorities trusted for incoming connections; see [single usage](security.md#certificates-with-a-single-usage)",
         "`trustStore.location`",
       ),
       protocol: setting(versions, { about: "versions of TLS, if `enabledProtocols` is not set" }),
@@ -110,7 +110,7 @@ function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: strin
           `${prefix}crl.location=FILE refuses the certificates on the authority's revocation list (CRL)`,
       }, false),
       ...inApache("a choice among Java classes or libraries", { sslProvider: noEffect(text, "JDK") }),
-      ...inApache("time to tell TLS from other connections", {
+      ...inApache("timeout for detecting TLS connections", {
         handshakeDetectionTimeoutMillis: noEffect(decimalInteger(), 5000),
       }),
       ...inApache("looks up the names of addresses. Zoon never does", {

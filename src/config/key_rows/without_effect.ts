@@ -21,7 +21,7 @@ export const keysWithoutEffect = {
       "observerMaster.sizeLimit": noEffect(javaInteger({ unit: bytes }), 33_554_432),
     },
   ),
-  ...inApache("a check of addresses by ICMP", {
+  ...inApache("an ICMP reachability check of addresses", {
     "multiAddress.reachabilityCheckEnabled": noEffect(flag, true),
     "multiAddress.reachabilityCheckTimeoutMs": noEffect(decimalInteger({ min: 1, unit: ms }), 1000),
   }),

@@ -64,7 +64,7 @@ export class DigestServer {
   /** Takes the client's next token. */
   step(token: Uint8Array): DigestOutcome | { readonly kind: "continue"; readonly token: Uint8Array } {
     if (++this.#tokens === 1) return { kind: "continue", token: this.challenge() };
-    return this.#tokens === 2 ? this.judge(token) : refused("a token after the login");
+    return this.#tokens === 2 ? this.judge(token) : refused("an unexpected token after the login");
   }
 
   /** The first token. It does not depend on what the client sent. */

@@ -115,7 +115,7 @@ export class GssapiServer {
         return { kind: "done", principal: context.peer };
       }
       case "over":
-        return { kind: "refused", reason: "a token after the login" };
+        return { kind: "refused", reason: "an unexpected token after the login" };
     }
   }
 

@@ -185,7 +185,7 @@ test("an empty queue is no busy lock, whether others wait at it or not", () => {
   const expectNone = (timeoutMs: number) => {
     const late = two.do((zk) => new Queue(zk, "/q").take({ timeoutMs }));
     stage.until("the timeout", () => late.isOver);
-    const message = `take "/q": no item came within ${timeoutMs} ms`;
+    const message = `take "/q": no item arrived within ${timeoutMs} ms`;
     expect(late.error).toMatchObject({ name: "WaitTimeoutError", message });
   };
   expectNone(0);

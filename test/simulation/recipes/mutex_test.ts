@@ -97,7 +97,7 @@ test("busy and broken are different errors, and neither leaves a znode behind", 
   expect(busy.error).toBeInstanceOf(LockTimeoutError);
   expect(busy.error).toMatchObject({ ahead: 1, holder: "host-7" });
   expect((busy.error as Error).message).toBe(
-    'lock "/locks/one": not free within 100 ms: 1 before us, the first is "host-7"',
+    'lock "/locks/one": not free within 100 ms: 1 ahead in line, the first is "host-7"',
   );
   two.cut();
   const broken = two.do((zk) => new Mutex(zk, path).acquire({ timeoutMs: 100 }));

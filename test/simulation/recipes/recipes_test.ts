@@ -129,7 +129,7 @@ test("a counter refuses what is none, and what does not fit", () => {
   const large = one.do((zk) => new Counter(zk, "/small", { format: "int32" }).add(2 ** 31));
   stage.until("the answer", () => large.isOver);
   expect((large.error as Error).message).toBe(
-    'add "/small": 2147483648 is no whole number that fits into int32',
+    'add "/small": 2147483648 is not a whole number that fits into int32',
   );
 });
 

@@ -54,8 +54,8 @@ test("discovery continues beside an unreadable instance, and finds it once it is
   stage.until("the change", () => ids() === "b");
   stage.pass(2 * checkMs);
   expect(user.warnings).toEqual([
-    "The cache /s/api leaves out what it cannot read, and tries again: " +
-    'getData "/s/api/secret": the ACL does not allow it to any id of this session (NOAUTH)',
+    "The cache /s/api omits znodes that it cannot read, and will retry: " +
+    'getData "/s/api/secret": the ACL does not give this session permission (NOAUTH)',
   ]);
   operate((zk) => zk.setAcl("/s/api/secret", openAcl));
   stage.until("the recovery", () => ids() === "b,secret" && api.problem === null);
@@ -139,7 +139,7 @@ test("a configuration keeps its value while it is unreadable or its schema throw
   stage.until("the new value", () => config.value === "b");
   expect(events).toEqual(["ready", "refused", "ready", "refused", "ready"]);
   expect(user.warnings).toEqual([
-    expect.stringContaining("The config /config keeps its last value, and tries again: "),
+    expect.stringContaining("The config /config keeps its last value, and will retry: "),
     expect.stringContaining("The config /config keeps its last valid value: the schema threw an error: "),
   ]);
 });

@@ -20,7 +20,7 @@ export const explainedElections: Scenario = {
       for (const line of [lines.splice(0).join(), electionText(read)]) stage.expect(line === expected, line);
     };
     stage.start();
-    expectLine(3, "1, 2 and 3: epochs and zxids were equal, and it has the highest id");
+    expectLine(3, "1, 2 and 3: epochs and zxids were equal, and it had the highest id");
     second.kill();
     stage.client(first).create("/a");
     third.kill();

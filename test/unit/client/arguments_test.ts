@@ -12,7 +12,7 @@ type Untyped = Record<keyof ZooKeeper, (...args: any[]) => Promise<unknown>>;
 const mistakes: [string, (zk: Untyped) => Promise<unknown>, string][] = [
   ["data that is an object", (zk) => zk.create("/a", { port: 1 }), "use JSON.stringify()"],
   ["data that is a number", (zk) => zk.setData("/a", 5), "not 5: use String()"],
-  ["data that is missing", (zk) => zk.setData("/a"), "pass null for none"],
+  ["data that is missing", (zk) => zk.setData("/a"), "pass null for no data"],
   ["data that is another buffer", (zk) => zk.setData("/a", new ArrayBuffer(3)), "use new Uint8Array()"],
   [
     "an option of another client",
@@ -28,19 +28,31 @@ const mistakes: [string, (zk: Untyped) => Promise<unknown>, string][] = [
   ],
   ["a kind in an option's name", (zk) => zk.create("/a", "", { isEphemeral: true }), 'mode: "ephemeral"'],
   ["kazoo's name for parents", (zk) => zk.create("/a", "", { makepath: true }), "write parents"],
-  ["a version for a subtree", (zk) => zk.delete("/a", { recursive: true, version: 3 }), "a version is"],
+  ["a version for a subtree", (zk) => zk.delete("/a", { recursive: true, version: 3 }), "a version must be"],
   ["a recursive delete of the root", (zk) => zk.delete("/", { recursive: true }), "cannot be deleted"],
   ["a misspelt option", (zk) => zk.create("/a", "", { sequental: true }), "write sequential"],
-  ["a mode instead of options", (zk) => zk.create("/a", "", "ephemeral"), "options are an object with mode"],
-  ["a path that is no text", (zk) => zk.getData(7), 'a path is text such as "/a/b", not 7'],
+  [
+    "a mode instead of options",
+    (zk) => zk.create("/a", "", "ephemeral"),
+    "options must be an object with mode",
+  ],
+  ["a path that is no text", (zk) => zk.getData(7), 'a path must be a string such as "/a/b", not 7'],
   ["a Stat instead of its version", (zk) => zk.delete("/a", { version: 3 }), "such as stat.version"],
-  ["a listener instead of options", (zk) => zk.exists("/a", () => {}), "options are an object with watch"],
-  ["a watch that is no function", (zk) => zk.getChildren("/a", { watch: true }), "a watch is a function"],
+  [
+    "a listener instead of options",
+    (zk) => zk.exists("/a", () => {}),
+    "options must be an object with watch",
+  ],
+  [
+    "a watch that is no function",
+    (zk) => zk.getChildren("/a", { watch: true }),
+    "a watch must be a function",
+  ],
   ["an unknown watch mode", (zk) => zk.addWatch("/a", "recursive", () => {}), "persistentRecursive"],
-  ["an unknown type of watch", (zk) => zk.removeWatches("/a", "child"), "a type is"],
-  ["an ACL in another form", (zk) => zk.setAcl("/a", { world: "r" }), "an ACL is a list such as"],
+  ["an unknown type of watch", (zk) => zk.removeWatches("/a", "child"), "a type must be"],
+  ["an ACL in another form", (zk) => zk.setAcl("/a", { world: "r" }), "an ACL must be an array such as"],
   ["credentials without text", (zk) => zk.addAuth("digest"), '"digest" and "user:password"'],
-  ["no text for a prefix", (zk) => zk.getEphemerals(5), "a path is text"],
+  ["no text for a prefix", (zk) => zk.getEphemerals(5), "a path must be a string"],
   ["a list of members as text", (zk) => zk.reconfig("server.1=a"), "an object with joining"],
   ["a member to add", (zk) => zk.reconfig({ add: "server.1=a" }), "write joining"],
   ["a listener for a stream", (zk) => zk.watch("/a", () => {}), "an object with recursive"],
@@ -49,8 +61,12 @@ const mistakes: [string, (zk: Untyped) => Promise<unknown>, string][] = [
     (zk) => Promise.resolve().then(() => zk.multi([{ type: "create", path: "/a" }])),
     "write multi().create(",
   ],
-  ["one read", (zk) => zk.multiRead("/a"), "reads is a list"],
-  ["an unknown read", (zk) => zk.multiRead([{ op: "exists", path: "/a" }]), "op is getData, getChildren"],
+  ["one read", (zk) => zk.multiRead("/a"), "reads must be an array"],
+  [
+    "an unknown read",
+    (zk) => zk.multiRead([{ op: "exists", path: "/a" }]),
+    "op must be one of getData, getChildren",
+  ],
 ];
 
 test.each(mistakes)("%s is refused with the remedy, and nothing is sent", async (_, call, remedy) => {
@@ -83,13 +99,13 @@ test("an option that resembles none of ours is ignored, with one warning", async
 test.each([
   [{ timeout: 5000 }, "write sessionTimeoutMs"],
   [{ sesionTimeoutMs: 5000 }, "write sessionTimeoutMs"],
-  [{ auth: [{ scheme: "digest" }] }, "credentials are"],
-  [{ auth: "digest:a:b" }, "auth is a list such as"],
+  [{ auth: [{ scheme: "digest" }] }, "credentials must be"],
+  [{ auth: "digest:a:b" }, "auth must be an array such as"],
   [{ secure: true }, "write tls"],
   [{ namespace: "app" }, "host:port/chroot"],
   [{ tls: true }, "an object with ca, cert, key"],
-  [{ tls: { ca: "/etc/ca.pem" } }, "read it by readFileSync()"],
-  [{ connectTimeoutMs: "5s" }, "connectTimeoutMs is a number"],
+  [{ tls: { ca: "/etc/ca.pem" } }, "read it with readFileSync()"],
+  [{ connectTimeoutMs: "5s" }, "connectTimeoutMs must be a number"],
 ])("connecting with %p is refused with the remedy", async (options, remedy) => {
   expect((await failure(connectFake(options as object))).message).toContain(remedy);
 });

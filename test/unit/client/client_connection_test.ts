@@ -114,7 +114,7 @@ test("when the connection breaks, pending writes may have been carried out, and 
   expect(await second).toMatchObject({ code: -4, op: "setData", path: "/a", mayHaveHappened: true });
   expect((await second).message).toBe(
     'setData "/a": no reply, the connection to h1:2181 was lost: read ECONNRESET; ' +
-      "it may have been done or not (CONNECTIONLOSS)",
+      "it may or may not have been applied (CONNECTIONLOSS)",
   );
   expect(await third).toMatchObject({ op: "getData", mayHaveHappened: false });
 });
@@ -233,7 +233,7 @@ test("a session that no server serves in time expires, and pending requests fail
   await world.advance(20_000);
   expect(await waiting).toBeInstanceOf(SessionExpiredError);
   expect(states.map(({ state }) => state)).toEqual(["disconnected", "expired"]);
-  expect(states[1].reason).toContain("session 0x77 has expired: no server heard for 12000 ms");
+  expect(states[1].reason).toContain("session 0x77 has expired: no server has answered for 12000 ms");
   expect(await failure(client.getData("/a"))).toBeInstanceOf(SessionExpiredError);
   expect(world.clock.timers.size).toBe(0);
 });
@@ -503,7 +503,7 @@ test("an error in a listener becomes an uncaught error, and the client continues
 test("bad options and connection strings are refused at once", () => {
   const world = new FakeWorld();
   expect(() => new Client(world, "")).toThrow(BadArgumentsError);
-  expect(() => new Client(world, "h1", { sessionTimeoutMs: 0 })).toThrow("a session timeout is 1 to");
+  expect(() => new Client(world, "h1", { sessionTimeoutMs: 0 })).toThrow("a session timeout must be 1 to");
 });
 
 test("a session can be handed over to another client", async () => {
@@ -543,7 +543,7 @@ test("without onAttemptFailed, connect() warns once if no server answers for som
   expect(warnings).toEqual([]);
   await world.advance(20_000);
   expect(warnings).toEqual([
-    "connect() waits for a ZooKeeper server, up to 30000 ms in all: h1:2181: connection refused",
+    "connect() is waiting for a ZooKeeper server, for up to 30000 ms: h1:2181: connection refused",
   ]);
 });
 

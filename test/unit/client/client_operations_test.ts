@@ -59,13 +59,17 @@ test.each<[string, CreateOptions, string]>([
   ["a", {}, 'path must start with "/"'],
   ["/a/", {}, 'path must not end with "/"'],
   ["/a\u0000", {}, "invalid character"],
-  ["/a", { ttlMs: 0 }, "a time to live is 1 to"],
-  ["/a", { ttlMs: 1.5 }, "a time to live is 1 to"],
+  ["/a", { ttlMs: 0 }, "a time to live must be 1 to"],
+  ["/a", { ttlMs: 1.5 }, "a time to live must be 1 to"],
   ["/a", { ttlMs: "5" as unknown as number }, 'ms, not "5"'],
-  ["/a", { ttlMs: 2 ** 40 }, "a time to live is 1 to"],
+  ["/a", { ttlMs: 2 ** 40 }, "a time to live must be 1 to"],
   ["/a", { ttlMs: 5, mode: "ephemeral" }, "only persistent znodes take a time to live"],
   ["/a", { mode: "container", sequential: true }, "containers cannot be sequential"],
-  ["/a", { mode: "ephemral" as "ephemeral" }, 'a mode is persistent, ephemeral, container, not "ephemral"'],
+  [
+    "/a",
+    { mode: "ephemral" as "ephemeral" },
+    'a mode must be one of persistent, ephemeral, container, not "ephemral"',
+  ],
 ])("create(%p, %p) is refused without asking", async (path, options, reason) => {
   const { world, client, connection } = await connectFake();
   const error = await failure(client.create(path, null, options));

@@ -65,8 +65,8 @@ describe("the server list", () => {
       ["server.1=[::1:1:2", "must look like host:quorumPort:electionPort"],
       ["server.1=a:1:70000", "must have ports from 0 to 65535"],
       ["server.1=a:1:1", "must have different quorum and election ports"],
-      ["server.1=a b:1:2", "must have hosts without blanks, commas, brackets and backslashes"],
-      ["server.1=a:1:2;b,c:3", "must have hosts without blanks, commas, brackets and backslashes"],
+      ["server.1=a b:1:2", "must have hosts without blanks, commas, brackets or backslashes"],
+      ["server.1=a:1:2;b,c:3", "must have hosts without blanks, commas, brackets or backslashes"],
       ["server.1=a:1:2:leader", "must end in :participant or :observer, or in neither"],
       ["group.1=1:x", "must be server ids separated by colons, such as 1:2:3"],
       ["weight.1=x", "must be a whole number, the votes of the server"],
@@ -96,7 +96,7 @@ describe("the server list", () => {
       "zoo.cfg:5: server.1=b:1:2 contradicts zoo.cfg:4, where server.1=a:1:2",
     );
     expect(refusal({ cfg: `${base}server.1=a:1:2\nserver.2=b:1:2\nserver.3=A:2:3\n` })).toBe(
-      "zoo.cfg:6: server.3=A:2:3 has A:2, which server.1 has already (zoo.cfg:4)",
+      "zoo.cfg:6: server.3=A:2:3 has A:2, which server.1 already uses (zoo.cfg:4)",
     );
     expect(refusal({ cfg: `${base}server.1=a:1:2\nserver2=b:1:2\nServer.3=c:1:2\n` })).toBe(
       "zoo.cfg:5: server2=b:1:2 is not a key, so this server would be missing: did you mean server.2?\n" +
@@ -118,7 +118,7 @@ describe("the server list", () => {
     expect(config.ensemble?.membership.groups).toEqual(new Map([[1, 1], [2, 1], [3, 2]]));
     expect(config.ensemble?.membership.weights).toEqual(new Map([[3, 0]]));
     expect(refusal({ cfg: `${base}${list}group.1=1:2\n`, files: withId("1") })).toBe(
-      "zoo.cfg:6: server.3=c:1:2 must be in one of the groups, as there are groups",
+      "zoo.cfg:6: server.3=c:1:2 must be in a group, because groups are defined",
     );
     expect(refusal({ cfg: `${base}${list}group.1=1:2\ngroup.2=2:3\n`, files: withId("1") })).toBe(
       "zoo.cfg:8: group.2=2:3 puts server 2 into a second group",
@@ -288,7 +288,7 @@ describe("standalone or ensemble", () => {
     const { notices } = load({ cfg: `${base}${three}peerType=observer\n`, serverId: 1 });
     expect(notices).toContainEqual({
       level: "warn",
-      message: "The server list decides, and peerType does not match it",
+      message: "peerType does not match the server list, and is ignored",
       fields: { id: 1, role: "participant" },
     });
   });

@@ -9,12 +9,12 @@ describe("a data directory that Apache would create with an odd name", () => {
       ["/data   # the SSD", "has a comment after its value: give the comment a line of its own"],
       ['"/data"', "must not have quotes, which would be part of the value"],
       ["'/data'", "must not have quotes, which would be part of the value"],
-      ["${ZOO_DATA_DIR}", "must have the value itself: nothing replaces ${ZOO_DATA_DIR} in this file"],
-      ["$HOME/data", "must have the value itself: nothing replaces $HOME in this file"],
-      ["/srv/$(hostname)", "must have the value itself: nothing replaces $(hostname) in this file"],
-      ["{{ zk_data }}", "must have the value itself: nothing replaces {{ zk_data }} in this file"],
-      ["%APPDATA%/zk", "must have the value itself: nothing replaces %APPDATA% in this file"],
-      ["~/zk", "must have the whole path: nothing replaces ~ in this file"],
+      ["${ZOO_DATA_DIR}", "must be a literal value: ${ZOO_DATA_DIR} is not expanded in this file"],
+      ["$HOME/data", "must be a literal value: $HOME is not expanded in this file"],
+      ["/srv/$(hostname)", "must be a literal value: $(hostname) is not expanded in this file"],
+      ["{{ zk_data }}", "must be a literal value: {{ zk_data }} is not expanded in this file"],
+      ["%APPDATA%/zk", "must be a literal value: %APPDATA% is not expanded in this file"],
+      ["~/zk", "must be a full path: ~ is not expanded in this file"],
       ["D:\\zk\\data", "must be written with slashes, as a backslash is an escape in this file: D:/zk/data"],
       ["D:\\temp", "must be written with slashes, as a backslash is an escape in this file: D:/temp"],
       ["D:/zk/data", "is a Windows path, but this system is not Windows"],
@@ -82,7 +82,7 @@ describe("a right value passes", () => {
   test("the name of a nested Java class", () => {
     const { config } = load({ cfg: "dataDir=/d\nclientPort=1\nmetricsProvider.className=a.B$C\n" });
     expect(config.settings["metricsProvider.className"]).toBe("a.B$C");
-    expect(refusal(dirOf("/data/zk$ID"))).toContain("nothing replaces $ID");
+    expect(refusal(dirOf("/data/zk$ID"))).toContain("$ID is not expanded");
   });
 
   test("a file with an odd name, if it exists", () => {

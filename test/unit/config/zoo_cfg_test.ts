@@ -258,7 +258,7 @@ describe("a zoo.cfg", () => {
     );
     expect(refusal({ cfg: `${minimal}enforce.auth.enabled=true\nenforce.auth.schemes=digest,sasl\n` })).toBe(
       "zoo.cfg:4: enforce.auth.schemes=digest,sasl asks for scheme sasl, which is not available: " +
-        "set java.security.auth.login.config, or take one of ip, digest",
+        "set java.security.auth.login.config, or use one of ip, digest",
     );
     expect(configOf("enforce.auth.schemes=sasl\n").auth.enforcedSchemes).toBeUndefined();
   });
@@ -397,12 +397,12 @@ describe("a zoo.cfg", () => {
     expect(notices).toEqual([
       {
         level: "warn",
-        message: "A key has a value that changes nothing",
+        message: "A key has a value that is ignored",
         fields: { key: "skipACL", value: "true", expected: "yes" },
       },
       {
         level: "warn",
-        message: "A key has a value that changes nothing",
+        message: "A key has a value that is ignored",
         fields: { key: "forceSync", value: "false", expected: "no" },
       },
     ]);
@@ -410,11 +410,11 @@ describe("a zoo.cfg", () => {
 
   test("has a missing key explained by the misspelt one", () => {
     expect(refusal({ cfg: "datadir=/data\n" })).toBe(
-      'zoo.cfg: dataDir is not set: zoo.cfg:1 has "datadir", which is another key',
+      'zoo.cfg: dataDir is not set: zoo.cfg:1 has "datadir", which is a different key',
     );
     const causes = (cfg: string) => load({ cfg }).notices.map(({ fields }) => fields.cause).filter(Boolean);
     expect(causes("dataDir=/data\nclientport=32181\n")).toEqual([
-      'zoo.cfg: clientPort is not set: zoo.cfg:2 has "clientport", which is another key',
+      'zoo.cfg: clientPort is not set: zoo.cfg:2 has "clientport", which is a different key',
     ]);
     expect(causes("dataDir=/data\n")).toEqual([
       "zoo.cfg: clientPort is not set: add a line such as clientPort=2181",

@@ -155,7 +155,12 @@ describe("reconfig", () => {
           ErrorCode.reconfigInProgress,
           "the change to version 0x100000009 is not committed",
         ],
-        [{}, { from: 4 }, ErrorCode.badVersion, "it is for version 0x4, but the present one is 0x100000000"],
+        [
+          {},
+          { from: 4 },
+          ErrorCode.badVersion,
+          "it is for version 0x4, but the current version is 0x100000000",
+        ],
         [{}, { leaving: "1,2" }, ErrorCode.badArguments, "it would leave 1 voter, and 2 are needed"],
         [
           { isSynced: (id: number) => id === 1 },

@@ -28,7 +28,7 @@ test("list requests end with a byte for the kind, and two more for stats and dat
     );
 });
 
-test("an unknown kind of children is refused", () => {
+test("an unknown child filter is refused", () => {
   expect(decodeChildKind(new JuteReader(Uint8Array.of(2)))).toBe(ChildKind.ephemeral);
   expect(() => decodeChildKind(new JuteReader(Uint8Array.of(3)))).toThrow(JuteError);
   expect(() => decodeChildKind(new JuteReader(new Uint8Array(0)))).toThrow(JuteError);

@@ -145,7 +145,7 @@ describe("an incremental change", () => {
     const committed = membershipOf("server.1=a:1:2", "server.2=b:1:2", "group.1=1", "group.2=2");
     expect(refusalOf({ leaving: "1" }, { committed })).toEqual({
       refused: "bad arguments",
-      reason: "servers in groups are changed by naming the whole membership",
+      reason: "an ensemble with groups can only be changed by giving the whole membership",
     });
   });
 });
@@ -173,7 +173,7 @@ describe("a whole new membership", () => {
     const [newMembers, reason] of [
       ["", "no servers are listed"],
       ["server.1=a:1:2:observer", "observers need participants"],
-      ["server.1=a:1:2,tickTime=5", "tickTime is not a key of a membership"],
+      ["server.1=a:1:2,tickTime=5", "tickTime is not a membership key"],
       ["server.1=a:1:2", "it would leave 1 voter, and 2 are needed"],
       [
         "server.1=a:1:2|b:1:2,server.2=c:1:2",
@@ -199,7 +199,7 @@ describe("the state decides", () => {
   test("a change from another version is refused, and from this one or any is not", () => {
     expect(refusalOf({ leaving: "3", fromVersion: 0x99 })).toEqual({
       refused: "other version",
-      reason: "it is for version 0x99, but the present one is 0x100000000",
+      reason: "it is for version 0x99, but the current version is 0x100000000",
     });
     expect(linesAfter({ leaving: "3", fromVersion: 0x100000000 })).toHaveLength(3);
   });

@@ -127,7 +127,7 @@ test("the write lock cannot be taken within a read lock; the read lock can be ta
   const reading = read.run(() => failure(write.acquire()));
   await session.world.settle();
   grant(session);
-  expect((await reading).message).toContain("take it first");
+  expect((await reading).message).toContain("acquire the write lock first");
   const writing = write.run(() => read.run(({ held }) => held));
   await session.world.settle();
   giveBack(session);
@@ -139,5 +139,5 @@ test("a grace that is too long for the session timeout is refused", async () => 
   const { client } = await connectFake();
   const error = await failure(new Mutex(client, "/lock", { graceMs: 2_000 }).acquire());
   expect(error).toBeInstanceOf(BadArgumentsError);
-  expect(error.message).toContain("graceMs is 0 to 1800, a fifth of the session timeout, not 2000");
+  expect(error.message).toContain("graceMs must be 0 to 1800, a fifth of the session timeout, not 2000");
 });

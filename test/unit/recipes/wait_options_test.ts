@@ -8,7 +8,7 @@ test.each([
   [{ timeout: 500 }, "write timeoutMs"],
   [{ timeoutMs: "5s" }, 'a number of ms, not "5s"'],
   [{ signal: new AbortController() }, "pass the controller's signal"],
-  [500, "options are an object with signal, timeoutMs"],
+  [500, "options must be an object with signal, timeoutMs"],
 ])("a wait with %p is refused with the remedy instead of waiting for ever", async (options, remedy) => {
   const { client } = await connectFake();
   for (

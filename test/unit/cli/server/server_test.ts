@@ -111,7 +111,7 @@ describe("zoon server", () => {
     writeFileSync(join(directory, "closed.cfg"), "dataDir=./closed\nclientport=32181\n");
     const { err, out, code } = await runToEnd("closed.cfg");
     expect(err).toBe(
-      'zoon: closed.cfg: clientPort is not set: closed.cfg:2 has "clientport", which is another key; ' +
+      'zoon: closed.cfg: clientPort is not set: closed.cfg:2 has "clientport", which is a different key; ' +
         "without it no client can connect\n",
     );
     expect([out, code]).toEqual(["", 2]);
