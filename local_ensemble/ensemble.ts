@@ -50,7 +50,7 @@ export interface EnsembleServer {
   resume(): Promise<void>;
   /** Cuts the server off from clients and other servers. Connections stay open, and nothing gets through. */
   cut(): Promise<void>;
-  /** Connects it again after {@linkcode cut}. */
+  /** Reconnects the server after {@linkcode cut}. */
   heal(): Promise<void>;
   /**
    * Makes each fsync of the server take longer, until {@linkcode fastDisk} or the end of its process.
@@ -211,7 +211,7 @@ function isOver({ state }: ZooKeeper): boolean {
   return state === "expired" || state === "closed" || state === "authFailed";
 }
 
-/** The process that runs `supervisor.ts`, seen from the test. */
+/** The test's handle on the process that runs `supervisor.ts`. */
 class SupervisorProcess {
   readonly #child: ChildProcess;
   readonly #ended: Promise<void>;
@@ -272,7 +272,7 @@ class SupervisorProcess {
   #hold(isHeld: boolean): void {
     const word = isHeld ? "ref" : "unref";
     this.#child[word]();
-    // Pipes are sockets, whatever their types say.
+    // The pipes are sockets, although their declared types do not say so.
     for (const pipe of [this.#child.stdin, this.#child.stdout]) (pipe as Socket | null)?.[word]?.();
   }
 }

@@ -13,7 +13,7 @@ const blocksMax = 10;
 const firstPort = 8_000;
 const blocksInAll = 240;
 
-/** The first ports of this process's blocks. */
+/** The first port of each block that this process has reserved. */
 const blocks: Promise<number>[] = [];
 let portsGiven = 0;
 

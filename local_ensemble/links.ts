@@ -3,7 +3,7 @@
 /** A server's id, or 0 for all clients together. */
 export type Place = number;
 
-/** The place of all clients. */
+/** The place that stands for all clients. */
 export const clients: Place = 0;
 
 /** The traffic from one place to another, in this direction alone: `from>to`. */

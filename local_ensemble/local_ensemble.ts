@@ -76,7 +76,7 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
     return ensemble;
   }
 
-  /** Writes the files of one more server. The others do not list it. @param list Its `server.N` lines. */
+  /** Writes the files of a new server, which the others do not list. @param list Its `server.N` lines. */
   add(plan: ServerPlan<S>, ports: ServerPorts, list: Cfg): S {
     const id = this.members.length + 1;
     const home = join(this.#dir, String(id));

@@ -11,7 +11,7 @@ import type { ServerPorts } from "./proxy_network.ts";
 /** Keys of zoo.cfg. A key whose value is undefined is left out. */
 export type Cfg = Readonly<Record<string, string | undefined>>;
 
-/** What `srvr` calls a server that serves. */
+/** The modes that `srvr` reports for a serving server. */
 export type Mode = "leader" | "follower" | "observer" | "standalone" | "read-only";
 
 /** The signals that end a server. */
@@ -36,7 +36,7 @@ export interface ServerProgram {
   command(zooCfg: string): readonly string[];
   /** True if the command has `--faults-by-stdin`. */
   readonly hasInput?: boolean;
-  /** True for a process group of its own, which Ctrl-C does not reach. */
+  /** True to run it in its own process group, which Ctrl-C does not reach. */
   readonly isDetached?: boolean;
   /**
    * Called when the process has ended.
@@ -71,7 +71,7 @@ export class LocalServer {
   /** Where the log of this run begins, in bytes. */
   #logStart = 0;
 
-  /** Touches no file, and starts nothing. */
+  /** The constructor touches no file, and starts nothing. */
   constructor({ id, isObserver, home, logFile, ports, proxy }: ServerPlace, program: ServerProgram) {
     this.id = id;
     this.isObserver = isObserver;
@@ -84,12 +84,12 @@ export class LocalServer {
     this.#program = program;
   }
 
-  /** Its name in messages. */
+  /** The server's name in messages. */
   get label(): string {
     return String(this.id);
   }
 
-  /** Its own client port, which answers even if the server is cut off. */
+  /** The server's own client port, which answers even if the server is cut off. */
   get port(): number {
     return this.ports.client;
   }
@@ -99,7 +99,7 @@ export class LocalServer {
     return this.#proxy ?? `${this.host}:${this.port}`;
   }
 
-  /** Undefined if it does not run. */
+  /** The process id; undefined if the server is not running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
@@ -136,7 +136,7 @@ export class LocalServer {
     writeFileSync(join(this.dataDir, "myid"), `${this.id}\n`);
   }
 
-  /** Starts the server if it does not run. @throws {Error} The log cannot be written. */
+  /** Starts the server if it is not running. @throws {Error} The log cannot be written. */
   start(): void {
     if (this.isRunning) return;
     const { command, hasInput, isDetached, onEnd } = this.#program;
@@ -178,7 +178,7 @@ export class LocalServer {
     // On Windows every signal kills.
     if (signal === "SIGTERM" && process.platform === "win32" && this.#program.hasInput) this.tell("stop");
     else this.#child?.kill(signal);
-    // A paused process takes no other signal.
+    // A paused process reacts to no signal but SIGKILL.
     if (this.#isPaused && signal !== "SIGKILL") this.resume();
     await this.#ended;
   }
@@ -214,7 +214,7 @@ export class LocalServer {
     return this.#fsyncDelayMs;
   }
 
-  /** False if `forceSync=no` keeps writes from waiting for the disk. A slow disk then shows nothing. */
+  /** False if `forceSync=no` keeps writes from waiting for the disk. A slow disk then has no effect. */
   get waitsForDisk(): boolean {
     const cfg = parseProperties(readFileSync(this.zooCfg, "latin1"));
     return (cfg.get("forceSync") ?? cfg.get("zookeeper.forceSync"))?.value !== "no";
@@ -238,13 +238,13 @@ export class LocalServer {
     return await fourLetterWord(this, word, timeoutMs).catch(() => "");
   }
 
-  /** @returns Undefined while it does not serve. */
+  /** @returns The server's mode; undefined while it is not serving. */
   async mode(): Promise<Mode | undefined> {
-    // Apache's server never answers a question that comes while it starts, so the wait is short.
+    // Apache never answers a four-letter word that arrives while it starts, so the timeout is short.
     return /^Mode: (\S+)$/m.exec(await this.word("srvr", 500))?.[1] as Mode | undefined;
   }
 
-  /** Writes a line to its stdin. */
+  /** Writes a line to the server's stdin. */
   protected tell(line: string): void {
     this.#child?.stdin?.write(`${line}\n`);
   }

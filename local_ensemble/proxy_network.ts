@@ -162,7 +162,7 @@ export class ProxyNetwork {
     }
   }
 
-  /** Delays the traffic on these links by `delayMs`, and that on no others. */
+  /** Delays the traffic on these links by `delayMs`, and removes the delay from all others. */
   setDelay(links: ReadonlySet<Link>, delayMs: number): void {
     this.#delayed = new Set(links);
     this.#delayMs = delayMs;
@@ -213,7 +213,7 @@ export class ProxyNetwork {
         lane.blocked = this.#blocked.has(lane.link);
         lane.delayMs = this.#delayed.has(lane.link) ? this.#delayMs : 0;
       }
-      // The server does not run, so the connection is refused.
+      // The server is not running, so the connection is refused.
       upstream.on("error", () => socket.destroy());
     });
     this.#servers.push(server);

@@ -90,7 +90,7 @@ async function carryOut({ action, server: id, delayMs = 0 }: SupervisorOrder): P
       return {};
     case "start":
       server.start();
-      // Without a quorum no server gets ready.
+      // Without a quorum no server becomes ready.
       if (reachable().includes(server) && reachable().length > ensemble.members.length / 2) {
         await ready(server);
       }
@@ -133,7 +133,7 @@ async function end(): Promise<void> {
   try {
     removeLeftovers();
   } catch {
-    // Another process removes them at the same time, or they belong to another user.
+    // Another process is removing the files, or they belong to another user.
   }
 }
 

@@ -2,7 +2,7 @@
 
 /** The first message. */
 export interface SupervisorOptions {
-  /** The words that start the `zoon` command. */
+  /** The command line that starts `zoon`. */
   readonly command: readonly string[];
   /** Number of servers. */
   readonly servers: number;
@@ -10,7 +10,7 @@ export interface SupervisorOptions {
   readonly config: Readonly<Record<string, string>>;
 }
 
-/** Every further message. */
+/** Any message after the first. */
 export interface SupervisorOrder {
   readonly action: "kill" | "start" | "pause" | "resume" | "cut" | "heal" | "delayFsyncs" | "leader";
   /** The server's id; 0 for the action `leader`. */
@@ -28,9 +28,9 @@ export interface KeptServerPlace {
   readonly log: string;
 }
 
-/** The answer to a message. Answers may come in another order than the messages. */
+/** The answer to a message. Answers may arrive out of order. */
 export interface SupervisorAnswer {
-  /** Why the order failed. */
+  /** Why the action failed. */
   readonly problem?: string;
   readonly leader?: number | null;
   readonly servers?: readonly KeptServerPlace[];

@@ -1,4 +1,4 @@
-/** What four-letter words and HTTP commands need, and the row that each has in commands.ts. */
+/** The context of four-letter words and HTTP commands, and the type of a row in commands.ts. */
 import type { Json } from "./http/jackson.ts";
 import type { AdminActions, StatusView } from "./status_view.ts";
 
@@ -6,7 +6,7 @@ import type { AdminActions, StatusView } from "./status_view.ts";
 export class FourLetterSettings {
   readonly enabled: ReadonlySet<string>;
   readonly actions: AdminActions;
-  /** What `srvr` adds on a server with TLS; see `words/tls_lines.ts`. */
+  /** The lines that `srvr` adds on a server with TLS; see `words/tls_lines.ts`. */
   readonly tlsLines: string;
   /**
    * The mask that `stmk` sets and `gtmk` returns. It has no effect; 306 is Apache's initial value (ZooTrace).

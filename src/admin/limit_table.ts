@@ -17,7 +17,7 @@ const moreMemory = "or give the server more memory";
 export const limitTable = {
   connections: {
     unit: "count",
-    // If one of three servers fails, each other one gets half of its clients.
+    // If one of three servers fails, each of the other two gets half of its clients.
     warningPart: 2 / 3,
     effect: "new sessions are refused",
     advice:

@@ -12,7 +12,7 @@ export const lookupRemedy =
   "check the name in the server.N lines, and this server's DNS (getent hosts NAME, /etc/resolv.conf). " +
   "In a container cluster a name may have no address while its server is down";
 
-/** @returns The lines for `srvr`, the only word that every server may answer. */
+/** @returns The lines for `srvr`, the only four-letter word that is always enabled. */
 export function lookupLines(lookups: readonly FailedLookup[] = []): string {
   return lookups.map(({ host, reason, lastAddress }) =>
     `Failed lookup: ${host}; ${reason}${lastAddress === undefined ? "" : `; last address ${lastAddress}`}\n`

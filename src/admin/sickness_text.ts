@@ -36,7 +36,7 @@ export function sicknessText(sickness: SicknessStatus): string {
   }: ${reason}`;
 }
 
-/** @returns The line for `srvr`, the only word that every server may answer. Empty for a healthy server. */
+/** @returns The line for `srvr`, the only word that is always enabled. Empty for a healthy server. */
 export function sicknessLine(sickness: SicknessStatus | undefined): string {
   if (sickness === undefined) return "";
   const { cause, reason, isBehind } = sickness;

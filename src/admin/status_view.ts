@@ -19,7 +19,7 @@ export interface ConnectionStatus {
   readonly remotePort: number;
   /** True if the server reads from it. False after a four-letter word, or because of back-pressure. */
   readonly reading: boolean;
-  /** Requests taken and not yet answered. */
+  /** Requests received and not yet answered. */
   readonly queued: number;
   readonly received: number;
   readonly sent: number;
@@ -42,7 +42,7 @@ export interface ConnectionStatus {
   readonly maxLatencyMs: number;
 }
 
-/** Sessions or connections that expire at the same wall time, unless they send something until then. */
+/** Sessions or connections that expire at the same wall time, unless they send something first. */
 export type ExpirySet<Member> = readonly [expiresAtMs: number, members: readonly Member[]];
 
 /** Numbers of data watches. Apache's `wchs` counts no others. */
@@ -102,7 +102,7 @@ export interface EnsembleStatus {
    */
   readonly refusedPeers?: ReadonlyMap<string, number>;
   readonly failedLookups?: readonly FailedLookup[];
-  /** Undefined unless a leader's data has replaced that of this server since the start. */
+  /** The last heal: undefined unless this server's data was replaced by a leader's since the start. */
   readonly healed?: HealedStatus;
   /** Undefined unless this member has served nobody for a while. */
   readonly waiting?: WaitingStatus;
@@ -119,7 +119,7 @@ export interface MirrorStatus {
   readonly behindTxns?: number;
   /** Time since the mirror last followed a leader, ms: 0 while it does, undefined if it never has. */
   readonly behindMs?: number;
-  /** Why it follows no leader. */
+  /** Why the mirror is not following a leader. */
   readonly problem?: string;
 }
 
@@ -130,15 +130,15 @@ export interface WaitingStatus {
   readonly reason: string;
   /** Describes the member's data, and what is wrong with that data. */
   readonly has: string;
-  /** Why it needs the data of a leader; undefined if its own is whole. */
+  /** Why the member needs a leader's data; undefined if its own data is intact. */
   readonly damage?: string;
   /** Voters that are missing. */
   readonly awaited: readonly number[];
-  /** What an operator does next. */
+  /** What the operator should do next. */
   readonly next: string;
 }
 
-/** Data of a server was damaged, and a leader's data has replaced it. */
+/** A server's damaged data was replaced by a leader's data. */
 export interface HealedStatus {
   /** What was wrong with the replaced data. */
   readonly reason: string;
@@ -149,7 +149,7 @@ export interface HealedStatus {
 
 /** The last write to the disk failed. */
 export interface DiskErrorStatus {
-  /** ENOSPC and EDQUOT: the disk is full. */
+  /** The error code. ENOSPC and EDQUOT mean that the disk is full. */
   readonly code: DiskErrorCode;
   readonly path: string;
 }
@@ -162,17 +162,17 @@ export interface SicknessStatus {
   readonly cause: "disk" | "standstill" | "port";
   /** A phrase such as `an fsync in /data has taken 3.2 s so far`. */
   readonly reason: string;
-  /** True if the others go on without this disk: it lacks committed txns, and commits are quick. */
+  /** True if the ensemble has left this server behind: it lacks committed txns, and commits are fast. */
   readonly isBehind: boolean;
 }
 
-/** Operators are warned when the tree has reached this part of `maxTreeBytes`. */
+/** Operators are warned when the tree has reached this fraction of `maxTreeBytes`. */
 export const treeWarningPart = 0.8;
 
 /** The tree's size, as `maxTreeBytes` counts it. */
 export interface TreeSizeStatus {
   readonly bytes: number;
-  /** 0 for no limit. */
+  /** The limit in bytes; 0 for no limit. */
   readonly bytesMax: number;
   /** Writes that this server has refused as leader since its start, because they did not fit. */
   readonly refusedWrites: number;
@@ -243,7 +243,7 @@ export interface StatusView {
   readonly ephemeralCount: number;
   readonly approximateDataBytes: number;
   readonly treeSize: TreeSizeStatus;
-  /** In the order of `limitTable`. */
+  /** The state of each limit, in the order of `limitTable`. */
   readonly limits: readonly LimitUse[];
   /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
   readonly highestCounter?: HighCounter;
@@ -259,11 +259,11 @@ export interface StatusView {
   sessionExpirySets(): readonly ExpirySet<SessionId>[];
   /** Local sessions by expiry time, in order; undefined if they are turned off. */
   localSessionExpirySets(): readonly ExpirySet<SessionId>[] | undefined;
-  /** In no particular order. */
+  /** All global sessions, in no particular order. */
   globalSessions(): Iterable<readonly [sessionId: SessionId, timeoutMs: number]>;
   /** Connections by deadline, in order. */
   connectionExpirySets(): readonly ExpirySet<ConnectionStatus>[];
-  /** Only sessions that own ephemerals. */
+  /** Ephemerals by session. Sessions without ephemerals are omitted. */
   ephemeralsBySession(): Iterable<readonly [owner: SessionId, paths: Iterable<string>]>;
   /** This method and the next cover only data watches, as in Apache. */
   dataWatchCounts(): WatchCounts;
@@ -277,7 +277,7 @@ export interface StatusView {
   logDirBytes(): number;
   /** The oldest txn on the disk; 0 for none. */
   firstLoggedZxid(): Zxid;
-  /** Features of ClickHouse Keeper, and if this server has them. */
+  /** The features of ClickHouse Keeper, and whether this server has each one. */
   keeperFeatures(): readonly (readonly [name: string, isOn: boolean])[];
 }
 

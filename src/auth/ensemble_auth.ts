@@ -5,7 +5,7 @@ import { AuthProvider } from "./auth_provider.ts";
 export interface EnsembleAuthCounts {
   readonly successes: Counter;
   readonly failures: Counter;
-  /** Clients that sent no name. */
+  /** Counts clients that sent no ensemble name. */
   readonly skips: Counter;
 }
 

@@ -1,8 +1,8 @@
-/** The window is never smaller, so that a sender that was idle can begin. */
+/** Minimum size of the window, so that an idle sender can start sending again. */
 export const windowBytesMin = 128 * 1024;
-/** A full window waits in queues for about this time, ms. */
+/** Target queueing delay of a full window, in ms. */
 export const queuedMs = 200;
-/** Only an ack of fewer bytes than this shows the latency without the time for sending. */
+/** Only acks of fewer bytes than this measure the latency, as their transmission time is negligible. */
 const probeBytesMax = 4096;
 /** Highest latency that is recorded, in ms. A longer one is assumed to be a stall. */
 const latencyMsMax = 1000;

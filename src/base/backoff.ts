@@ -1,4 +1,4 @@
-/** A delay that doubles with each failure in a row. */
+/** A delay that doubles with each consecutive failure. */
 export interface Backoff {
   readonly firstMs: number;
   readonly maxMs: number;

@@ -7,7 +7,7 @@ export interface Timer {
 export interface Clock {
   /** Wall time in ms since 1970. It may jump, so use it only for times that are stored or logged. */
   wallMs(): number;
-  /** Milliseconds since some moment. They never go back. Use them for all deadlines and latencies. */
+  /** Milliseconds since an arbitrary point. Never decreases. Use it for all deadlines and latencies. */
   monotonicMs(): number;
   /** Calls `fire` once, not before `delayMs` have passed. */
   setTimer(delayMs: number, fire: () => void): Timer;

@@ -5,7 +5,7 @@ export class Deque<T> {
   #head = 0;
   #length = 0;
 
-  /** @param capacity Items before the first growth; rounded up to a power of two. */
+  /** @param capacity Initial capacity; rounded up to a power of two. */
   constructor(capacity = 16) {
     let size = 2;
     while (size < capacity) size *= 2;

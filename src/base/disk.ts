@@ -26,7 +26,7 @@ export function toDiskErrorCode(name = "EIO"): DiskErrorCode {
   return Object.hasOwn(reasons, name) ? name as DiskErrorCode : "EIO";
 }
 
-/** A disk call failed. That is no bug of Zoon, so it must always be handled. */
+/** A disk call failed. This is not a bug in Zoon, so it must always be handled. */
 export class DiskError extends Error {
   override name = "DiskError";
   readonly code: DiskErrorCode;
@@ -68,7 +68,7 @@ export function catchDiskError(calls: () => void): DiskError | null {
   }
 }
 
-/** @returns What `calls` returns; undefined if it fails with that code, by default with any. */
+/** @returns The result of `calls`; undefined if it fails with `code` (default: any code). */
 export function unlessDiskError<T>(calls: () => T, code?: DiskErrorCode): T | undefined {
   try {
     return calls();
@@ -115,7 +115,7 @@ export interface DiskFile extends ReadableFile {
    * @throws {DiskError} ENOSPC and others. The first bytes may have been written.
    */
   writeAt(source: Uint8Array, position: number): void;
-  /** Sets the length of the file. A longer one ends in zeros. */
+  /** Sets the length of the file. If the file grows, it is padded with zeros. */
   truncate(bytes: number): void;
   /**
    * Makes content and length durable; blocks.
@@ -139,7 +139,7 @@ export interface WriteCall {
    */
   readonly op: "write" | "writeAndFsync";
   readonly file: FileHandle;
-  /** Written back to back. They must not change until the call has ended. */
+  /** The chunks are written back to back. They must not change until the call has ended. */
   readonly chunks: readonly Uint8Array[];
   readonly position: number;
 }
@@ -151,7 +151,7 @@ export type FileCall =
   | Readonly<
     | { op: "makeDirectory" | "remove" | "removeDirectory" | "fsyncDirectory"; path: string }
     | { op: "open"; path: string; mode: OpenMode }
-    /** Opens, writes and closes a file that has this length already. */
+    /** Opens, overwrites and closes a file that already has the length of `bytes`. */
     | { op: "overwrite"; path: string; bytes: Uint8Array }
     | { op: "rename"; path: string; to: string }
     | { op: "truncate"; file: FileHandle; bytes: number }
@@ -181,15 +181,15 @@ export interface DiskReader {
   open(path: string, mode: "read"): ReadableFile;
 }
 
-/** The file system of a serving process: it has no blocking way to change a file. */
+/** The file system of a serving process. It offers no blocking writes. */
 export interface AsyncDisk extends DiskReader {
   /** Makes a call on a thread, and calls `done` once. Calls in flight may take effect in any order. */
   start(call: FileCall, done: CallDone): void;
 }
 
-/** A file system with blocking changes, too: for the start of a server, and for offline commands. */
+/** A file system that also offers blocking writes: for server startup and offline commands. */
 export interface Disk extends AsyncDisk {
-  /** Creates the directory and missing parents. An existing one is no error. */
+  /** Creates the directory and missing parents. Succeeds if it already exists. */
   makeDirectory(path: string): void;
   open(path: string, mode: OpenMode): DiskFile;
   rename(from: string, to: string): void;

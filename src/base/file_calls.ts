@@ -75,7 +75,7 @@ export function reportCall(call: () => unknown, done: CallDone): void {
   done(null, result);
 }
 
-/** Makes a `writeAndFsync` as two calls. */
+/** Performs a `writeAndFsync` as two separate calls. */
 export function writeThenFsync(disk: Pick<AsyncDisk, "start">, call: WriteCall, done: CallDone): void {
   disk.start({ ...call, op: "write" }, (error) => {
     if (error === null) disk.start({ op: "fsync", file: call.file }, done);

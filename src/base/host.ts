@@ -1,4 +1,4 @@
-/** @returns The host as it stands before a port: an IPv6 address in brackets. */
+/** @returns The host as it is written before a port: an IPv6 address gets brackets. */
 export function bracketIpv6(host: string): string {
   return host.includes(":") ? `[${host}]` : host;
 }
@@ -25,7 +25,7 @@ export function isNumeric(host: string): boolean {
   return host.includes(":") || /^\d+(?:\.\d+){3}$/.test(host);
 }
 
-/** True for `localhost` and the numeric addresses of loopback. */
+/** True for `localhost` and loopback IP addresses. */
 export function isLoopback(host: string): boolean {
   return /^127(?:\.\d+){3}$/.test(host) || ["localhost", "::1", "0:0:0:0:0:0:0:1"].includes(host);
 }

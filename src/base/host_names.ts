@@ -24,7 +24,7 @@ export type Connect<Connection> = (
 /** Code of the error for a host name that has no address in DNS. It may get one later. */
 export const noAddress = "ENOTFOUND";
 
-/** If a name has a known address, nothing waits for a lookup that is older than this, ms. */
+/** Longest wait for a lookup, from its start, if the name already has a known address, in ms. */
 const answerMs = 200;
 /** While an address does not answer, its name is looked up at this interval, ms. */
 const recheckMs = 200;
@@ -42,7 +42,7 @@ interface Name {
   /** Error and duration of the last finished lookup. */
   error: (Error & { readonly code?: string }) | null;
   tookMs: number;
-  /** The newest lookup, until it ends: when it began, and who waits for it. */
+  /** The pending lookup: its start time, and the callers that wait for it. */
   pending: { readonly beganMs: number; readonly waiters: Set<() => void> } | null;
 }
 

@@ -10,7 +10,7 @@ export const keeperFeatureNames = [
   "multi_watches",
   "check_stat",
   "persistent_watches",
-  // create2
+  // The request create2, which returns the Stat.
   "create_with_stats",
   "try_remove",
   "list_with_stat_and_data",

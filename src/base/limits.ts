@@ -12,7 +12,7 @@ export const limits = {
    * (`jute.maxbuffer.extrasize`).
    */
   fieldBytesExtra: 0xfffff,
-  /** Elements of a decoded vector. More do not fit in a frame, and are refused before memory is allocated. */
+  /** Maximum elements of a decoded vector. More cannot fit in a frame, and are refused before allocation. */
   vectorCountMax: 0x200000,
   /**
    * Bytes of a multiRead from ClickHouse, which may exceed `jute.maxbuffer`. A longer one gets BADARGUMENTS.
@@ -25,19 +25,19 @@ export const limits = {
    * (`SharedCopies`), and a read with a larger reply may have to wait for memory.
    */
   smallReplyBytesMax: 64 * 1024,
-  /** A larger request may have to wait for memory. One read of a socket often brings this much anyway. */
+  /** A larger request may have to wait for memory. A single socket read often returns this much anyway. */
   smallRequestBytesMax: 64 * 1024,
-  /** Bytes that wait for a slow client. With more, the server does not read its requests. */
+  /** Bytes queued for a slow client. Above this, the server stops reading the client's requests. */
   outboundBytesPause: 4 * 1024 * 1024,
-  /** Bytes that wait for a slow client. With more, it is disconnected. The longest reply must fit. */
+  /** Bytes queued for a slow client. Above this, the client is disconnected. The longest reply must fit. */
   outboundBytesMax: 64 * 1024 * 1024,
-  /** Unsent bytes that the kernel takes for a client. They count as memory of the server's container. */
+  /** Unsent bytes that the kernel buffers for a client. They count as memory of the server's container. */
   socketUnsentBytesMax: 128 * 1024,
-  /** Connections without a session at a server that is full. With more, the oldest is closed. */
+  /** Connections without a session on a full server. Above this, the oldest is closed. */
   sessionlessConnectionsMax: 1024,
-  /** Requests of a connection that wait for an earlier write. With more, the server does not read from it. */
+  /** Requests of a connection that wait for an earlier write. Above this, the server stops reading it. */
   connectionRequestsPendingMax: 4096,
-  /** Reads of a connection that wait for an earlier write. With more, the server does not read from it. */
+  /** Reads of a connection that wait for an earlier write. Above this, the server stops reading it. */
   connectionReadsPendingMax: 64,
   /**
    * In one event-loop turn the server reads at most `turnRequestsFactor * globalOutstandingLimit` requests,
@@ -52,7 +52,7 @@ export const limits = {
    * that later.
    */
   removedZnodesMax: 1_000,
-  /** Znodes of a tree. With more, writes that make it grow are refused: the store holds 2^26. */
+  /** Maximum znodes in a tree. Above this, writes that grow it are refused: the store holds 2^26. */
   znodesMax: 66_000_000,
   /** Bytes of a packet from a learner that is not up to date yet. A larger one closes the connection. */
   learnerGreetingBytesMax: 4096,
@@ -66,11 +66,11 @@ export const limits = {
    * disconnected.
    */
   unconfirmedAnswersMax: 65_536,
-  /** Learners that have not introduced themselves. With more, the oldest is disconnected. */
+  /** Learners that have not introduced themselves. Above this, the oldest is disconnected. */
   learnerGreetingsMax: 256,
   /** Connected learners that are not members. Further ones are refused. */
   nonMemberLearnersMax: 256,
-  /** Learners that are not members and are synchronized at once. Others wait. */
+  /** Non-member learners that are synchronized at the same time. The others wait. */
   nonMemberSyncsMax: 2,
   /**
    * Bytes and number of a client's ids. Further ids are refused. A packet between servers with more closes
@@ -84,7 +84,7 @@ export const limits = {
   electionNonMemberBytesMax: 64 * 1024,
   /** Servers that the election port remembers. Further ones are refused if they are not members. */
   electionPeersMax: 1024,
-  /** Connections on the election port without a handshake yet. With more, the oldest is closed. */
+  /** Connections on the election port without a handshake yet. Above this, the oldest is closed. */
   electionGreetingsMax: 256,
   /**
    * Connections of servers that have not logged in yet (`quorum.auth.enableSasl`). With more, the oldest is

@@ -7,17 +7,17 @@
 import { limits } from "./limits.ts";
 
 const mebibyte = 2 ** 20;
-/** With less memory the queues do not shrink further, so the shares may not add up. */
+/** Below this much memory the queues stop shrinking, so the shares may exceed the total. */
 const memoryBytesMin = 256 * mebibyte;
 
 const reserveFraction = 1 / 32;
-/** Memory that a tree takes beyond what it counts, as a fraction of that. Empty znodes are the worst case. */
+/** A tree's memory overhead, as a fraction of its counted size. Empty znodes are the worst case. */
 const wasteFraction = 1 / 2;
 
 const connectionBytes = 2048;
-/** Memory of a connection with its session and garbage, and 4 KiB that the kernel takes for its socket. */
+/** Memory of a connection with its session and garbage, plus 4 KiB of kernel memory for its socket. */
 const borrowingConnectionBytes = 8192;
-/** Sessions that reconnect may have this many times the connections of new ones. */
+/** The connection limit for reconnecting sessions, as a multiple of the limit for new sessions. */
 export const reconnectFactor = 4 / 3;
 /** Maximum bytes that the runtime delivers from one socket at once. */
 const socketReadBytesMax = 512 * 1024;
@@ -34,7 +34,7 @@ export function computeReserveBytes(treeBytesMax: number): number {
 export function memoryShares(memoryBytes: number) {
   const scale = Math.max(memoryBytes / memoryBytesMin, 1);
   const proportional = (mebibytes: number) => Math.floor(mebibytes * mebibyte * scale);
-  // A queue bridges a delay, so it needs to grow less than the data: it doubles with four times the memory.
+  // A queue only absorbs delays, so it grows more slowly than the data: 4 times the memory doubles it.
   const queue = (mebibytes: number) => Math.floor(mebibytes * mebibyte * Math.min(Math.sqrt(scale), 16));
   const others = {
     runtime: 40 * mebibyte,
@@ -81,7 +81,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     memoryBytes,
     /** `maxTreeBytes`; Infinity for no limit. Above it, the leader refuses writes that make the tree grow. */
     treeBytesMax,
-    /** What clients hold outside of the tree, and how far each use may borrow: see `ClientMemory`. */
+    /** Limits of the memory that clients use outside the tree, and of borrowing: see `ClientMemory`. */
     clientUses: {
       requests: { share: queue(shares.requests), bytesMax: 1024 * mebibyte },
       replies: { share: queue(shares.replies), bytesMax: 256 * mebibyte },
@@ -101,7 +101,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     lastingLoanMax: (treeBytes: number) =>
       Math.floor(unused(treeBytes) / 3) +
       Math.min(unused(treeBytes), shares.requests + shares.replies + shares.logQueue + shares.linkQueue),
-    /** One reply to a read. A longer one is replaced by MARSHALLINGERROR. Most clients accept far less. */
+    /** Longest reply to a read. A longer one becomes MARSHALLINGERROR. Most clients accept far less. */
     replyBytesMax: Math.min(queue(shares.replies), 64 * mebibyte),
     /**
      * @returns Connections to this process, if they may borrow these bytes. Further ones get no new session.
@@ -129,9 +129,9 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
      * disk has them.
      */
     logQueueBytesMax: queue(shares.logQueue),
-    /** Packets that wait for one other server, or for all non-members. Above it, the link is closed. */
+    /** Maximum bytes queued for one other server, or for all non-members. Above this, the link is closed. */
     linkQueueBytesMax: queue(shares.linkQueue),
-    /** Missing txns that are sent to a learner. One that lacks more gets a snapshot, which is streamed. */
+    /** Maximum bytes of missing txns sent to a learner. If it lacks more, it gets a streamed snapshot. */
     diffBytesMax: queue(shares.linkQueue) / 4,
     /** Committed txns that stay in memory for learners. Older ones are read from the disk. */
     committedLogBytesMax: shares.committedLog,

@@ -1,4 +1,4 @@
-/** The runtime's checksums. They return the same as ours, unsigned, and are faster for long ranges. */
+/** The runtime's checksums. They give the same unsigned results as ours, and are faster for long ranges. */
 export interface NativeChecksums {
   crc32(bytes: Uint8Array, seed: number): number;
   adler32(bytes: Uint8Array): number;

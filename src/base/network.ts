@@ -16,9 +16,9 @@ export interface Socket {
   write(bytes: Uint8Array): number;
   /** Like {@link write} for the three parts in order, but shared bytes that have to wait are not copied. */
   writeShared?(head: Uint8Array, shared: SharedBytes, tail: Uint8Array): number;
-  /** Number of bytes that are waiting to be sent. Absent on a socket that no server accepts clients on. */
+  /** Number of bytes that are waiting to be sent. May be absent, except on a server's client sockets. */
   readonly unsentBytes?: number;
-  /** Limits the unsent bytes that the kernel takes, if the system can. */
+  /** Limits the unsent bytes that the kernel buffers, if the system supports that. */
   limitSendQueue?(bytes: number): void;
   /**
    * Limits the bytes that the kernel receives ahead, and so those of one `onData`, if the system can. Only
@@ -49,7 +49,7 @@ export interface SocketEvents {
   onClose(error: Error | null): void;
 }
 
-/** The handler of a connection that is about to end: whatever still comes does not matter. */
+/** The handler of a connection that is about to end. It ignores all events. */
 export const ignoringEvents: SocketEvents = { onData() {}, onDrain() {}, onClose() {} };
 
 export interface Listener {
@@ -92,7 +92,7 @@ export class ListenError extends Error {
  */
 export type PortSharing = "first" | "joins";
 
-/** Whether clients of a port must use TLS, or may. */
+/** Whether TLS is required or optional on a port. */
 export type TlsUse = "required" | "optional";
 
 /** Opens ports and makes connections. */

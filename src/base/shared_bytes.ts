@@ -3,7 +3,7 @@
  * holder has released them.
  */
 export interface SharedBytes {
-  /** Valid for a holder, from {@link retain} to {@link release}. */
+  /** The bytes stay valid from {@link retain} until {@link release}. */
   readonly view: Uint8Array;
   readonly holders: number;
   /**

@@ -10,6 +10,6 @@ const attribute =
  *   `tls/certificate.ts`.
  */
 export function isSubject(text: string): boolean {
-  // Clients send such texts, up to a megabyte long. One expression for the whole text could take seconds.
+  // Clients can send subjects of up to a megabyte. A single regex over the whole text could take seconds.
   return text.replace(/\\./g, "_").split(/[,+]/).every((part) => attribute.test(part));
 }

@@ -6,7 +6,7 @@
  */
 export function plainText(source: Uint8Array | string): string {
   const text = typeof source === "string" ? source : decodeText(source);
-  // Files that were joined by `cat` or `type` have a mark at the start of each part.
+  // Files that were joined by `cat` or `type` have a byte-order mark at the start of each part.
   return text.replace(/\r*\n|\r/g, "\n").replace(/^\ufeff/gm, "");
 }
 

@@ -13,23 +13,23 @@ export const timeouts = {
   health: {
     /** Interval at which a server checks its own health. */
     checkMs: 100,
-    /** A timer that is this late shows a pause. */
+    /** A timer that fires this late indicates that the process was paused. */
     pauseMs: 10,
     /** After a pause this long, all session timeouts restart. */
     longPauseMs: 1000,
-    /** While a call has been in flight for this long, the server avoids reads that would block. */
+    /** Once a disk call has been in flight for this long, the server avoids reads that would block. */
     stalledDiskMs: 200,
     /** A disk is sick if one call takes this long. */
     slowDiskMs: 1000,
     /** The disks of a quorum are slow if a commit takes this long. */
     slowCommitMs: 800,
-    /** The leader reports a follower that has owed an ack for this long, and has not said why. */
+    /** The leader reports a follower whose ack is this late, unless the follower has reported a cause. */
     lateAckMs: 1500,
-    /** How long a server reports a pause, or that it was unreachable. */
+    /** How long a server keeps reporting that it was paused or unreachable. */
     reportedMs: 30_000,
     /** Work up to this time fits between two heartbeats. Longer work suspends the heartbeat timeout. */
     shortWorkMs: 100,
-    /** How long unexpected work lengthens the heartbeat timeout. */
+    /** How long the heartbeat timeout stays extended after unexpectedly long work. */
     workRememberedMs: 120_000,
   },
 
@@ -52,7 +52,7 @@ export const timeouts = {
     ineligibleMs: 5000,
     /** Interval at which a leader sends its vote to voters that do not follow it. */
     announceMs: 2000,
-    /** How long a server remembers that others serve without it. It asks them each minute. */
+    /** How long a server remembers that the others are serving without it. It asks them every minute. */
     rememberedMs: 120_000,
   },
 
@@ -78,7 +78,7 @@ export const timeouts = {
   join: {
     /** How long a member waits for its own disk, before it lets the others go on without it. */
     ownDiskMs: 200,
-    /** How long a learner waits for a winner that runs Zoon. `initLimit` applies as well. */
+    /** How long a learner waits for an elected leader that runs Zoon. `initLimit` applies as well. */
     answer: { firstMs: 1000, maxMs: Infinity },
     /** How long a server keeps the connection of a learner before it knows that it leads. */
     earlyLearnerMs: 1000,
@@ -89,9 +89,9 @@ export const timeouts = {
   },
 
   retry: {
-    /** A role that served for this long was a success. A rolling restart can end one within 1 s. */
+    /** A role that served this long counts as a success. A rolling restart can end a role within 1 s. */
     successMs: 250,
-    /** Delay of the next election, from the third failed role in a row on. */
+    /** Delay before the next election, after three or more consecutive failed roles. */
     role: { firstMs: 40, maxMs: 1000 },
     /**
      * Delay of the next election after a disk error. It doubles only while the leader's snapshot does not
@@ -103,13 +103,13 @@ export const timeouts = {
   handOver: {
     /** Limit for each of the two probes of a successor. Clients are served meanwhile. */
     probeMs: 1000,
-    /** Limit for each of the two steps in which writes wait for the successor. */
+    /** Timeout of each of the two hand-over steps during which writes wait for the successor. */
     stepMs: 750,
-    /** The wait for the other learners to disconnect. Those that miss it ask for the new leader. */
+    /** How long to wait for the other learners to disconnect. Late ones ask for the new leader. */
     othersMs: 50,
-    /** The wait of a stopping leader for its last commits. */
+    /** How long a stopping leader waits for its last commits. */
     stopMs: 200,
-    /** A preferred server must have followed for this long. */
+    /** A preferred server must have been a follower for this long before it gets the leadership. */
     preferred: { firstMs: 5000, maxMs: 300_000 },
     /** A hand-over to a preferred server has failed if the leadership returns within this time. */
     successMs: 60_000,
@@ -120,18 +120,18 @@ export const timeouts = {
   },
 
   mirror: {
-    /** Wait between two dials of a voter, and after no voter was the leader. */
+    /** Delay between two dials of a voter, and after a round in which no voter was the leader. */
     redialMs: 20,
     nextRoundMs: 500,
     /** A mirror that followed for this long reconnects at once. */
     successMs: 10_000,
-    /** Otherwise it waits, as each attempt may cost the leader a snapshot. */
+    /** Any other mirror waits before it reconnects, as each attempt may cost the leader a snapshot. */
     retry: { firstMs: 1000, maxMs: 60_000 },
   },
 
   /** These times affect only what a server reports to an operator. */
   report: {
-    /** A server says why it serves nobody after this time. */
+    /** After this time without serving clients, a server reports the reason. */
     waitingMs: 1000,
     /** An election is stuck if no vote has changed for this long. */
     stuckMs: 1000,

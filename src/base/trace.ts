@@ -9,7 +9,7 @@ export type TraceEvent =
     readonly state: "LOOKING" | "FOLLOWING" | "LEADING" | "OBSERVING";
     readonly leader?: number;
   }
-  /** The epoch file holds this epoch, durably. */
+  /** This epoch is durable in the epoch file. */
   | { readonly kind: "acceptedEpoch" | "currentEpoch"; readonly epoch: number }
   /** A quorum acked the leader's NEWLEADER: the broadcast phase begins. */
   | { readonly kind: "established"; readonly epoch: number }

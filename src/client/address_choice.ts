@@ -29,7 +29,7 @@ export class AddressChoice {
     return address;
   }
 
-  /** Makes {@linkcode next} give this address once, if the name still has it. */
+  /** Makes {@linkcode next} return this address once, if the name still resolves to it. */
   prefer(host: string, address: string): void {
     this.#preferred.set(host, address);
   }

@@ -45,7 +45,7 @@ export const createOptionNames: OptionNames = {
     createParents: "parents",
   },
   meaning(name, value) {
-    // Free text, such as a comment, says nothing about the kind.
+    // Free text, such as a comment, says nothing about the kind of znode.
     const words = typeof value === "string" && /^[\w-]+$/.test(value) ? [name, value] : [name];
     const meant = kindWords.filter(([pattern]) => words.some((word) => pattern.test(word)));
     return meant.map(([, ours]) => ours).join(", ") || (name === "type" ? "mode" : null);
@@ -181,7 +181,7 @@ export function connectProblem(options: unknown): string | null {
     canBeReadOnly: "readOnlyAllowed",
     authInfo: "auth",
     ssl: "tls",
-    // Ignoring one of these would connect without protection, without a login, or to other znodes.
+    // Ignoring one of these options would connect without TLS, without a login, or under the wrong root.
     secure: "tls: {}",
     useSsl: "tls: {}",
     ca: "tls: { ca }",
@@ -261,7 +261,7 @@ export function waitProblem(options: unknown): string | null {
   return `timeoutMs must be a number of ms, not ${kindOf(timeoutMs)}`;
 }
 
-/** @param what Such as "a mode". */
+/** @param what Name of the argument in the message, such as "a mode". */
 export function choiceProblem(what: string, value: unknown, choices: readonly string[]): string | null {
   return choices.includes(value as string)
     ? null
@@ -274,7 +274,7 @@ export function credentialsProblem(scheme: unknown, auth: unknown): string | nul
   return 'credentials must be a scheme and a string, such as "digest" and "user:password"';
 }
 
-/** @returns A value for a message. Short: an object's content could be long, or a password. */
+/** @returns A short description of a value. An object's content is omitted: it may be long or secret. */
 export function kindOf(value: unknown): string {
   if (value === null || value === undefined) return String(value);
   if (typeof value === "object") {

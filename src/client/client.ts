@@ -47,7 +47,7 @@ import type { Transaction, WatchStream, ZooKeeper } from "./zookeeper.ts";
 
 const configPath = "/zookeeper/config";
 
-/** Children in one reply, if they are listed in parts. Fewer if a part is still too long. */
+/** Children per reply when they are listed in parts. Reduced if a reply is still too long. */
 const childrenPerPart = 50_000;
 
 const withWatch = (writer: JuteWriter) => writer.bool(true);
@@ -144,7 +144,7 @@ export class Client extends ClientSession implements ZooKeeper {
     const children: string[] = [];
     try {
       for (let part = 0;; part++) {
-        // The first request sets the watch, so it also fires for a change between two of them.
+        // The first request sets the watch, so it also fires for a change between two parts.
         const watch = part === 0 ? listener : undefined;
         const reply = await this.request(kinds.getChildrenPart, path, null, (writer) => {
           writer.bool(watch !== undefined);
@@ -287,7 +287,7 @@ export class Client extends ClientSession implements ZooKeeper {
       try {
         await this.removeWatches(path, mode, { listener });
       } catch (error) {
-        // Servers before 3.9 know no watch types 4 and 5.
+        // Servers before 3.9 do not support watch types 4 and 5.
         const retry = error instanceof MarshallingError &&
           !this.watches.hasOthers(serverPath, "any", listener);
         if (retry) await this.removeWatches(path, "any", { listener }).catch(() => {});

@@ -15,7 +15,7 @@ export interface ServerAddress {
 /** The parts of a connection string. */
 export interface ConnectionTarget {
   readonly servers: ServerAddress[];
-  /** "" for none, else a valid path. */
+  /** The chroot: a valid path, or "" for none. */
   readonly chroot: string;
 }
 

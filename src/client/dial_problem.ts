@@ -24,7 +24,7 @@ const problems: Readonly<Record<string, string>> = {
 export function dialProblem(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error instanceof AggregateError) return describeEachAddress(error, dialProblem);
-  // Node and Bun name the alert in the message, Deno in the code alone.
+  // Node and Bun name the TLS alert in the message, Deno only in the error code.
   if (/alert[ _](?:bad_certificate|certificate|handshake)/i.test(`${codeOf(error)} ${error.message}`)) {
     return "does not accept this client's certificate, or needs one";
   }

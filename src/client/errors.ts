@@ -7,7 +7,7 @@ export const clientClosedCode = -116;
 /** Code of {@linkcode WatchOverflowError}, local to this client. */
 export const watchOverflowCode = -10_001;
 
-/** What an error is about. */
+/** The details of an error: operation, path and cause. */
 export interface ZkErrorDetails {
   /** Name of the method that failed, such as `setData`; null if no method was called. */
   readonly op: string | null;
@@ -48,17 +48,17 @@ export class NoNodeError extends ZkError {
   override name = "NoNodeError";
 }
 
-/** The znode to create is there already (-110). */
+/** The znode to create already exists (-110). */
 export class NodeExistsError extends ZkError {
   override name = "NodeExistsError";
 }
 
-/** The znode has another version than expected: somebody else changed it (-103). */
+/** The znode's version is not the expected one: somebody else changed it (-103). */
 export class BadVersionError extends ZkError {
   override name = "BadVersionError";
 }
 
-/** The ACL of the znode, or of its parent, does not allow this to any id of the session (-102). */
+/** The ACL of the znode, or of its parent, does not give this session permission (-102). */
 export class NoAuthError extends ZkError {
   override name = "NoAuthError";
 }
@@ -151,7 +151,7 @@ export class SessionMovedError extends ZkError {
   override name = "SessionMovedError";
 }
 
-/** Too many requests wait, here or on the server; this one was not executed (-127). */
+/** Too many requests are waiting, in the client or on the server; this one was not executed (-127). */
 export class ThrottledOpError extends ZkError {
   override name = "ThrottledOpError";
 }
@@ -285,13 +285,13 @@ export function createZkError(code: number, details: ZkErrorDetails): ZkError {
   return new (kinds.get(code)?.[0] ?? ZkError)(code, details);
 }
 
-/** For `catch`: gives null if the znode already exists, and throws other errors again. */
+/** For `catch`: returns null if the znode already exists, and rethrows other errors. */
 export function ifExists(error: unknown): null {
   if (error instanceof NodeExistsError) return null;
   throw error;
 }
 
-/** For `catch`: gives null if the znode is missing, and throws other errors again. */
+/** For `catch`: returns null if the znode is missing, and rethrows other errors. */
 export function ifMissing(error: unknown): null {
   if (error instanceof NoNodeError) return null;
   throw error;

@@ -36,7 +36,7 @@ export interface FreezeHost {
  * of a lock time to confirm its session elsewhere.
  */
 const silence = { share: 1 / 8, min: 750, max: 2_500 };
-/** Time that each server gets to answer a probe, as a fraction of the silence above. */
+/** Time that each server gets to answer a probe, as a fraction of `silence`. */
 const answer = { share: 0.4, min: 500 };
 
 /** Watches one connection. Times are monotonic ms. */
@@ -44,9 +44,9 @@ export class FreezeCheck {
   readonly #clock: Clock;
   readonly #host: FreezeHost;
   readonly #answerMs: number;
-  /** Silence before step 1. */
+  /** How long the server may be silent before it is probed. */
   readonly #quietMs: number;
-  /** Start of the present silence. */
+  /** When the current silence began. */
   #sinceMs = 0;
   #own: Asking | null = null;
   #other: Asking | null = null;
@@ -67,7 +67,7 @@ export class FreezeCheck {
     if (this.#timer === null) this.#arm(this.#quietMs);
   }
 
-  /** The server has shown that it runs. */
+  /** The server has shown that it is alive. */
   onAlive(nowMs: number): void {
     this.#sinceMs = nowMs;
     if (this.#own === null) return;
@@ -89,7 +89,7 @@ export class FreezeCheck {
   #arm(delayMs: number): void {
     this.#timer?.cancel();
     const dueMs = this.#clock.monotonicMs() + delayMs;
-    // If this process was paused, answers wait in its sockets. They are read first.
+    // If this process was paused, answers may be waiting in its sockets. Read them first.
     const timer = this.#timer = this.#clock.setTimer(Math.ceil(delayMs), () =>
       this.#clock.endOfTurn(() => {
         if (this.#timer === timer) this.#onTime(dueMs);

@@ -1,4 +1,4 @@
-/** Login by Kerberos. The program supplies the library that speaks it. */
+/** Kerberos login. The application supplies the Kerberos library. */
 import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
 import { GssapiClient, GssError } from "../protocol/sasl/gssapi.ts";
 import type { SaslMechanism } from "./types.ts";
@@ -12,7 +12,7 @@ import { badArguments } from "./errors.ts";
 export interface KerberosClient {
   /** Both sides have proved who they are. */
   readonly contextComplete: boolean;
-  /** Takes the server's token. Resolves to the next one for it; empty or null if there is none. */
+  /** Takes the server's token. Resolves to the client's next token; empty or null if there is none. */
   step(challenge: string): Promise<string | null>;
   wrap(message: string): Promise<string | null>;
   unwrap(token: string): Promise<string | null>;

@@ -32,7 +32,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
   #socket: Socket | null = null;
   #hasConnectResponse = false;
   #hasAskedForNewSession = false;
-  /** Takes the replies until the server has accepted the login. */
+  /** Handles the replies until the server has accepted the login. */
   #login: SaslLogin | null = null;
   #dropped = false;
   /** True while the socket has not sent all bytes. */
@@ -149,7 +149,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
 
   // Callbacks of the frame splitter.
 
-  /** @returns False to take no more frames. */
+  /** @returns False to stop receiving frames. */
   onFrame(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#login !== null) {
       this.#login.onReply(bytes, start, end);

@@ -11,11 +11,11 @@ export interface RequestKind<T> {
   /** The method's name, for errors. */
   readonly op: string;
   readonly code: number;
-  /** True for a write: if its reply is lost, the server may have done it. */
+  /** True for a write: if its reply is lost, the server may still have applied it. */
   readonly writes?: true;
   /** True if the path is sent as it is, without the chroot before it. */
   readonly ignoresChroot?: true;
-  /** Decodes the body of a reply without an error. The request fails with a `ZkError` that this throws. */
+  /** Decodes the body of a successful reply. If it throws a `ZkError`, the request fails with that error. */
   decode(reader: JuteReader, request: PendingRequest<T>): T;
   /** The list in which the request's listener is registered when the request succeeds. */
   readonly watch?: WatchKind;
@@ -32,11 +32,11 @@ export class PendingRequest<T = unknown> {
   readonly path: string | null;
   /** The path including the chroot. */
   readonly serverPath: string;
-  /** Removed from paths in the reply. */
+  /** The chroot, which is removed from paths in the reply. */
   readonly chroot: string;
   readonly listener: WatchListener | undefined;
   xid = 0;
-  /** Length of its frame. */
+  /** Length of the request's frame. */
   bytes = 0;
   /** The zxid of the reply. */
   zxid: Zxid = 0;
@@ -51,7 +51,7 @@ export class PendingRequest<T = unknown> {
     this.listener = listener;
   }
 
-  /** Settles with the reply. To be called once at most; requests of the client itself have no promise. */
+  /** Settles with the reply. Call it at most once. The client's internal requests have no promise. */
   promise(): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       this.#resolve = resolve as (value: unknown) => void;

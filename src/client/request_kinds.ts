@@ -203,7 +203,7 @@ function decodeNamesAtOnce(reader: JuteReader, rest: number): string[] | null {
   const length = reader.remaining - rest;
   if (length < 4 || length > namesBytesMax) return null;
   const all = textDecoder.decode(reader.bytes.subarray(start, start + length));
-  // Otherwise positions in the text differ from those in the bytes.
+  // With non-ASCII names, positions in the text would differ from positions in the bytes.
   if (all.length !== length) return null;
   const names: string[] = [];
   for (let count = reader.vectorCount(); count > 0; count--) {

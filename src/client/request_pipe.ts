@@ -24,10 +24,10 @@ import type { SessionMachine } from "./session_machine.ts";
 import type { ClientOptions } from "./types.ts";
 import { watchKinds, type WatchRegistry } from "./watch_registry.ts";
 
-/** Takes a watch event. It is called in the middle of a frame, so no user code may run inside. */
+/** Receives a watch event. It is called in the middle of a frame, so it must not run user code. */
 type NotificationHandler = (type: number, serverPath: string, zxid: Zxid) => void;
 
-/** An id that the client proves to each server that it connects to. */
+/** A credential that the client sends to each server that it connects to. */
 export interface Credential {
   readonly scheme: string;
   readonly auth: Uint8Array;
@@ -35,7 +35,7 @@ export interface Credential {
   settle: ((error: ZkError | null) => void) | null;
 }
 
-/** A request that was made while disconnected: its bytes, and since when it waits. */
+/** A request that was made while disconnected: its bytes, and when it was queued. */
 interface Waiting {
   readonly request: PendingRequest;
   readonly frame: Uint8Array;
@@ -269,7 +269,7 @@ export class RequestPipe {
     }
   }
 
-  /** When the oldest waiting request will have waited for too long; Infinity if none waits. */
+  /** When the oldest waiting request times out; Infinity if none is waiting. */
   get waitingEndMs(): number {
     return (this.#waiting.peek()?.sinceMs ?? Infinity) + this.#machine.connectionWaitMsMax;
   }

@@ -32,11 +32,11 @@ export function chooseMechanism(
   return () => new DigestClient(hasher, random, clientRealm, username, password);
 }
 
-/** What a login tells its connection. */
+/** Callbacks from a login to its connection. */
 export interface SaslLoginHost {
   send(frame: Uint8Array): void;
   onLoggedIn(): void;
-  /** Final: the next attempt would end the same way. The reason follows the server's name. */
+  /** The server refused the login; a retry would fail, too. `reason` is printed after the server's name. */
   onLoginRefused(reason: string): void;
   /** There is no token for the server, so this client cannot log in. */
   onNoToken(reason: string): void;
@@ -93,7 +93,7 @@ export class SaslLogin {
     });
   }
 
-  /** Continues with the result of `work`, at once if it is no promise. */
+  /** Continues with the result of `work`, synchronously unless it is a promise. */
   #await<T extends object>(work: () => T | Promise<T>, goOn: (value: T) => void): void {
     const fail = (error: unknown) =>
       this.#host.onNoToken(`needs a login: ${error instanceof Error ? error.message : error}`);

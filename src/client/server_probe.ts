@@ -16,7 +16,7 @@ export const questions = {
   runs: { word: "srvr", yes: /./s },
 } as const satisfies Record<string, Question>;
 
-/** A longer answer means no. */
+/** An answer longer than this counts as no. */
 const answerCharsMax = 4096;
 
 /** Asks one server a question, on a connection of its own and without a session. */

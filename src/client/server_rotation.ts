@@ -9,7 +9,7 @@ const roundDelayMsMax = 1_000;
  * connect at once.
  */
 const scatterMs = 10;
-/** Most servers that an error names. */
+/** Maximum number of servers named in an error. */
 const failuresMax = 20;
 
 /** A server that is being tried. */
@@ -101,7 +101,7 @@ export class ServerRotation {
     this.#addressCounts.set(candidate.server, count);
   }
 
-  /** The server did not serve the session, or does not any more. */
+  /** The server did not serve the session, or has stopped serving it. */
   onFailed(candidate: Candidate, reason: string): void {
     const name = formatCandidate(candidate);
     this.#failures.delete(name);
@@ -124,7 +124,7 @@ export class ServerRotation {
     this.#rounds = 0;
   }
 
-  /** How long to wait before the next attempt, in ms. To be asked once for each attempt. */
+  /** How long to wait before the next attempt, in ms. Call it once per attempt. */
   delayMs(): number {
     if (this.#attempts === 0) return randomBelow(this.#random, scatterMs);
     if (this.#attempts < this.roundLength) return 0;
@@ -146,7 +146,7 @@ export class ServerRotation {
     return isOwn ? this.nextProbed() : server;
   }
 
-  /** Makes {@linkcode next} give the server that was probed last. */
+  /** Makes {@linkcode next} return the server that was probed last. */
   preferProbed(): void {
     this.#index = this.#probeIndex - 1;
   }

@@ -27,7 +27,7 @@ import type { ClientOptions, ClientState, FailedAttempt, SaslMechanism, StateCha
 
 const defaultSessionTimeoutMs = 30_000;
 
-/** Buffered requests are sent before the end of the event-loop turn above this size, in bytes. */
+/** Above this many buffered bytes, requests are sent without waiting for the end of the event-loop turn. */
 const flushBytes = 64 * 1024;
 
 /** If a server has not answered within this time, in ms, the next one is tried as well. */
@@ -138,7 +138,7 @@ export class SessionLink implements SessionEffects {
     return this.#state;
   }
 
-  /** Tells the machine something that may change its next deadline. */
+  /** Passes an input to the session machine, which may change its next deadline. */
   drive(step: (machine: SessionMachine, nowMs: number) => void): void {
     step(this.machine, this.nowMs());
     this.#arm();
@@ -169,7 +169,7 @@ export class SessionLink implements SessionEffects {
    */
   requestAdded(): void {
     if (this.#connection === null || !this.machine.established) {
-      // The oldest waiting request is the first whose time may run out.
+      // The oldest waiting request is the first that can time out.
       if (this.pipe.waitingEndMs < this.#timerAtMs) this.#arm();
       return;
     }
@@ -377,7 +377,7 @@ export class SessionLink implements SessionEffects {
     this.flush();
   };
 
-  /** Sends what the pipe has. */
+  /** Sends the bytes buffered in the request pipe. */
   flush(): void {
     const connection = this.#connection;
     if (connection === null || connection.blocked || this.pipe.outBytes === 0) return;
@@ -399,7 +399,7 @@ export class SessionLink implements SessionEffects {
   /** Sets the timer for the next deadline: the machine's, or that of the oldest waiting request. */
   #arm(): void {
     const deadlineMs = Math.min(this.machine.nextDeadlineMs(), this.pipe.waitingEndMs);
-    // An early timer does no harm, and to move it for each request would cost more.
+    // A timer that fires early is harmless, and cheaper than resetting it for each request.
     if (this.#timer !== null && this.#timerAtMs <= deadlineMs && deadlineMs !== Infinity) return;
     this.#timer?.cancel();
     this.#timer = null;

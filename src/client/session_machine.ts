@@ -51,7 +51,7 @@ export interface SessionConfig {
 export interface Attempt extends Candidate {
   step: keyof typeof unfinished;
   endMs: number;
-  /** When the session was asked for. */
+  /** When the connect request was sent. */
   askedAtMs: number;
 }
 
@@ -84,11 +84,11 @@ export interface SessionEffects {
 
 type Phase = "searching" | "established" | "closing" | "dead";
 
-/** Longest silence on our side, in ms (ClientCnxn MAX_SEND_PING_INTERVAL). */
+/** Longest time between two pings, in ms (ClientCnxn MAX_SEND_PING_INTERVAL). */
 const pingIntervalMsMax = 10_000;
 /** Longest wait for the answer to closeSession, in ms. */
 const closeTimeoutMs = 5_000;
-/** A server that drops the connection sooner, in ms, counts as one that failed. */
+/** A server that drops the connection within this time, in ms, counts as failed. */
 const shortLifeMs = 1_000;
 /**
  * First and longest wait between two searches for a read-write server, in ms. It doubles each time
@@ -171,7 +171,7 @@ export class SessionMachine {
     return this.#timeoutMs;
   }
 
-  /** When the session was asked for on the newest connection that served it. */
+  /** When the connect request was sent on the last connection that served the session. */
   get openedAtMs(): number {
     return this.#openedAtMs;
   }
@@ -239,7 +239,7 @@ export class SessionMachine {
     return this.#servers.nextOther();
   }
 
-  /** Begins with the first attempt, at once. */
+  /** Starts the first attempt immediately. */
   start(nowMs: number): void {
     this.#heardAtMs = nowMs;
     this.#attempt(nowMs);
@@ -392,7 +392,7 @@ export class SessionMachine {
     if (this.#readOnly && writable) this.moveToProbed("a read-write server is back", nowMs);
   }
 
-  /** Leaves the server that serves the session, for the one that was asked last. */
+  /** Moves the session from its current server to the one that was probed last. */
   moveToProbed(reason: string, nowMs: number): void {
     if (this.#phase !== "established") return;
     this.#effects.hangUp(this.#last!);
@@ -473,7 +473,7 @@ export class SessionMachine {
     this.#attemptAtMs = Infinity;
   }
 
-  /** @param problem Follows the server's name. */
+  /** @param problem Text that is printed after the server's name. */
   #attemptFailed(attempt: Attempt, problem: string, nowMs: number): void {
     this.#attempts = this.#attempts.filter((each) => each !== attempt);
     this.#attemptAtMs = nowMs + this.#servers.delayMs();

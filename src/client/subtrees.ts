@@ -4,10 +4,10 @@ import { badArguments, ifExists, ifMissing, NoNodeError, NotEmptyError } from ".
 import type { Created } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
-/** How often a step is tried while other clients undo it. */
+/** Maximum attempts of a step that other clients keep undoing. */
 const triesMax = 5;
 
-/** Znodes whose requests are in flight together. */
+/** Number of znodes whose requests are in flight together. */
 const batchSize = 1_000;
 
 /**
@@ -25,14 +25,14 @@ export async function withParents(
     try {
       return await (tries === 1 ? created : again());
     } catch (error) {
-      // If the root is missing, it is the chroot. A misspelt one must not be created.
+      // A missing root means a missing chroot. Do not create it: it may be misspelt.
       if (!(error instanceof NoNodeError) || path.lastIndexOf("/") === 0 || tries === triesMax) throw error;
     }
     await zk.create(parentPath(path), null, { parents: true }).catch(ifExists);
   }
 }
 
-/** Deletes a znode and all below it. If other clients add znodes meanwhile, it looks again. */
+/** Deletes a znode and its descendants. If other clients add znodes meanwhile, it lists them again. */
 export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<void> {
   if (root === "/" && zk.chroot === "") throw badArguments("delete", root, "the root cannot be deleted");
   for (let tries = 1;; tries++) {
@@ -56,7 +56,7 @@ async function listSubtree(zk: ZooKeeper, root: string): Promise<string[]> {
   return paths;
 }
 
-/** @param paths May grow meanwhile. */
+/** @param paths The array may grow while it is processed. */
 async function inBatches(paths: readonly string[], work: (path: string) => Promise<unknown>): Promise<void> {
   for (let done = 0; done < paths.length;) {
     const batch = paths.slice(done, done + batchSize);

@@ -43,7 +43,7 @@ export interface Credentials {
 /** The id and password of another client's session, to continue it. */
 export interface SessionHandle {
   readonly id: SessionId;
-  /** 16 bytes. */
+  /** The session's password, 16 bytes. */
   readonly password: Uint8Array;
 }
 
@@ -143,7 +143,7 @@ export interface CreateOptions {
    * The server deletes the znode after this many ms without a change, if it has no children. Persistent only.
    */
   readonly ttlMs?: number | undefined;
-  /** Default: `openAcl`, which permits everything to everybody. */
+  /** Default: `openAcl`, which gives everybody all permissions. */
   readonly acl?: readonly Acl[] | undefined;
   /** Creates missing parents first: persistent, without data, and with `openAcl`. Not in a transaction. */
   readonly parents?: boolean | undefined;
@@ -194,7 +194,7 @@ export interface NodeAcl {
 /** An id that the server knows a client by. ACLs name such ids. */
 export interface Identity {
   readonly scheme: string;
-  /** Without the password's hash. */
+  /** The id, without the password's hash. */
   readonly user: string;
 }
 
@@ -203,7 +203,7 @@ export type DataInput = Uint8Array | string | null;
 
 /** Kinds of watch event, by ZooKeeper's names (Watcher.Event.EventType). */
 export type WatchEventType =
-  /** About the session, not a znode: see `WatchEvent`. */
+  /** The event concerns the session, not a znode: see `WatchEvent`. */
   | "None"
   | "NodeCreated"
   | "NodeDeleted"
@@ -232,7 +232,7 @@ export interface WatchEvent {
   readonly zxid: Zxid;
 }
 
-/** Takes a watch's events, in order with the replies. Must not throw. */
+/** Receives a watch's events, in order with the replies. Must not throw. */
 export type WatchListener = (event: WatchEvent) => void;
 
 /** Sets a one-shot watch along with a read. */
@@ -250,7 +250,7 @@ export type WatcherType = "children" | "data" | "any" | "persistent" | "persiste
 export interface RemoveWatchesOptions {
   /** Forget the watches even if no server can be reached. */
   readonly local?: boolean | undefined;
-  /** Only the watches of this listener. Default: all at the path. */
+  /** Removes only this listener's watches. Default: all watches at the path. */
   readonly listener?: WatchListener | undefined;
 }
 
@@ -289,6 +289,6 @@ export interface ReconfigRequest {
 export interface RawReply {
   /** Newest txn applied on the server when it answered. */
   readonly zxid: Zxid;
-  /** The body, a copy. */
+  /** A copy of the reply's body. */
   readonly body: Uint8Array;
 }

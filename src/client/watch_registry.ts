@@ -16,7 +16,7 @@ export type WatchKind = (typeof watchKinds)[number];
 /** Watches that fit into one setWatches or setWatches2 request. */
 export type WatchBatch = Record<WatchKind, string[]>;
 
-/** A listener of a removed watch, and the event that tells it. */
+/** The listener of a removed watch, and the event to send to it. */
 export interface RemovedWatch {
   readonly listener: WatchListener;
   readonly type: WatchEventType;

@@ -43,9 +43,9 @@ import type {
  */
 export interface ZooKeeper extends AsyncDisposable {
   readonly state: ClientState;
-  /** 0n before the first session. */
+  /** The session's id; 0n before the first session. */
   readonly sessionId: SessionId;
-  /** 16 bytes. */
+  /** The session's password, 16 bytes. */
   readonly sessionPassword: Uint8Array;
   /** The granted timeout in ms; before the first session the requested one. */
   readonly sessionTimeoutMs: number;
@@ -93,7 +93,7 @@ export interface ZooKeeper extends AsyncDisposable {
   create(path: string, data?: DataInput, options?: CreateOptions): Promise<Created>;
   /** Deletes a znode. @throws {NoNodeError} @throws {BadVersionError} @throws {NotEmptyError} */
   delete(path: string, version?: number): Promise<void>;
-  /** With `{ recursive: true }`, deletes a znode and all below it. @throws {NoNodeError} */
+  /** With `{ recursive: true }`, deletes a znode and its descendants. @throws {NoNodeError} */
   delete(path: string, options: DeleteOptions): Promise<void>;
   /** Looks for a znode. @returns Its Stat, or null if it does not exist. A watch is set in both cases. */
   exists(path: string, options?: WatchOption): Promise<Stat | null>;
@@ -174,7 +174,7 @@ export interface ZooKeeper extends AsyncDisposable {
  * @example await zk.multi().check("/a", 3).setData("/a/b", "x").delete("/a/c").commit();
  */
 export interface Transaction {
-  /** Operations so far. */
+  /** Number of operations added so far. */
   readonly size: number;
   /** Fails the transaction unless the znode has this version. */
   check(path: string, version: number): Transaction;

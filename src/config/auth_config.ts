@@ -10,7 +10,7 @@ export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls:
   const { values } = input;
   const digestEnabled = values["DigestAuthenticationProvider.enabled"];
   const digestAlgorithm = values["DigestAuthenticationProvider.digestAlg"];
-  // Schemes with a provider (ProviderRegistry); `ip` holds for every connection.
+  // Schemes with a provider (ProviderRegistry); `ip` applies to every connection.
   const available = [
     "ip",
     ...(digestEnabled ? ["digest"] : []),
@@ -37,12 +37,12 @@ export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls:
      * (AuthenticationHelper).
      */
     enforcedSchemes: values.sessionRequireClientSASLAuth ? ["sasl"] : enforced,
-    /** Names by which clients may address this ensemble; undefined does not check. */
+    /** Names by which clients may address this ensemble; if undefined, names are not checked. */
     ensembleNames: values.ensembleAuthName,
   };
 }
 
-/** How a server gets the schemes that it lacks by default. */
+/** How to enable the schemes that are off by default. */
 const schemeRemedies: Readonly<Record<string, string | undefined>> = {
   sasl: "set java.security.auth.login.config, or ",
   x509: "set secureClientPort and its stores, or ",
@@ -61,7 +61,7 @@ function enforcedSchemes(input: ConfigInput, available: readonly string[]): read
   return schemes;
 }
 
-/** Warns of super users that no client can log in as. Otherwise that would show only when one is needed. */
+/** Warns of super users that no client can log in as, so that this is noticed before one is needed. */
 function checkSuperUsers(
   { values, notices }: ConfigInput,
   sasl: SaslConfig | undefined,

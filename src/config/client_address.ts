@@ -16,7 +16,7 @@ export function clientAddress(
   const keys = { port: `${kind}Port`, host: `${kind}PortAddress` } as const;
   const port = values[keys.port];
   const fromKeys = port === undefined ? undefined : { host: values[keys.host] ?? "", port };
-  // The only line must be this server's, even without a myid.
+  // A single server.N line must describe this server, even without a myid.
   const own = serverId === undefined && membership.servers.length === 1
     ? membership.servers[0]
     : ownMember(input, membership);
@@ -44,7 +44,7 @@ function isAddress(host: string): boolean {
   return host.includes(":") || /^[0-9.]+$/.test(host);
 }
 
-/** True for an address that stands for all of the machine. */
+/** True for a wildcard address. */
 export function isAnyAddress(host: string): boolean {
   return host === "" || host === "0.0.0.0" || host === "::";
 }

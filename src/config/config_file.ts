@@ -14,7 +14,7 @@ export interface ConfigFiles {
   readFile(path: string): Uint8Array | undefined;
   /** Makes a path absolute. Absent: paths are used as they are. */
   absolute?(path: string): string;
-  /** True if a directory exists. Absent: none exists. */
+  /** True if the directory exists. If this function is absent, no directory is assumed to exist. */
   isDirectory?(path: string): boolean;
 }
 

@@ -6,7 +6,7 @@ import type { ConfigEntry } from "./entries.ts";
 import type { JavaProperties } from "./jaas.ts";
 import type { KnownKey, ValuesWithDefaults } from "./keys.ts";
 
-/** A message for the log about a configuration. The server starts all the same. */
+/** A log message about the configuration. It does not stop the server from starting. */
 export interface ConfigNotice {
   readonly level: LogLevel;
   readonly message: string;
@@ -35,7 +35,7 @@ export interface ConfigInput {
   readonly propertyOf: JavaProperties;
   /** Collects the notices. */
   readonly notices: ConfigNotice[];
-  /** Collects the mistakes, which stop the start. */
+  /** Collects the mistakes that stop the server from starting. */
   readonly problems: ConfigProblem[];
 }
 

@@ -6,14 +6,14 @@ import { buildQuorumTls } from "./tls_config.ts";
 
 /** Settings of a server in an ensemble. */
 export interface EnsembleConfig extends Readonly<ReturnType<typeof memberSettings>> {
-  /** The server is no member, and keeps a live copy of the data (`zoon mirror`). No key sets it. */
+  /** The server is not a member, but keeps a live copy of the data (`zoon mirror`). No key sets this. */
   readonly isMirror?: true;
 }
 
 /** Defaults that the simulator varies. Apache's leader never gives out the last zxid of an epoch, either. */
 export const defaults = { silentLeaderMs: timeouts.silentLeaderMs, zxidCounterMax: 0xfffffffe };
 
-/** Below this, ms, a pause of the garbage collector would depose a leader. */
+/** Minimum of `silentLeaderMs`. With less, a garbage collection pause would depose a leader. */
 const silentLeaderMsMin = 50;
 
 /** Builds the settings of a member of an ensemble. @returns undefined for a standalone server. */
@@ -108,7 +108,7 @@ function memberSettings(input: ConfigInput, membership: Membership, tickMs: numb
     leaderServes: values.leaderServes,
     /** Servers disconnect from a peer that has been silent for this long; 0 leaves that to `syncLimit`. */
     silentLeaderMs: values.silentLeaderMs,
-    /** A leader that is not among these hands its leadership over to one that is. */
+    /** Preferred leaders. Any other leader hands the leadership over to one of them. */
     preferredLeaders: values.preferredLeaders ?? [],
     /** Settings of TLS between servers; undefined if it is off. */
     tls: buildQuorumTls(input),

@@ -10,7 +10,7 @@ export interface ConfigEntry {
   readonly where: string;
   /** An earlier line with the same key and another value. This entry replaces it. */
   readonly replaces?: string;
-  /** Set for a flag of the command line. It wins over all lines of the file. */
+  /** Set for a command-line flag, which overrides all lines of the file. */
   readonly override?: true;
   /** Set for a `-D` JVM flag. */
   readonly isJavaFlag?: true;
@@ -33,7 +33,7 @@ export function lastOfEachKey(entries: readonly ConfigEntry[]): ConfigEntry[] {
     const key = findKnownKey(entry.key) ?? entry.key;
     const before = byKey.get(key);
     byKey.delete(key);
-    // Of two entries with the same value, the one that Apache reads, too, is kept.
+    // If two entries have the same value, keep the one that Apache also reads.
     const isKept = before?.value === entry.value && isReadByApache(before) && !isReadByApache(entry) &&
       (before.isJavaFlag || !entry.override);
     byKey.set(key, isKept ? before : entry);

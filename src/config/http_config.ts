@@ -22,9 +22,9 @@ export function buildHttp(input: ConfigInput) {
   const path = values["admin.commandURL"];
   const { plain, secure } = metricsPorts(input);
   return {
-    /** `/commands`, `/metrics`, `/health` and `/ready`. */
+    /** The port for `/commands`, `/metrics`, `/health` and `/ready`. */
     admin,
-    /** `/metrics`, `/health` and `/ready` alone. Undefined if `admin` has the same port. */
+    /** The port for only `/metrics`, `/health` and `/ready`. Undefined if `admin` has the same port. */
     metrics: admin !== undefined && isSamePlainPort(admin, plain) ? undefined : plain,
     /** A port like `metrics`, with TLS. */
     secureMetrics: secure,

@@ -117,12 +117,12 @@ function readModule(tokens: Tokens): LoginModule {
 type Token = { readonly kind: "word" | "symbol" | "end"; readonly text: string; readonly line: number };
 
 const signs: ReadonlySet<string> = new Set(["{", "}", ";", "=", "#"]);
-/** A blank or a comment. A written `\n` or `\r` is the line end of a file that came out of a variable. */
+/** Whitespace or a comment. A literal `\n` or `\r` is a line end in a file written from a variable. */
 const blankPattern = /\s+|\\[nr]|\/\/[^\n]*|\/\*.*?\*\//sy;
 const wordPattern = /[\p{L}_$][\p{L}\p{N}_\-.$]*/uy;
 const stringPattern = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"/sy;
 
-/** Splits the text into words, strings and signs. It always knows the next one. */
+/** Splits the text into words, strings and symbols, with one token of lookahead. */
 class Tokens {
   readonly #text: string;
   readonly #propertyOf: JavaProperties;
@@ -144,7 +144,7 @@ class Tokens {
     return this.#next.kind === "end";
   }
 
-  /** @returns True if the next token is this sign, which is then taken. */
+  /** Consumes the next token if it is this symbol. @returns True if it was. */
   take(sign: string): boolean {
     if (this.#next.kind !== "symbol" || this.#next.text !== sign) return false;
     this.#next = this.#read();
@@ -164,7 +164,7 @@ class Tokens {
 
   #unexpected(expected: string): LineError {
     const { kind, text, line } = this.#next;
-    // A word, or a sign that begins one, may belong to a password.
+    // Do not print a word or an unknown symbol: it may be part of a password.
     const found = kind === "end" ? "the end of the file" : signs.has(text) ? `"${text}"` : "something else";
     return new LineError(line, `expected ${expected}, found ${found}`);
   }
@@ -187,13 +187,13 @@ class Tokens {
     return unescape(quoted.slice(1, -1)).replace(propertyPattern, (_all, name: string) => {
       const value = name === "/" ? "/" : this.#propertyOf(name);
       if (value !== undefined) return value;
-      // The name is not repeated, since it may be a part of a password.
+      // Do not print the name: it may be part of a password.
       const reason = "a string has a ${…} that no -D flag sets: add that JVM flag, or write the value itself";
       throw new LineError(this.#line, reason);
     });
   }
 
-  /** Takes the text that comes next, if it matches. */
+  /** Consumes the next text if it matches the pattern. */
   #match(pattern: RegExp): string | undefined {
     pattern.lastIndex = this.#at;
     const [found] = pattern.exec(this.#text) ?? [];
@@ -202,7 +202,7 @@ class Tokens {
   }
 }
 
-/** The escapes of java.io.StreamTokenizer: these, and a character by its octal number. */
+/** The escapes of java.io.StreamTokenizer. It also accepts octal escapes. */
 const escapes: Readonly<Record<string, string>> = {
   a: "\x07",
   b: "\b",

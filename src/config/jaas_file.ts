@@ -1,4 +1,4 @@
-/** What logins of clients and logins between servers both take from the JAAS file. */
+/** Reads the parts of the JAAS file that client logins and server logins both need. */
 import { LineError } from "../base/text.ts";
 import { ConfigError } from "./config_error.ts";
 import { type ConfigInput, findEntry } from "./config_input.ts";

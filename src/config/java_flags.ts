@@ -7,7 +7,7 @@ import { prometheusProvider } from "./key_rows/monitoring.ts";
 import { isAboutSecurity, isJavaOnly } from "./keys.ts";
 import { type Piece, resolveText, type ShellScript, type Value } from "./shell_script.ts";
 
-/** Variables with JVM flags. Java reads the first two and the last itself. A later one wins. */
+/** Variables with JVM flags; a later one wins. The JVM itself reads the first two and the last. */
 export const apacheVariables = [
   "JAVA_TOOL_OPTIONS",
   "JDK_JAVA_OPTIONS",
@@ -16,7 +16,7 @@ export const apacheVariables = [
   "_JAVA_OPTIONS",
 ] as const;
 const debianVariables = ["JAVA_OPTS", ...apacheVariables];
-/** Kafka's start script passes these on. */
+/** Variables that Kafka's start script passes to the JVM. */
 const kafkaVariables = [
   "KAFKA_HEAP_OPTS",
   "KAFKA_JVM_PERFORMANCE_OPTS",
@@ -51,7 +51,7 @@ export function readJavaFlags(
 ): JavaFlags {
   const variables = { ...environment };
   for (const name of [...apacheVariables, ...kafkaVariables]) {
-    // Compose passes the quotes of `- JVMFLAGS="-Da=1 -Db=2"` on. They would make one flag of all.
+    // Compose keeps the quotes in `- JVMFLAGS="-Da=1 -Db=2"`, which would turn all flags into one.
     variables[name] = variables[name]?.replace(/^\s*(["'])([^"']*\s-[^"']*)\1\s*$/, "$2");
   }
   const { main, other } = readEnvFiles(file, variables, files);
@@ -159,7 +159,7 @@ class FlagReader implements JavaFlags {
     }
   }
 
-  /** Java takes flags from a file, too, if its name has an @ before it. */
+  /** Java also reads flags from a file named by `@file`. */
   #readArgumentFile(path: string, where: string, isHiddenFromApache: boolean): void {
     const text = readText(path, this.#files);
     if (text === undefined) {
@@ -167,17 +167,17 @@ class FlagReader implements JavaFlags {
     } else this.#read([{ text: text.replace(/#.*/g, ""), where: path }], isHiddenFromApache);
   }
 
-  /** Says that monitoring which uses Java will see nothing, and what to use. */
+  /** Warns that JMX and Java agents do not work with Zoon, and suggests Prometheus. */
   #reportMonitoring(flag: string, where: string): void {
     const message =
       `Zoon has no JMX and loads no Java agents. For Prometheus set metricsProvider.className=${prometheusProvider}`;
     addOnce(this.notices, notice(message, { line: where, flag }));
   }
 
-  /** Reports a word with an uncertain piece, unless it is only for Java, as `-Xmx$(…)` is. */
+  /** Reports a word that cannot be fully evaluated, unless only Java uses it, like `-Xmx$(…)`. */
   #reportWord(word: Value, uncertain: Piece): void {
     const [name, value = ""] = formatAsWritten(word).split(/=(.*)/s);
-    // The part before the first change of certainty shows which kind of flag this is.
+    // The word's prefix, up to where its certainty changes, shows which kind of flag it is.
     const end = word.findIndex((each) => isExpression(each) || each.uncertainty !== word[0].uncertainty);
     const head = (end < 0 ? `${name}=` : formatAsWritten(word.slice(0, end))).replace(/^["']/, "");
     const [, key] = /^-D([^=]+)=/.exec(head) ?? [];
@@ -190,7 +190,7 @@ class FlagReader implements JavaFlags {
     }
   }
 
-  /** Reports a `-D` flag with an uncertain piece. */
+  /** Reports a `-D` flag that cannot be fully evaluated. */
   #reportFlag(key: string, value: string, piece: Piece): void {
     this.properties.delete(key);
     if (!isSetting(key)) return;
@@ -200,10 +200,10 @@ class FlagReader implements JavaFlags {
     addOnce(this.problems, { key, value, where: piece.where, rule });
   }
 
-  /** Reports something that may stand for any flags. */
+  /** Reports an expression that could expand to any flags. */
   #reportFlags({ text, where, uncertainty }: Piece): void {
     if (uncertainty === "missing" && !isAboutSecurity(text)) return this.#warn(text, where);
-    // The rest may be a password.
+    // Do not print the value: it may be a password.
     const rule =
       `${text.replace(/=.*/s, "=…")} may supply JVM flags for security, and Zoon cannot evaluate it: ` +
       `write the flags themselves, ${useShell}`;

@@ -100,7 +100,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       else problems.push(describeRefusal(entry, ownProvider));
     } else if (!isMemberKey(entry.key) && entry.key !== "version") {
       const family = findKeyFamily(entry.key);
-      // Without a value it may be the end of a secret that was broken into two lines.
+      // A key without a value may be the end of a secret that was broken into two lines.
       const name = entry.value === "" ? entry.where : entry.key;
       if (family === "unused") unused.push(name);
       if (family !== undefined) continue;

@@ -1,6 +1,6 @@
 import type { ValueType } from "./values.ts";
 
-/** Why a key stops the start. */
+/** Why a key stops the server from starting. */
 export interface Refusal {
   /** The protection that is missing. */
   readonly protection: string;
@@ -8,7 +8,7 @@ export interface Refusal {
   readonly instead: string;
 }
 
-/** A key of zoo.cfg: what its value may be, whether it works here, and what the page of keys says of it. */
+/** A key of zoo.cfg: its valid values, whether it works in Zoon, and its text in keys.md. */
 export interface KeyRow<T> extends ValueType<T> {
   /** What the key does. For a key without effect: what it does in Apache ZooKeeper. */
   readonly about?: string;
@@ -16,7 +16,7 @@ export interface KeyRow<T> extends ValueType<T> {
   readonly isOnlyInApache?: true;
   /** The value if the key is not set. */
   readonly default?: T;
-  /** Describes a default that the function which uses the key computes, such as "2 ticks". */
+  /** Describes a computed default, such as "2 ticks". */
   readonly defaultText?: string;
   /**
    * For a key that has no effect here: true if a value asks for something, so that a warning must name the

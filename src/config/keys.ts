@@ -28,7 +28,7 @@ export const knownKeys = {
   ...keysWithoutEffect,
 };
 
-/** The keys by the headings of docs/guide/keys.md. */
+/** The keys, grouped by the headings of docs/guide/keys.md. */
 export const keySections: Readonly<Record<string, object>> = {
   "Clients": clientKeys,
   "Znodes": znodeKeys,
@@ -107,10 +107,10 @@ export function withDefaults(values: KnownValues): ValuesWithDefaults {
   return all as ValuesWithDefaults;
 }
 
-/** Stands before the name of most keys in `-D` JVM flags. */
+/** The prefix of most keys in `-D` JVM flags. */
 const propertyPrefix = "zookeeper.";
 
-/** Keys that have another name as a property. */
+/** Keys whose Java property has a different name. */
 const otherNames: Readonly<Record<string, KnownKey>> = { "observer.syncEnabled": "syncEnabled" };
 
 /**
@@ -133,7 +133,7 @@ export function isFileOnly(key: string): boolean {
     (Object.hasOwn(knownKeys, key) && "isFileOnly" in knownKeys[key as KnownKey]);
 }
 
-/** Beginnings of the keys that decide who may connect, and as whom. */
+/** Prefixes of the keys that decide who may connect, and as whom. */
 const guardPrefix =
   /^(?:(?:metricsProvider\.)?ssl|sasl|(?:quorum|enforce)\.auth|kerberos|authProvider|(?:Digest|SASL|X509)AuthenticationProvider)\./i;
 
@@ -154,7 +154,7 @@ export function isAboutSecurity(name: string): boolean {
  */
 export function findKeyFamily(key: string): "unused" | "clients" | undefined {
   const bare = withoutPrefix(key);
-  // A later release may add a key that protects the server, so only a whole name counts here.
+  // A later release may add a security key with the same prefix, so such keys must match exactly.
   const isGuard = guardsAccess(bare);
   for (const [beginning, isUnused] of Object.entries(families)) {
     if (isGuard ? bare === beginning : bare.startsWith(beginning)) return isUnused ? "unused" : "clients";

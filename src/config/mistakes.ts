@@ -5,7 +5,7 @@ import type { ConfigEntry } from "./entries.ts";
  * it is intended.
  */
 const placeholder = /(?<!\\)(?:\$\{[^}]*\}|\$\(.*\)|\$[A-Za-z_]\w*|\{\{.*\}\}|%[A-Za-z_]\w*%)/;
-/** Part of a name, such as that of a nested Java class (`a.B$C`) or of an account of Windows. */
+/** A `$` that is part of a name, such as a nested Java class (`a.B$C`) or a Windows account. */
 const dollarInName = /(?<=\w)\$(?=\w)/g;
 /**
  * A backslash before a letter, which a properties file drops. `\u0041` is a letter by its number, and

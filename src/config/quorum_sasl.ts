@@ -42,7 +42,7 @@ export function readQuorumSasl(input: ConfigInput): QuorumSaslConfig | undefined
     if (values[key] === true && values[needed] !== true) throw keyError(input, key, `needs ${needed}=true`);
   };
   expectKey(learnerKey, enableKey);
-  // A server that demands a login must log in itself, or it could not join the others, which demand it, too.
+  // A server that requires logins must also log in, or it could not join servers with the same setting.
   expectKey(serverKey, learnerKey);
   if (!values[enableKey]) return undefined;
 
@@ -68,7 +68,7 @@ export function readQuorumSasl(input: ConfigInput): QuorumSaslConfig | undefined
   return { logsIn: values[learnerKey], user, demandsLogin: values[serverKey], ...accepted };
 }
 
-/** @returns Who may log in by a section, or what it lacks. */
+/** @returns The logins that a section accepts, or what the section lacks. */
 function readAcceptedLogins(
   modules: readonly LoginModule[],
 ): Pick<QuorumSaslConfig, "passwords" | "kerberos"> | { readonly problem: string } {

@@ -7,7 +7,7 @@ import { jaasKey, keyError, noSection, readJaasFile, readPasswords, refuseUnderF
 export interface KerberosConfig {
   /** Principal of this server, such as `zookeeper/zk1.example.org@EXAMPLE.ORG`. */
   readonly principal: string;
-  /** Path of the keytab; undefined takes the system's. */
+  /** Path of the keytab; undefined for the system's keytab. */
   readonly keyTab: string | undefined;
   /** `ada/laptop@REALM` is the user `ada@REALM` (`kerberos.removeHostFromPrincipal`). */
   readonly removesHost: boolean;

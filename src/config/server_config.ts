@@ -98,14 +98,14 @@ export function buildServerConfig(input: ConfigInput) {
     minSessionTimeoutMs,
     maxSessionTimeoutMs,
     storage,
-    /** How many writes share an fsync. */
+    /** Settings that decide how many writes share an fsync. */
     groupCommit: {
       /**
        * How long a txn may wait for others to share its fsync. With 0 the fsync starts as soon as no other
        * txn waits.
        */
       flushDelayMs: values.flushDelay,
-      /** This many txns start an fsync at once. */
+      /** An fsync starts immediately once this many txns are waiting. */
       batchTxnsMax: values.maxBatchSize,
     },
     /** Memory for all processes of this server. Undefined or 0: all of the container or machine. */
@@ -120,15 +120,15 @@ export function buildServerConfig(input: ConfigInput) {
     audit: values["audit.enable"],
     /** Every key that is set, with its value as written, to show to operators. Secrets are masked. */
     settings: shownSettings(input),
-    /** Where this server runs, for ClickHouse servers that prefer a near one. Not reported if undefined. */
+    /** This server's zone, so that ClickHouse can prefer a nearby server. Not reported if undefined. */
     availabilityZone: values.availabilityZone,
-    /** Features that ClickHouse is not told of. */
+    /** Features that are hidden from ClickHouse. */
     disabledKeeperFeatures: values["keeper.disabledFeatures"],
     /** Serve reads while cut off from the ensemble. */
     readOnlyMode: values["readonlymode.enabled"],
-    /** Longest time for which a member without a leader keeps its clients. Its workers need that, too. */
+    /** How long a member without a leader keeps its clients connected. Workers need this value, too. */
     holdClientsMs: values.holdClientsMs,
-    /** A standalone server cannot be reconfigured. This only decides with which error it refuses. */
+    /** A standalone server cannot be reconfigured. This only decides which error it returns. */
     reconfigEnabled: values.reconfigEnabled,
     /** Settings of the ensemble; undefined for a standalone server. */
     ensemble,
@@ -183,9 +183,9 @@ function buildLimits({ values, whereOf }: ConfigInput) {
   const entry = whereOf.get("jute.maxbuffer");
   const largeRequestBytes = values.largeRequestThreshold;
   return {
-    /** Bytes of one frame. */
+    /** Maximum bytes of one frame. */
     frameBytesMax,
-    /** Bytes of a txn, and of a field in a record. */
+    /** Maximum bytes of a txn, and of a field in a record. */
     fieldBytesMax,
     /**
      * The same limit of Apache's servers in the ensemble, which do not tell it. They ignore `jute.maxbuffer`
@@ -193,20 +193,20 @@ function buildLimits({ values, whereOf }: ConfigInput) {
      * which they get, too.
      */
     apacheFieldBytesMax: entry !== undefined && isReadByApache(entry) ? fieldBytesMax : 2 * defaultFrameBytes,
-    /** Connections from one address; 0 is no limit. */
+    /** Maximum connections from one address; 0 for no limit. */
     connectionsPerAddressMax: Math.max(0, values.maxClientCnxns),
-    /** All connections; 0 is no limit. */
+    /** Maximum connections in total; 0 for no limit. */
     connectionsMax: Math.max(0, values.maxCnxns),
     /**
      * Pending requests of this server. With more, it stops reading from clients. Apache divides the limit by
      * the number of voters less one. Zoon does not, so that more writes share an fsync.
      */
     outstandingRequestsMax: values.globalOutstandingLimit,
-    /** Bytes from which a request counts as large; undefined is never. */
+    /** Size in bytes at which a request counts as large; undefined if none does. */
     largeRequestBytes: largeRequestBytes > 0 ? largeRequestBytes : undefined,
     /** Bytes of all pending large requests. Further ones are refused. */
     largeRequestsBytesMax: values.largeRequestMaxBytes,
-    /** Reads in one multiRead, and bytes of their data and names. Apache's defaults are 1000 and 64 MiB. */
+    /** Limits of a multiRead: reads, and bytes of data and names. Apache's defaults: 1000 and 64 MiB. */
     multiRead: {
       opsMax: Math.max(0, values["multiRead.maxOps"]) || Infinity,
       responseBytesMax: Math.max(0, values["multiRead.maxResponseBytes"]) || Infinity,
@@ -234,13 +234,13 @@ function buildTree(input: ConfigInput, isEnsemble: boolean) {
      * machine.
      */
     bytesMax: values.maxTreeBytes,
-    /** Compute the tree's digest, and compare it with the txns'. */
+    /** Compute the tree's digest, and compare it with the digest in each txn. */
     digest: values["digest.enabled"],
     /** List the deleted ephemerals in a closeSession txn. */
     closeSessionTxn: values["closeSessionTxn.enabled"],
     /** Removal of empty containers and expired TTL znodes. */
     containers: {
-      /** Interval of the search for them. */
+      /** Time between two searches for znodes to remove. */
       checkEveryMs: values["znode.container.checkIntervalMs"],
       deletionsPerMinuteMax: values["znode.container.maxPerMinute"],
       /** A container that never had a child is deleted after this time; 0 is never. */

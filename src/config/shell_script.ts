@@ -25,7 +25,7 @@ export interface Piece {
 
 export type Value = readonly Piece[];
 
-/** @returns The text that a shell would have; undefined if only a shell can tell. */
+/** @returns The text that a shell would produce; undefined if only a shell can evaluate it. */
 export function resolveText(value: Value): string | undefined {
   const pieces = value.filter(({ uncertainty }) => uncertainty !== "missing");
   return pieces.some(({ uncertainty }) => uncertainty) ? undefined : pieces.map(({ text }) => text).join("");
@@ -146,7 +146,7 @@ export class ShellScript {
   #command(written: readonly string[]): Truth {
     const start = written.findIndex((word) => !assignment.test(word));
     if (start < 0) return written.map((word) => this.#assignment(word)()).reduce(and);
-    // Whether `A=1 command` keeps A depends on the command and on the shell.
+    // Whether A stays set after `A=1 command` depends on the command and on the shell.
     if (start > 0) this.#isCertain = false;
     for (const word of written.slice(0, start)) this.#assignment(word)();
     const words = written.slice(start), line = words.join(" ");
@@ -216,12 +216,12 @@ export class ShellScript {
    */
   #mergeAlternatives(first: Value, second: Value): Value {
     const conditional = (piece: Piece) => piece.uncertainty ? piece : this.#piece(piece.text, "conditional");
-    // Even if both are empty, it is uncertain whether the variable is set.
+    // Even if both values are empty, it is uncertain whether the variable is set.
     const mark = this.#piece("", "conditional");
     if (first.every((piece) => second.includes(piece))) {
       return [...second.map((piece) => first.includes(piece) ? piece : conditional(piece)), mark];
     }
-    // Flags must stay apart, but two sizes for `-Xmx$SIZE` must stay one word.
+    // Separate alternative flags by a space, but keep two sizes for `-Xmx$SIZE` in one word.
     const hasFlags = [...first, ...second].some(({ text }) => /^\s*[-@]/.test(text));
     return [...first, hasFlags ? this.#piece(" ") : mark, ...second].map(conditional);
   }

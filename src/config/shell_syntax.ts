@@ -154,7 +154,7 @@ class Parser {
     return { kind: "other", body };
   }
 
-  /** The body counts twice, since a round may use what the round before has assigned. */
+  /** The body is read twice, since an iteration may use what the previous one assigned. */
   #loop(head: Statement): Statement {
     const round = this.listUpTo("done");
     return { kind: "other", body: [head, round, round] };

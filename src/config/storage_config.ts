@@ -34,13 +34,13 @@ export function buildStorage(input: ConfigInput) {
     snapshotEveryBytes: snapshotEveryKb > 0 ? snapshotEveryKb * 1024 : undefined,
     /** Maximum size of a log file; undefined for no limit. */
     logFileBytesMax: logFileKb > 0 ? logFileKb * 1024 : undefined,
-    /** A log file grows by this many bytes at once; 0 does not preallocate. */
+    /** A log file is preallocated in steps of this many bytes; 0 turns that off. */
     logPreallocateBytes: Math.max(0, values.preAllocSize) * 1024,
     /** Fsync the log before a txn is acknowledged. */
     forceSync: values.forceSync,
     /** A warning is logged if an fsync takes longer. */
     syncWarningMs: values["fsync.warningthresholdms"],
-    /** Compression of new snapshots. Others can be read, too. */
+    /** Compression of new snapshots. Snapshots with any other compression can still be read. */
     snapshotCompression: values["snapshot.compression.method"],
     /** Accept logs without a snapshot, to upgrade from 3.4. */
     trustEmptySnapshot: values["snapshot.trust.empty"],
@@ -76,7 +76,7 @@ function isRelative(path: string): boolean {
 export interface PurgeConfig {
   /** Snapshots kept, at least 3 (`autopurge.snapRetainCount`). */
   readonly keepSnapshots: number;
-  /** Set if `autopurge.purgeInterval` asks for purges, and not only its default. */
+  /** Set if `autopurge.purgeInterval` turns purges on explicitly, rather than by default. */
   readonly isConfigured?: true;
   /**
    * Files are also kept that are needed to restore any state of the last `keepMs`

@@ -5,15 +5,15 @@ import type { KnownKey, KnownValues } from "./keys.ts";
 
 /** A key store or trust store. */
 export interface StoreFile {
-  /** Beginning of its keys in zoo.cfg, such as `ssl.keyStore`. */
+  /** Prefix of the store's keys in zoo.cfg, such as `ssl.keyStore`. */
   readonly key: string;
   readonly path: string;
   readonly password: string;
-  /** File with the password, which wins over {@link password}. */
+  /** File with the password. It overrides {@link password}. */
   readonly passwordPath: string | undefined;
 }
 
-/** Beginning of the keys for TLS: for clients, between servers, and for metrics. */
+/** Prefix of the TLS keys: for clients, between servers, or for metrics. */
 export type TlsPrefix = "ssl." | "ssl.quorum." | "metricsProvider.ssl.";
 
 /**
@@ -31,9 +31,9 @@ export interface TlsSettings {
   readonly trustStore: StoreFile | undefined;
   /** File with lists of revoked certificates; undefined if none are checked (`crl`, `crl.location`). */
   readonly revokedPath: string | undefined;
-  /** Whether a caller must have a certificate, may have one, or is not asked for one (`clientAuth`). */
+  /** Whether a client certificate is required, optional, or not requested (`clientAuth`). */
   readonly clientAuth: "need" | "want" | "none";
-  /** In ascending order (`enabledProtocols`, `protocol`). */
+  /** TLS versions, in ascending order (`enabledProtocols`, `protocol`). */
   readonly versions: readonly TlsVersion[];
   /** The cipher suites by their names in Java; undefined for the default (`ciphersuites`). */
   readonly cipherSuites: readonly string[] | undefined;
@@ -53,7 +53,7 @@ export interface TlsConfig extends TlsSettings {
   readonly dialStores?: DialStores;
   /** Port for TLS only; undefined if there is none (`secureClientPort`, `secureClientPortAddress`). */
   readonly port: ClientAddress | undefined;
-  /** The ordinary client port also takes connections by TLS (`client.portUnification`). */
+  /** The ordinary client port also accepts TLS connections (`client.portUnification`). */
   readonly onClientPort: boolean;
   /**
    * A client's certificate must be for the address that the client has (`ssl.clientHostnameVerification`).
@@ -86,11 +86,11 @@ export interface QuorumTlsConfig extends TlsSettings {
 
 /** TLS on a port for HTTP. */
 export interface HttpTlsConfig extends TlsSettings {
-  /** The port also takes connections without TLS. */
+  /** The port also accepts connections without TLS. */
   readonly takesPlain: boolean;
 }
 
-/** The keys that `metricsProvider.ssl.` lacks are undefined for that prefix. */
+/** Values of keys that the prefix `metricsProvider.ssl.` does not have. They are undefined for it. */
 type SharedValues = {
   readonly [K in "protocol" | "crl" | "crl.location" as `${TlsPrefix}${K}`]?: KnownValues[`ssl.${K}`];
 };
@@ -154,7 +154,7 @@ export function buildQuorumTls(input: ConfigInput): QuorumTlsConfig | undefined 
     ...withSingleUsage(values, "ssl.quorum.", settings),
     clientAuth: values["ssl.quorum.clientAuth"],
     checksNames,
-    // Without the first check Apache does not make the second one either.
+    // As in Apache, `clientHostnameVerification` has no effect without `hostnameVerification`.
     checksCallers: checksNames && values["ssl.quorum.clientHostnameVerification"],
   };
 }
@@ -181,7 +181,7 @@ export function buildHttpTls(
   return { ...settings, ...use, trustStore: use.clientAuth === "none" ? undefined : settings.trustStore };
 }
 
-/** @returns "" for every address. */
+/** @returns The host, or "" if it means every address. */
 export function anyAddress(host: string | undefined): string {
   return host === undefined || host === "0.0.0.0" ? "" : host;
 }
@@ -239,7 +239,7 @@ function withSingleUsage<Shared extends DialStores>(
   };
 }
 
-/** The beginning of the keys of a store. */
+/** The prefix of a store's keys. */
 type StoreKey<Key = KnownKey> = Key extends `${infer Store}.passwordPath` ? Store : never;
 
 /** @returns The store with these keys; undefined if it has no file. */

@@ -22,7 +22,7 @@ export interface ValueType<T> {
 /** The type of the checked values of a {@link ValueType}. */
 export type ValueOf<V> = V extends ValueType<infer T> ? T : never;
 
-/** A text that matches `pattern`, with the value that `read` makes of it. */
+/** A text that matches `pattern`, converted to a value by `read`. */
 function matching<T>(pattern: RegExp, read: (text: string) => T) {
   return z.pipe(z.string().check(z.regex(pattern)), z.transform(read));
 }
@@ -115,7 +115,7 @@ export function named(what: string): ValueType<string> {
   return { schema: () => z.string().check(z.minLength(1)), expected: what };
 }
 
-/** At least one item, with commas between them. @param what Describes the items in messages. */
+/** A comma-separated list with at least one item. @param what Describes the items in messages. */
 export function list(what: string): ValueType<string[]> {
   return {
     schema: () =>
@@ -129,7 +129,7 @@ export const serverIds: ValueType<number[]> = {
   expected: "server ids separated by commas, such as 1,2",
 };
 
-/** Any of some words, in upper or lower case, with commas between them. */
+/** A comma-separated list of the given words, in upper or lower case. */
 export function someOf<Word extends string>(words: readonly Word[]): ValueType<Word[]> {
   return {
     schema: () =>
@@ -146,7 +146,7 @@ export function path(what: string): ValueType<string> {
   return { ...named(what), isPath: true };
 }
 
-/** One of some words, in upper or lower case. `words` maps each to its meaning. */
+/** One of the given words, in upper or lower case. `words` maps each to its meaning. */
 export function oneOf<T>(words: Readonly<Record<string, T>>): ValueType<T> {
   const names = Object.keys(words);
   return {
@@ -168,7 +168,7 @@ export function fraction(min: number, max: number): ValueType<number> {
   };
 }
 
-/** A number of bytes, or of KiB, MiB, GiB or TiB with the first letter after it, as in Java's `-Xmx512m`. */
+/** A number of bytes, with an optional suffix k, m, g or t (powers of 1024), as in Java's `-Xmx512m`. */
 export const size: ValueType<number> = {
   schema: () =>
     matching(/^[0-9]{1,15} ?(?:[kmgt]i?)?b?$/i, (value) => {

@@ -38,11 +38,11 @@ export type { ConfigNotice } from "./config_input.ts";
 export interface ConfigSources extends ConfigFiles {
   /** Path of the zoo.cfg; undefined for {@link entriesWithoutFile}. */
   readonly file: string | undefined;
-  /** Flags, which win over the file; later ones win. */
+  /** Command-line flags. They override the file, and later ones override earlier ones. */
   readonly overrides: readonly ConfigEntry[];
-  /** Value of `--id`, which wins over `myid`. */
+  /** Value of `--id`, which overrides `myid`. */
   readonly serverId: number | undefined;
-  /** Environment variables. Some contain JVM flags, over which zoo.cfg wins. */
+  /** Environment variables. Some contain JVM flags, which zoo.cfg overrides. */
   readonly environment?: Environment;
   /** True if this system is Windows; absent if that is unknown. */
   readonly isWindows?: boolean;
@@ -77,7 +77,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
   const { file, overrides } = sources;
   const fromFile = file === undefined ? entriesWithoutFile : readEntries(file, sources);
   const fromJava = readJavaFlags(file, sources.environment ?? {}, sources);
-  // As in Apache zoo.cfg wins over -D flags, and a key over the same one with `zookeeper.` before it.
+  // As in Apache, zoo.cfg overrides -D flags, and `KEY` overrides `zookeeper.KEY`.
   const order = file === undefined
     ? [...fromFile, ...fromJava.entries]
     : [...fromJava.entries, ...fromFile.toSorted(compareByPrefix)];
@@ -89,7 +89,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
   );
 
   const { values, whereOf, problems } = checkEntries(entries, sources);
-  // An uncertain flag does not matter if zoo.cfg or an option overrides it.
+  // A flag that cannot be evaluated does not matter if zoo.cfg or an option overrides it.
   const nameOf = ({ key = "" }: { key?: string }) => findKnownKey(key) ?? withoutPrefix(key);
   const overridden = new Set([...fromFile, ...overrides].map(nameOf).filter((name) => name !== ""));
   if (!sources.isOffline) problems.push(...fromJava.problems.filter((each) => !overridden.has(nameOf(each))));
@@ -166,7 +166,7 @@ function checkEntries(
   return { values, whereOf, problems };
 }
 
-/** True for a file, and for a directory with data. Such a path is no mistake, however odd it looks. */
+/** True for a file, or a directory with data. Such a path is not a mistake, however odd it looks. */
 function isInUse(path: string, sources: ConfigSources): boolean {
   if (sources.isDirectory?.(`${path}/version-2`) === true) return true;
   return sources.isDirectory?.(path) !== true && readText(path, sources) !== undefined;

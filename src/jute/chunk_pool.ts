@@ -26,7 +26,7 @@ export class ChunkPool {
     this.freeBytesMax = freeBytesMax;
   }
 
-  /** @returns A chunk of at least `bytesMin` bytes, with any content. */
+  /** @returns A chunk of at least `bytesMin` bytes. Its content is arbitrary. */
   take(bytesMin: number): Chunk {
     if (bytesMin > 1 << largestLog2) return newChunk(bytesMin);
     const log2 = log2For(bytesMin);

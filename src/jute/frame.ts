@@ -22,7 +22,7 @@ export interface FrameHandler {
 export interface LongFrame {
   /** Takes the next bytes, `bytes[start, end)`. They are valid during the call only. */
   add(bytes: Uint8Array, start: number, end: number): void;
-  /** All bytes have come. @returns False to pause, as {@link FrameHandler.onFrame} does. */
+  /** All bytes have arrived. @returns False to pause, as {@link FrameHandler.onFrame} does. */
   end(): boolean;
 }
 
@@ -108,7 +108,7 @@ export class FrameSplitter {
     if (!this.#splitting) this.#held.trim();
   }
 
-  /** Called by a handler that pauses: it gets the present frame again after {@link resume}. */
+  /** Called by a handler that pauses: it gets the current frame again after {@link resume}. */
   putBack(): void {
     this.#isPutBack = true;
   }

@@ -61,7 +61,7 @@ export class JuteWriter {
   }
 
   #resize(size: number): void {
-    // A pooled chunk may have twice the size, and `bytesMax` is only checked when the buffer is full.
+    // A pooled chunk may be up to twice as large, and `bytesMax` is only checked when the buffer is full.
     const isPooled = this.#pool !== null && size >= chunkBytesMin && 2 * size <= this.bytesMax;
     const { bytes, dataView } = isPooled ? this.#pool.take(size) : newChunk(size);
     if (this.length > 0) bytes.set(this.view());
@@ -95,7 +95,7 @@ export class JuteWriter {
     while (inserts.length > 0 && inserts[inserts.length - 1].at > at) inserts.pop()!.bytes.release();
   }
 
-  /** @returns Bytes of the content from the buffer's byte `at` on, with the {@link inserts}. */
+  /** @returns Size of the content from the buffer's offset `at` to the end, including the {@link inserts}. */
   sizeFrom(at: number): number {
     const { inserts } = this;
     let size = this.length - at;

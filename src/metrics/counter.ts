@@ -3,7 +3,7 @@
  */
 export interface Metric<Share = unknown> {
   share(): Share;
-  /** Adds what was recorded elsewhere. */
+  /** Adds the values that another process has recorded. */
   add(share: Share): void;
   reset(): void;
 }
@@ -25,7 +25,7 @@ export class Counter implements Metric<number> {
   }
 }
 
-/** Counters by key. A key exists from its first count on. */
+/** Counters by key. A key appears when it is first counted. */
 export class KeyedCounter {
   readonly values: Map<string, number> = new Map();
 

@@ -37,7 +37,7 @@ export class Summary {
     return { count: this.count, sum: this.sum, least: this.#least, greatest: this.#greatest };
   }
 
-  /** Adds what was recorded elsewhere. */
+  /** Adds the values that another process has recorded. */
   add({ count, sum, least, greatest }: SummaryShare): void {
     if (count === 0) return;
     this.count += count;

@@ -2,14 +2,14 @@ import { Summary, type SummaryShare } from "./histogram.ts";
 
 /** Largest number of namespaces. Further ones are ignored, so that random names cannot fill the memory. */
 const namespacesMax = 1_000;
-/** The namespace number that all ignored namespaces share, as does the root with the name "". */
+/** The namespace number shared by all ignored namespaces and by the root, whose name is "". */
 export const ignoredNumber = 1;
 
 /** Bytes per request in one namespace, which is the first part of a path. */
 export interface NamespaceTraffic {
-  /** What clients read (READ_PER_NAMESPACE). */
+  /** Bytes that clients read (READ_PER_NAMESPACE). */
   readonly reads: Summary;
-  /** What txns write (WRITE_PER_NAMESPACE). */
+  /** Bytes that txns write (WRITE_PER_NAMESPACE). */
   readonly writes: Summary;
 }
 
@@ -73,7 +73,7 @@ export class TreeTraffic {
     return Array.from(this.summaries(direction), ([name, summary]) => [name, summary.share()]);
   }
 
-  /** Adds what was recorded elsewhere. */
+  /** Adds the values that another process has recorded. */
   add(direction: Direction, shares: readonly (readonly [name: string, SummaryShare])[]): void {
     for (const [name, share] of shares) this.at(this.findOrAssignNumber(name))[direction].add(share);
   }

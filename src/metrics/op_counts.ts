@@ -1,6 +1,6 @@
 import type { Counter } from "./counter.ts";
 
-/** The ends of the names `op_count_*`, and the request types that each counts (FinalRequestProcessor). */
+/** The suffixes of `op_count_*`, and the request types that each counts (FinalRequestProcessor). */
 const typesByName = {
   create: [1, 15, 19, 21],
   delete: [2, 20],

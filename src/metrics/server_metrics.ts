@@ -26,9 +26,9 @@ export interface MetricsShare {
 export class ServerMetrics {
   /** The counters shown by `mntr`, by Apache's names. */
   readonly counters: [name: string, counter: Counter][] = [];
-  /** The summaries of which `mntr` shows no quantiles and Prometheus the median, by Apache's names. */
+  /** Summaries by Apache's names. `mntr` shows no quantiles for them, and Prometheus only the median. */
   readonly summaries: [name: string, summary: Histogram][] = [];
-  /** The summaries of which `mntr` and Prometheus show several quantiles, by Apache's names. */
+  /** Summaries by Apache's names. `mntr` and Prometheus show several quantiles for them. */
   readonly histograms: [name: string, histogram: Histogram][] = [];
   /** The metrics that workers count, too. */
   readonly #sharedMetrics: Metric[] = [];
@@ -138,7 +138,7 @@ export class ServerMetrics {
   readonly throttledOps: Counter = this.#shared(this.#counter("throttled_ops"));
   /** Times that a connection had to wait before more of its requests were read. */
   readonly throttleWaits: Counter = this.#shared(this.#counter("request_throttle_wait_count"));
-  /** TLS handshakes of clients that failed, and those refused as too many. */
+  /** Client TLS handshakes that failed, and those refused because too many were in progress. */
   readonly unsuccessfulHandshakes: Counter = this.#shared(this.#counter("unsuccessful_handshake"));
   readonly handshakesExceeded: Counter = this.#shared(this.#counter("tls_handshake_exceeded"));
   /** Checks of scheme `ensemble`: the client named this ensemble, another one, or none. */

@@ -13,7 +13,7 @@ export interface AuthId {
 
 /** One entry of an access control list. */
 export interface Acl extends AuthId {
-  /** Sum of {@link Perms}. Not checked: 0 is legal. */
+  /** Sum of {@link Perms}. It is not validated: 0 is legal. */
   readonly perms: number;
 }
 

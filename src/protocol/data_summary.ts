@@ -28,11 +28,11 @@ export type DataState = typeof states[number];
 
 const states = ["empty", "whole", "damaged"] as const;
 
-/** An operator made new data for a server. */
+/** An operator's decision, such as a restore, that replaced a server's data. */
 export interface Decision {
-  /** The command that made it. */
+  /** The command that made the decision. */
   readonly kind: typeof decisionKinds[number];
-  /** The newest txn of the data that it was made from. */
+  /** The newest txn of the data that the new data was made from. */
   readonly from: Zxid;
   /** The zxid of the new data. */
   readonly begins: Zxid;

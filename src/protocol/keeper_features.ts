@@ -20,7 +20,7 @@ export interface KeeperAbilities {
 const conditions: Partial<Record<KeeperFeature, (server: KeeperAbilities) => boolean>> = {
   check_stat: (server) => server.takesKeeperWrites,
   create_ttl: (server) => server.createsTtl,
-  // ClickHouse would limit its reads to /keeper/max_request_size, too. They may be far larger than writes.
+  // ClickHouse would also limit its reads to /keeper/max_request_size, but reads may be far larger.
   max_request_size: () => false,
   list_with_options: () => false,
 };

@@ -107,7 +107,7 @@ const reader = new JuteReader();
 const utf8 = new TextEncoder();
 const utf8Text = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** @returns A notification without its length, in new memory. */
+/** @returns A notification without its length field, in a new buffer. */
 export function encodeNotification(notification: Notification): Uint8Array {
   writer.reset(4096);
   writer.int(statesByNumber.indexOf(notification.state));
@@ -160,7 +160,7 @@ function decodeSenderData(number: number): SenderData | undefined {
  */
 export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.length): Notification | null {
   const length = end - start;
-  // Below 40 bytes, only the form of 28 bytes exists (ZOOKEEPER-3769).
+  // The only valid length below 40 bytes is 28 (ZOOKEEPER-3769).
   if (length !== 28 && length < 40) return null;
   reader.reset(bytes, start, end);
   const state = statesByNumber[reader.int()] as PeerState | undefined;
@@ -201,7 +201,7 @@ function writeLong(value: number): void {
   else writer.longNumber(value);
 }
 
-/** Where a server takes election connections. */
+/** An address at which a server accepts election connections. */
 export interface ElectionAddress {
   /** Host name or address; an IPv6 address has no brackets. */
   readonly host: string;

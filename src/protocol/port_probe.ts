@@ -35,7 +35,7 @@ export const portProbes = {
     request: () => encode(`srvr${probeName}`),
     isAnswer: (bytes) => /^(?:Zookeeper version|This ZooKeeper instance)/.test(decode(bytes)),
   },
-  /** A server answers each vote of a non-member with its own. */
+  /** A server answers each vote from a non-member with its own vote. */
   election: {
     request() {
       const vote = { leader: probeId, zxid: 0, electionEpoch: 0, peerEpoch: 0, version: 1, configText: null };
@@ -45,7 +45,7 @@ export const portProbes = {
     },
     isAnswer: (bytes) => bytes.length >= 32 && bytes[0] === 0 && bytes[7] <= 3,
   },
-  /** Only a leader answers. Its next packets would carry all of its data. */
+  /** Only a leader answers. Stop there: its next packets would carry all of its data. */
   quorum: {
     request() {
       const info = new JuteWriter(64), out = new JuteWriter(128);

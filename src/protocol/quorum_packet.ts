@@ -45,7 +45,7 @@ export const PacketType = {
   informAndActivate: 19,
   // Only Zoon has the following, and sends them only to a server that knows them. They have a number in place
   // of the zxid.
-  /** With 1, a follower is too far behind, so bulk writes wait. With 0, they resume. */
+  /** 1 means that a follower is too far behind, so bulk writes wait; 0 means that they resume. */
   backlog: 900,
   /** The sender's heartbeat timeout, ms: see consensus/heartbeat.ts. */
   heartbeat: 901,
@@ -78,7 +78,7 @@ export function packetName(type: number): string {
 /** Version of the learner protocol, with a negotiated epoch and a configuration in NEWLEADER (Learner). */
 export const learnerProtocolVersion = 0x10000;
 
-/** The end of a tree's bytes after SNAP. */
+/** The marker that follows the tree's bytes after SNAP. */
 export const snapshotSignature = "BenWasHere";
 
 const headBytes = 16;
@@ -173,7 +173,7 @@ const intake = new ChunkIntake();
 export class PacketSplitter {
   /** Largest size of a packet in bytes. A larger one ends the stream. */
   packetBytesMax = Infinity;
-  /** While true, the handler gets no packets. The next {@link push} after that delivers those that waited. */
+  /** While true, the handler gets no packets. The first {@link push} afterwards delivers the queued ones. */
   isHeld = false;
   readonly #dataBytesMax: number;
   readonly #packet = new QuorumPacket();

@@ -6,7 +6,7 @@ import { typeOfTxn } from "./txn_types.ts";
 
 const slash = 0x2f;
 
-/** @returns True if a multi may have a part of this type. Apache rejects all others, too. */
+/** @returns True if a multi may contain a txn of this type. Apache allows the same types. */
 export function isMultiPart(type: number): boolean {
   return typeOfTxn(type)?.isPart === true;
 }

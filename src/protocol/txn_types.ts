@@ -11,7 +11,7 @@ export interface FieldValues {
   readonly bool: boolean;
   /** Path of a znode. An invalid path makes the txn malformed. */
   readonly path: string;
-  /** Path of a znode that must exist. An invalid path is then refused as an unknown znode. */
+  /** Path of a znode that must exist. An invalid path is refused as a missing znode. */
   readonly anyPath: string;
   readonly data: Uint8Array | null;
   readonly acl: readonly Acl[];
@@ -29,7 +29,7 @@ export interface TxnType {
   readonly fields: readonly (readonly [name: string, kind: FieldKind])[];
   /** How the txn changes the znode in its field `path`. */
   readonly change?: "create" | "delete" | "setData" | "setACL";
-  /** True if a multi may have such a part. Apache rejects all others, too. */
+  /** True if a multi may contain a txn of this type. Apache allows the same types. */
   readonly isPart?: true;
 }
 

@@ -60,7 +60,7 @@ export function decodeConfigZnode(reader: JuteReader): ConfigZnode {
 /** A request from a worker's client that failed. */
 export interface RefusedRequest {
   readonly sessionId: SessionId;
-  /** The number of the request; 0 for the request that was to create the session. */
+  /** The client's xid of the request; 0 for the request to create the session. */
   readonly cxid: number;
   readonly error: number;
 }

@@ -35,7 +35,7 @@ export function zxidToHex(zxid: Zxid): string {
   return zxid >= 0 ? zxid.toString(16) : BigInt.asUintN(64, BigInt(zxid)).toString(16);
 }
 
-/** For a log line: the zxid with its 0x, or "none" for null and for the -1 of data that cannot be trusted. */
+/** Formats a zxid for a log line, with 0x. Returns "none" for null, and for -1 (untrusted data). */
 export function zxidOrNone(zxid: Zxid | null): string {
   return zxid === null || zxid < 0 ? "none" : `0x${zxidToHex(zxid)}`;
 }

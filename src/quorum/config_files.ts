@@ -18,7 +18,7 @@ export function nextConfigPath(zooCfg: string): string {
   return `${zooCfg}.dynamic.next`;
 }
 
-/** @returns The copy of zoo.cfg from before it is rewritten. */
+/** @returns The path of the backup that is made before zoo.cfg is rewritten. */
 export function backupConfigPath(zooCfg: string): string {
   return `${zooCfg}.bak`;
 }

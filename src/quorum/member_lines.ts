@@ -106,7 +106,7 @@ export function parseMemberLines<Line extends MemberLine>(
   };
 }
 
-/** @returns A server id, group or weight; undefined if the text is not a whole number from 0. */
+/** @returns A server id, group or weight; undefined if the text is not a non-negative integer. */
 export function parseId(text: string): number | undefined {
   if (!/^[0-9]{1,15}$/.test(text)) return undefined;
   return Number(text);
@@ -187,7 +187,7 @@ const hostRule = "must have hosts without blanks, commas, brackets or backslashe
 
 /** Rejects characters that would not survive in the membership text that servers send each other. */
 function isHost(host: string): boolean {
-  // deno-lint-ignore no-control-regex -- control characters are what it is about
+  // deno-lint-ignore no-control-regex -- the pattern is meant to match control characters
   return /^[^\s,;|=\\[\]\u0000-\u001f\u007f]*$/.test(host) && host.isWellFormed();
 }
 

@@ -2,7 +2,7 @@ import { isMemberKey } from "./member_lines.ts";
 import { type EnsembleMember, serverText } from "./membership.ts";
 import { escapeValue, withoutKeys } from "./properties.ts";
 
-/** Keys that name other members, or would let the only one run without ports for further ones. */
+/** Keys that name other members, or would let the only member run without its quorum ports. */
 const replaced: ReadonlySet<string> = new Set(["dynamicConfigFile", "peerType", "standaloneEnabled"]);
 
 /** @returns The lines of a zoo.cfg that make a server the only member of its ensemble, with a vote. */

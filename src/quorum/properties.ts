@@ -50,7 +50,7 @@ export function withoutKeys(content: string, isUnwanted: (key: string) => boolea
   const kept = naturalLines.join("");
   if (kept === "") return "";
   const ended = /[\r\n]$/.test(kept) ? kept : `${kept}\n`;
-  // A backslash at the end continues into whatever comes next; an empty line ends that.
+  // A trailing backslash would continue into the next line, so an empty line ends it.
   return /\\(?:\r\n|\n|\r)$/.test(ended) ? `${ended}\n` : ended;
 }
 
@@ -86,7 +86,7 @@ function* logicalLines(text: string): Generator<LogicalLine> {
     while (isContinued(part)) {
       parts.push(part.slice(0, -1));
       part = "";
-      // A line with only a backslash continues nothing: the next line may even be a comment.
+      // A line with only a backslash is not a continuation: the next line may even be a comment.
       if (parts[0] === "" || index + 1 === naturalLines.length) break;
       index += 1;
       part = naturalLines[index].replace(leadingBlanks, "");
@@ -127,7 +127,7 @@ function unescape(text: string, line: number): string {
   );
 }
 
-/** As Java's String.trim: everything up to and including the blank. */
+/** Like Java's String.trim: removes characters up to U+0020 from both ends. */
 function trim(text: string): string {
   let from = 0;
   let to = text.length;
@@ -136,7 +136,7 @@ function trim(text: string): string {
   return text.slice(from, to);
 }
 
-/** @returns The keys and values without blanks around them. A malformed `\u` is no error. */
+/** @returns The keys and values, trimmed. A malformed `\u` is not an error. */
 export function lenientProperties(text: string): Map<string, string> {
   const properties = parseProperties(text.replace(/\\u(?![0-9a-fA-F]{4})/g, "u"));
   return new Map([...properties].map(([key, { value }]) => [key.trim(), value.trim()]));

@@ -39,7 +39,7 @@ export interface ReconfigState {
   isSynced(id: ServerId): boolean;
 }
 
-/** Why a reconfiguration is refused: a code, and words for the operator. */
+/** Why a reconfiguration is refused: a code, and a message for the operator. */
 export interface ReconfigRefusal {
   readonly refused: "in progress" | "other version" | "bad arguments" | "no quorum";
   readonly reason: string;

@@ -1,4 +1,4 @@
-/** Checks what the recipes are called with, for programs in plain JavaScript. */
+/** Checks the arguments of recipes at run time, for programs in plain JavaScript. */
 import { aclProblem, type Check, pathTypeProblem, valuesProblem } from "../client/arguments.ts";
 import { badArguments } from "../client/errors.ts";
 import { pathProblem } from "../protocol/path.ts";
@@ -7,14 +7,14 @@ import { Sessions } from "./sessions.ts";
 /** The checks of a recipe's options, by option name. */
 export interface OptionChecks {
   readonly checks: Readonly<Record<string, Check>>;
-  /** Names that programs confuse with ours, and what to write. */
+  /** Option names that programs use by mistake, each with the correct name. */
   readonly foreign?: Readonly<Record<string, string>>;
 }
 
 /** Option checks for recipes whose only option is an ACL. */
 export const aclOption: OptionChecks = { checks: { acl: aclProblem } };
 
-/** @throws {BadArgumentsError} There is a problem. */
+/** @throws {BadArgumentsError} If `problem` is not null. */
 export function refuse(op: string, path: string | null, problem: string | null): void {
   if (problem !== null) throw badArguments(op, path, problem);
 }

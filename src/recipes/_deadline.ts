@@ -95,7 +95,7 @@ export class Deadline implements Disposable {
     if (this.#over !== null) throw this.#over.reason;
   }
 
-  /** @returns What `step` settles with, unless the deadline comes first. */
+  /** @returns The result of `step`, unless the deadline comes first. */
   race<T>(step: Promise<T>): Promise<T> {
     if (!this.#isLimited) return step;
     return new Promise((resolve, reject) => {

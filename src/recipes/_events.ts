@@ -20,7 +20,7 @@ export interface RecipeEvent {
    * - `stopped`: the recipe has ended for good, although the program did not close it.
    */
   readonly type: "ready" | "interrupted" | "lost" | "refused" | "stopped";
-  /** For people to read; null if nothing failed. */
+  /** The reason, for people to read; null if nothing failed. */
   readonly reason: string | null;
 }
 
@@ -51,7 +51,7 @@ export function listen(source: object, listener: Listener): () => void {
   return () => listeners.delete(listener);
 }
 
-/** Tells the listeners of `source`, and the channel. */
+/** Sends an event to the listeners of `source`, and to the diagnostics channel. */
 export function tell(source: object, event: RecipeEvent): void {
   if (channel?.hasSubscribers === true) channel.publish(event);
   for (const listener of listenersOf.get(source) ?? []) {

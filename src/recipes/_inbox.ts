@@ -3,7 +3,7 @@ import { onAbort, type SignalOption } from "./_deadline.ts";
 /** The values that one reader has not taken yet. */
 interface Inbox<K, T> {
   readonly waiting: Map<K, T>;
-  /** Set if no more values come. `error` is thrown after the last one, unless it is undefined. */
+  /** Set once the stream has ended. `error` is thrown after the last value, unless it is undefined. */
   end: { readonly error: unknown } | null;
   wake(): void;
 }
@@ -17,7 +17,7 @@ export class Readers<K, T> {
   readonly #inboxes = new Set<Inbox<K, T>>();
   #end: { readonly error: unknown } | null = null;
 
-  /** @param merge Makes one value of two with the same key; null if they cancel each other out. */
+  /** @param merge Merges two values with the same key. Returns null if they cancel each other out. */
   constructor(merge: (older: T, newer: T) => T | null) {
     this.#merge = merge;
   }

@@ -79,7 +79,7 @@ export function writerNumber(name: string): string | null {
   return /(?:__WRIT__|__lock__)(\d{10}|-\d{9,10})$/.exec(name)?.[1] ?? null;
 }
 
-/** @returns True for a mutex, whose participants are alone in the lock until their znode is deleted. */
+/** @returns True for a mutex, whose holder has the lock exclusively until its znode is deleted. */
 function isMutex(name: string): boolean {
   return parsePlace(name)?.claim === "exclusive" && writerNumber(name) === null;
 }
@@ -207,7 +207,7 @@ export async function takeTurn(line: Line, deadline: LockDeadline, waits: boolea
   }
 }
 
-/** A watch on a participant that is being set; null if its znode is missing. */
+/** A pending watch on a participant. Resolves to null if the participant's znode is missing. */
 type Watching = Promise<Watched<unknown> | null>;
 
 /** Waits until `node` is the first in the line. @returns False if it was deleted. */

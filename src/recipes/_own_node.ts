@@ -60,7 +60,7 @@ export class OwnNode implements EndingNode, Disposable {
   #isWatched = false;
   #isKept = false;
   readonly #onOver = new Set<() => void>();
-  /** True if somebody else deleted the znode, as far as the watch has told. */
+  /** True if the watch has reported that somebody else deleted the znode. */
   isGone = false;
   hadTurn = false;
 
@@ -74,7 +74,7 @@ export class OwnNode implements EndingNode, Disposable {
       : formatNodeName(options.label, session.uuid());
   }
 
-  /** Its path; "" before it is created. */
+  /** The znode's path; "" before it is created. */
   get path(): string {
     return this.#path ?? "";
   }
@@ -83,7 +83,7 @@ export class OwnNode implements EndingNode, Disposable {
     return nodeName(this.path);
   }
 
-  /** The txn that created it. Serves as fencing token. */
+  /** The txn that created the znode. It serves as the fencing token. */
   get czxid(): Zxid {
     return this.#czxid;
   }

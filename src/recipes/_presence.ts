@@ -51,9 +51,9 @@ export class Presence {
   readonly #status: RecipeStatus;
   readonly #controller = new AbortController();
   #data: DataInput;
-  /** Null for a persistent znode. */
+  /** The ephemeral znode; null for a persistent znode. */
   #node: OwnNode | null = null;
-  /** Settles when the znode is not being created. */
+  /** Settles once no create is in progress. */
   #creating: Promise<unknown> = Promise.resolve();
   /** True once the znode was created for the first time. */
   #hasJoined = false;
@@ -83,7 +83,7 @@ export class Presence {
     try {
       await deadline.race(this.#join());
     } catch (error) {
-      // A persistent znode of this name may be that of an earlier registration, and must stay.
+      // A persistent znode of this name may belong to an earlier registration, and must stay.
       this.#end("deleted");
       void this.#node?.remove();
       throw error;
@@ -126,7 +126,7 @@ export class Presence {
   #join(): Promise<void> {
     return inAnySession(this.#source, async (session) => {
       await this.#createUntilDone(session);
-      // It may have ended meanwhile. Then this fails.
+      // If the session has ended meanwhile, `connected()` throws the reason.
       if (session.isOver) await session.zk.connected();
       if (this.#isOver) return;
       this.#stopListening = session.zk.onState((change) => this.#onState(session, change));
@@ -190,7 +190,7 @@ export class Presence {
     }
   }
 
-  /** The first time, this replaces a znode of the same name. In later sessions it leaves that as it is. */
+  /** The first create replaces a znode of the same name. Creates in later sessions leave it alone. */
   async #createPersistent(session: RecipeSession): Promise<void> {
     const { path } = this;
     const { acl } = this.#options;

@@ -5,13 +5,13 @@ import { type Deadline, type WaitOptions, withDeadline } from "./_deadline.ts";
 import type { RecipeSession } from "./_session.ts";
 import { sessionOf, type SessionSource } from "./sessions.ts";
 
-/** The option of most recipes. */
+/** The ACL option that most recipes accept. */
 export interface AclOption {
-  /** ACL of the znodes that are created. Default: `openAcl`, which permits everything to everybody. */
+  /** ACL of the znodes that are created. Default: `openAcl`, which gives everybody all permissions. */
   readonly acl?: readonly Acl[] | undefined;
 }
 
-/** What most recipes have: a path, and an ACL for what they create there. */
+/** Base of most recipes: a path, and an ACL for the znodes that they create there. */
 export abstract class Recipe<Source extends SessionSource = ZooKeeper> {
   readonly path: string;
   protected readonly source: Source;

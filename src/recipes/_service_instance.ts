@@ -1,4 +1,4 @@
-/** Service instances as Curator's discovery writes them: one JSON object a znode, all keys present. */
+/** Service instances as Curator's discovery writes them: one JSON object per znode, with all keys. */
 
 /** Curator's kinds of registration. */
 export const serviceTypes = ["DYNAMIC", "STATIC", "PERMANENT", "DYNAMIC_SEQUENTIAL"] as const;
@@ -11,7 +11,7 @@ export interface ServiceInstance {
   readonly address: string | null;
   readonly port: number | null;
   readonly sslPort: number | null;
-  /** Data for its clients; any JSON. */
+  /** Data for the instance's clients; any JSON. */
   readonly payload: unknown;
   /** Milliseconds since 1970. */
   readonly registrationTimeUTC: number;
@@ -40,7 +40,7 @@ export function instanceToJson(instance: ServiceInstance): string {
     registrationTimeUTC,
     serviceType,
     uriSpec,
-    // Curator's own serializer leaves this out where it is true.
+    // Curator's own serializer omits this field if it is true.
     ...(instance.enabled ? {} : { enabled: false }),
   });
 }
@@ -51,7 +51,7 @@ export function isUriSpec(value: unknown): value is NonNullable<ServiceInstance[
   return Array.isArray(parts) && parts.every((part) => typeof part?.value === "string");
 }
 
-/** @returns Null for a znode that is no instance: others may have put it there. */
+/** @returns Null if the znode is not a service instance: another program may have created it. */
 export function instanceFromJson(data: Uint8Array | null): ServiceInstance | null {
   let value: Partial<ServiceInstance>;
   try {

@@ -32,9 +32,9 @@ const sessions = new WeakMap<ZooKeeper, RecipeSession>();
  */
 export type ParentMode = "container" | "persistent";
 
-/** A znode of a recipe, for other recipes of the same client that wait for its end. */
+/** A recipe's znode, as seen by other recipes of the same client that wait for its deletion. */
 export interface EndingNode {
-  /** True if it held a lock: nobody was before it in the line. */
+  /** True if the znode held a lock: it was first in line. */
   readonly hadTurn: boolean;
   /**
    * Calls `callback` when this client begins to delete the znode, or hears that somebody else did; until the
@@ -90,7 +90,7 @@ export class RecipeSession {
     return state === "expired" || state === "closed" || state === "authFailed";
   }
 
-  /** @returns A UUID in lower case (version 4). Those of one client differ in the last part alone. */
+  /** @returns A lower-case UUID (version 4). The UUIDs of one client differ only in the last part. */
   uuid(): string {
     return this.#uuidStart + (++this.#uuidCount).toString(16).padStart(12, "0");
   }
@@ -190,7 +190,7 @@ export class RecipeSession {
     return this.zk.getChildren(path).then(({ children }) => children, (error) => ifMissing(error) ?? []);
   }
 
-  /** Creates a znode. If its parent is missing, it creates that instead, and the caller must try again. */
+  /** Creates a znode. If the parent is missing, creates the parent instead, and the caller must retry. */
   async create(
     path: string,
     data: DataInput,

@@ -29,9 +29,9 @@ import type { LossReason } from "./errors.ts";
  * its timeout.
  */
 const leaseShare = 0.4;
-/** Like `leaseShare`, but after a contact that the leader has heard of. */
+/** Like `leaseShare`, but counted from a contact that the leader knows about. */
 const knownShare = 0.95;
-/** Longest time until the leader hears of a contact. */
+/** Longest time until the leader learns of a contact, as a share of the session timeout. */
 const reportShare = 1 / 4;
 /** How often a write confirms the session, as a share of its timeout. */
 const confirmShare = 1 / 6;
@@ -62,7 +62,7 @@ export class SessionLease {
    * them.
    */
   readonly #contactsMs: number[] = [];
-  /** The newest contact that the leader has heard of. */
+  /** Time of the newest contact that the leader knows about. */
   #knownMs = -Infinity;
   #confirming: Promise<Zxid> | null = null;
   #timer: Timer | null = null;
@@ -76,7 +76,7 @@ export class SessionLease {
     this.#clock = clock;
   }
 
-  /** The session certainly lives until then, in monotonic ms. */
+  /** The time until which the session is certain to be alive, in monotonic ms. */
   get endMs(): number {
     // A client that is closing may lose its locks at any moment.
     if (this.#zk.leaseEndMs === -Infinity) return -Infinity;
@@ -113,7 +113,7 @@ export class SessionLease {
     this.#stopListening = () => stops.forEach((stop) => stop());
   }
 
-  /** Timer and listeners stay until the timer fires, since the next user often comes at once. */
+  /** Keep the timer and listeners until the timer fires, since the lease is often needed again at once. */
   delete(host: SessionLeaseHost): void {
     this.#users.delete(host);
   }
@@ -171,7 +171,7 @@ export class SessionLease {
     try {
       await this.#zk.multi().check("/", -1).commit();
     } catch (error) {
-      // A transaction that fails is decided by the leader and its quorum all the same.
+      // Even a transaction that fails goes through the leader and its quorum.
       if (!(error instanceof MultiError)) throw error;
     }
     this.confirmed(sentMs);

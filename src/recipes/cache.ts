@@ -40,15 +40,15 @@ import { checkRecipe } from "./_arguments.ts";
 export interface CacheChange {
   readonly type: "created" | "changed" | "deleted";
   readonly path: string;
-  /** The znode now; null if it is deleted. */
+  /** The znode after the change; null if it was deleted. */
   readonly node: NodeContent | null;
-  /** The znode before; null if it is created. */
+  /** The znode before the change; null if it was created. */
   readonly before: NodeContent | null;
 }
 
-/** Most reads in flight. */
+/** Maximum number of reads in flight. */
 const readsMax = 500;
-/** Each read that a retry needs delays it by this many ms, so that retries cannot overload a server. */
+/** A retry is delayed by this many ms per read that it needs, so that retries cannot overload a server. */
 const retryMsPerRead = 10;
 
 /**
@@ -246,7 +246,7 @@ export class Cache implements AsyncDisposable {
     this.#isFollowing = true;
     if (!this.#isWatching) this.#watch();
     this.#read(this.path, true);
-    // Znodes below one that was left out are not reached by any listing, so read them directly.
+    // No listing reaches the znodes below an omitted znode, so read them directly.
     for (const parent of this.#children.keys()) {
       if (!this.#nodes.has(parent)) this.#readCachedChildren(parent);
     }
@@ -292,7 +292,7 @@ export class Cache implements AsyncDisposable {
     }
   };
 
-  /** Reads a znode, and with `children` everything below. */
+  /** Reads a znode and, if `withChildren` is true, its descendants. */
   #read(path: string, withChildren: boolean): void {
     this.#toRead.set(path, withChildren || this.#toRead.get(path) === true);
     this.#readMore();
@@ -375,7 +375,7 @@ export class Cache implements AsyncDisposable {
     this.#checkTimer = this.#session.clock.setTimer(delayMs, () => this.#check());
   }
 
-  /** Repeats what was refused, and looks for changes that came without an event. */
+  /** Retries refused requests, and looks for changes that caused no watch event. */
   #check(): void {
     if (this.#watchError !== null) return this.#readAll();
     for (const path of this.#refused.keys()) this.#read(path, true);
@@ -417,7 +417,7 @@ export class Cache implements AsyncDisposable {
     this.#tell({ type: before === null ? "created" : "changed", path, node, before });
   }
 
-  /** The znode was deleted, and with it all below. */
+  /** The znode and its descendants were deleted. */
   #drop(path: string): void {
     for (const name of this.#children.get(path) ?? []) this.#drop(childPath(path, name));
     this.#refused.delete(path);

@@ -11,7 +11,7 @@ import { inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, refuse } from "./_arguments.ts";
 import { isFunction } from "../client/arguments.ts";
 
-/** A schema of zod, Valibot, ArkType or any other library that supports Standard Schema. */
+/** A schema from zod, Valibot, ArkType or any other library that supports Standard Schema. */
 export interface StandardSchema<T> {
   readonly "~standard": {
     readonly version: 1;
@@ -125,7 +125,7 @@ export class Config<T> implements AsyncDisposable {
     return this.#readers.read(options);
   }
 
-  /** Stops watching. `value` stays. */
+  /** Stops watching. `value` keeps its last value. */
   close(): Promise<void> {
     this.#finish(undefined);
     return Promise.resolve();
@@ -163,7 +163,7 @@ export class Config<T> implements AsyncDisposable {
           endsIfRefused: true,
         });
         const { data, stat } = watched.value;
-        // The next session reads what the last one may have read already.
+        // A new session may read data that the previous session has already read.
         if (stat?.mzxid !== this.#mzxid || !this.#isOpen) await this.#take(data);
         else if (this.problem !== this.#invalid) this.#reportValidity();
         this.#mzxid = stat?.mzxid;

@@ -58,7 +58,7 @@ export class DoubleBarrier extends Recipe {
       using node = new OwnNode(session, this.path, { label: session.uuid(), acl: this.acl });
       const isCounted = await this.#untilReady(session, deadline, node);
       if (isCounted) return new MemberRound(session, this.path, node.keep());
-      // There were enough members without this one, and a round began. It waits for the next round.
+      // The round began without this member, so it waits for the next round.
       await deadline.race(node.remove());
     }
   }
@@ -127,7 +127,7 @@ class MemberRound implements Round {
     const session = this.#session;
     using deadline = new Deadline(session.clock, options, "double barrier", this.#path);
     try {
-      // Members of the next round may come before all of this round have left. They do not count.
+      // Members of the next round may arrive before all members of this round have left. They do not count.
       const round = listMembers(await deadline.race(session.children(this.#path)));
       let names = round;
       while (names.length > 0) {

@@ -54,7 +54,7 @@ export async function eachSession<T>(
       await zk.close();
     }
     signal?.throwIfAborted();
-    // This throws the reason. The same credentials would be refused again.
+    // `connected()` throws the auth error. Do not retry: the same credentials would be refused again.
     if (zk.state === "authFailed") await zk.connected();
   }
 }

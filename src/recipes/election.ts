@@ -54,7 +54,7 @@ const electionOptions: OptionChecks = {
 export interface Candidate {
   readonly id: string;
   readonly path: string;
-  /** The txn that created its znode. It is the fencing token of its leadership. */
+  /** The txn that created the candidate's znode. It is the fencing token of its leadership. */
   readonly token: Zxid;
 }
 
@@ -144,7 +144,7 @@ export class Election {
     return withDeadline(sessionOf(this.#source).clock, options, "election", this.path, list);
   }
 
-  /** Yields the present leader, then each new one; null while there is none. */
+  /** Yields the current leader, then each new one; null while there is none. */
   async *leaders(
     options: SignalOption = {},
   ): AsyncGenerator<Candidate | null, void, void> {

@@ -28,7 +28,7 @@ export class WaitTimeoutError extends RecipeError {
   }
 }
 
-/** Others had the lock during all of `timeoutMs`. */
+/** Other clients held the lock for all of `timeoutMs`. */
 export class LockTimeoutError extends WaitTimeoutError {
   override name = "LockTimeoutError";
   /** Number of clients that were ahead in line when the wait last checked. */

@@ -75,7 +75,7 @@ export class Group extends Recipe<SessionSource> {
     };
   }
 
-  /** @returns The present members that this client may read, by id. @throws {WaitTimeoutError} */
+  /** @returns The current members that this client may read, by id. @throws {WaitTimeoutError} */
   members(options: WaitOptions = {}): Promise<Member[]> {
     return this.within("list", options, () =>
       inAnySession(this.source, async (session) => {
@@ -92,7 +92,7 @@ export class Group extends Recipe<SessionSource> {
       }));
   }
 
-  /** Yields the present members, then all members again after each change. */
+  /** Yields the current members, then all members again after each change. */
   follow(options: SignalOption = {}): AsyncGenerator<Member[], void, void> {
     const look = (cache: Cache) =>
       cache.children().map((id) => toMember(id, cache.get(childPath(this.path, id))));

@@ -138,12 +138,12 @@ export abstract class Lockable {
   /** @returns Null if the lock is not free, and the caller does not wait. */
   protected abstract take(options: WaitOptions, waits: boolean): Promise<Lock | null>;
 
-  /** @returns What counts as held within `run()`. */
+  /** @returns The locks that count as held within `run()`. */
   protected scopesOf(lock: Lock): Scope[] {
     return [{ zk: this.zk, path: this.path, claim: this.claim, lock }];
   }
 
-  /** @returns A share of the lock, if the caller runs within `run()` of it; otherwise null. */
+  /** @returns A handle on the outer lock if the caller runs within its `run()`; otherwise null. */
   protected joinOuter(): Lock | null {
     const [scope] = scopesAround(this.zk, this.path);
     return scope === undefined ? null : this.join(scope);
@@ -232,7 +232,7 @@ export interface Scope {
   readonly lock: Lock;
 }
 
-/** The locks that one call of `run()` holds, and those of the calls around it. */
+/** The locks held by one call of `run()` and by the enclosing calls. */
 interface OpenScopes {
   readonly scopes: readonly Scope[];
   readonly outer: OpenScopes | undefined;
@@ -260,7 +260,7 @@ export async function runInScope<T>(scopes: readonly Scope[], work: () => T | Pr
   }
 }
 
-/** @returns The locks on this path that calls of `run()` around the caller hold, innermost first. */
+/** @returns The locks on this path that enclosing calls of `run()` hold, innermost first. */
 export function scopesAround(zk: ZooKeeper, path: string): Scope[] {
   const found: Scope[] = [];
   for (let at = context?.getStore() as OpenScopes | undefined; at !== undefined; at = at.outer) {

@@ -1,4 +1,4 @@
-/** All recipes, as the door `zoon/recipes` offers them. */
+/** All recipes, as exported by `zoon/recipes`. */
 export type { SignalOption, WaitOptions } from "./_deadline.ts";
 export type { Layout } from "./_line.ts";
 export { type EventChannel, provideEventChannel, type RecipeEvent } from "./_events.ts";

@@ -106,7 +106,7 @@ export class Queue extends Recipe {
     });
   }
 
-  /** Waits for an item. @throws {WaitTimeoutError} None came within `timeoutMs`. */
+  /** Waits for an item. @throws {WaitTimeoutError} No item arrived within `timeoutMs`. */
   async take(options: WaitOptions = {}): Promise<QueueItem> {
     const session = RecipeSession.of(this.source);
     const rest = trackRemainingWait(session.clock, options);
@@ -243,7 +243,7 @@ class ClaimedItem implements QueueItem {
 
   async #finish(): Promise<void> {
     const { zk } = this.#session;
-    // The claim of the next consumer would have the same path.
+    // Do not delete a lost claim: the next consumer's claim has the same path.
     if (this.#node.isGone) throw this.#lostError();
     this.#node.unwatch();
     for (let wasLost = false;;) {

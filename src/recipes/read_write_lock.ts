@@ -60,7 +60,7 @@ export class ReadWriteLock {
     if (!writeLock.held) throw lost();
     const session = RecipeSession.of(this.#zk);
     const { layout = "curator", data, acl } = this.#options;
-    // With the writer's number the reader has the writer's place in line, as in Curator.
+    // As in Curator, the reader reuses the writer's sequence number, and so keeps its place in line.
     const label = formatNodeName(labelOf(layout, "read"), session.uuid()) + number;
     using deadline = new LockDeadline(session, this.path, options);
     using reader = new OwnNode(session, this.path, { label, data, acl });

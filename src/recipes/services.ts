@@ -239,7 +239,7 @@ export class Service implements AsyncDisposable {
     const healthy = this.#failures.size === 0
       ? all
       : all.filter((one) => !this.#hasFailedTooOften(makeKey(one)));
-    // If all have failed, the fault may be on this side.
+    // If all instances have failed, the fault may be on this client's side.
     const usable = healthy.length > 0 ? healthy : all;
     if (usable.length === 0) return null;
     if (this.#strategy === "roundRobin") return usable[this.#count++ % usable.length];
@@ -282,7 +282,7 @@ function makeKey({ id, serviceType, address, port, sslPort }: ServiceInstance): 
   return serviceType === "DYNAMIC_SEQUENTIAL" ? `${id} ${address} ${port} ${sslPort}` : id;
 }
 
-/** Schemes that use TLS. A final "s" alone does not tell: "redis" and "nats" are plain. */
+/** Schemes that use TLS. A final "s" is not enough: "redis" and "nats" do not use TLS. */
 const tlsScheme = /^(?:http|ws|grpc|ftp|ldap|amqp|mqtt|redis|imap|smtp|sip|coap|rtsp|tcp)s$|ssl|tls/i;
 
 /**
@@ -322,7 +322,7 @@ export function uriOf(instance: ServiceInstance, scheme?: string): string {
   return uri;
 }
 
-/** @returns The address as a URL has it: one of IPv6 in brackets, with the "%" before its zone escaped. */
+/** @returns The address for a URL: an IPv6 address gets brackets, and the "%" of its zone is escaped. */
 function formatHost(address: string): string {
   return /^[^[:]*:[^:]*:/.test(address) ? `[${address.replace("%", "%25")}]` : address;
 }

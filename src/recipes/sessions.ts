@@ -30,7 +30,7 @@ export class Sessions implements AsyncDisposable {
     this.#client = this.#begin();
   }
 
-  /** The client of the present session. Ask for it each time, since it ends with its session. */
+  /** The client of the current session. Do not keep it: it ends with its session. */
   get client(): ZooKeeper {
     if (this.#client.state === "expired" && !this.#isClosed) this.#client = this.#begin();
     return this.#client;
@@ -93,7 +93,7 @@ const eventTypes: Readonly<Partial<Record<ClientState, RecipeEvent["type"]>>> = 
  */
 export type SessionSource = ZooKeeper | Sessions;
 
-/** @returns The present session. */
+/** @returns The current session. */
 export function sessionOf(source: SessionSource): RecipeSession {
   return RecipeSession.of(source instanceof Sessions ? source.client : source);
 }

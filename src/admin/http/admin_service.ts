@@ -51,7 +51,7 @@ export interface AdminServiceOptions {
 }
 
 type HttpCommand = AdminCommand & Required<Pick<AdminCommand, "name" | "fields">> & { word?: FourLetterWord };
-/** In the order of the list at `/commands`. */
+/** The commands, in the order of the list at `/commands`. */
 const httpCommands = (adminCommands as readonly AdminCommand[]).filter((each): each is HttpCommand =>
   each.name !== undefined
 );
@@ -78,7 +78,7 @@ export class AdminService {
   readonly #restore = new RestoreCommand();
   readonly #hasCommands: boolean;
 
-  /** @param hasCommands False answers neither `/commands` nor what is below it. */
+  /** @param hasCommands If false, `/commands` and the paths below it are not served. */
   constructor(server: { readonly admin: AdminServiceOptions }, hasCommands: boolean) {
     this.#server = server;
     this.#hasCommands = hasCommands;

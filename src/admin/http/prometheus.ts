@@ -90,7 +90,7 @@ class FamilyText {
     this.text += `${name}_count ${javaDouble(summary.count)}\n${name}_sum ${javaDouble(summary.sum)}\n`;
   }
 
-  /** Summaries without quantiles, by key. */
+  /** Adds one summary per key, without quantiles. */
   addKeyedSums(name: string, summaries: ReadonlyMap<string, Summary>): void {
     if (summaries.size === 0) return;
     this.#addHeader(name, "summary");

@@ -2,7 +2,7 @@ import type { AuthId } from "../../protocol/acl.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { Counter } from "../../metrics/counter.ts";
 
-/** A file that is made while it is sent. */
+/** A file that is generated while it is being sent. */
 export interface ByteStream {
   readonly byteLength: number;
   /**
@@ -42,7 +42,7 @@ export interface SnapshotCommandHost extends CommandHost {
   write(done: (snapshot: { readonly zxid: Zxid; readonly byteLength: number } | null) => void): void;
 }
 
-/** What the client has shown to prove who it is. */
+/** The credentials that the client has presented. */
 export interface Caller {
   /** The header `Authorization`. */
   readonly authorization?: string;

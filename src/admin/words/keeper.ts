@@ -1,4 +1,4 @@
-/** Four-letter words of ClickHouse Keeper. ClickHouse's table system.zookeeper_info asks some of them. */
+/** Four-letter words of ClickHouse Keeper. ClickHouse's table system.zookeeper_info uses some of them. */
 import { keeperApiVersion } from "../../protocol/keeper_features.ts";
 import { epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { FourLetterSettings } from "../command.ts";
@@ -48,7 +48,7 @@ export function ydld(view: StatusView, { actions: { leadership } }: FourLetterSe
 /** `rqld`: a follower asks for the leadership. */
 export function rqld(_view: StatusView, { actions: { leadership } }: FourLetterSettings): string {
   const obstacle = leadership ? leadership.askForLeadership() : "this server is not a member of an ensemble";
-  // Scripts written for Keeper look for the first words.
+  // Scripts written for Keeper match the beginning of this reply.
   return obstacle === null
     ? "Sent leadership request to leader.\n"
     : `Failed to send leadership request to leader: ${obstacle}.\n`;

@@ -107,7 +107,7 @@ export function unservedLines(view: StatusView): string {
   });
 }
 
-/** Lets `zoon status` count the voters while there is no leader. With groups, a count tells nothing. */
+/** Lets `zoon status` count the voters while there is no leader. With groups, a count is meaningless. */
 function voterFields({ ensemble, config }: StatusView): Record<string, number> {
   const membership = ensemble?.member?.membership;
   if (membership === undefined || membership.groups !== undefined) return {};

@@ -63,7 +63,7 @@ export const clientKeys = {
     about: "maximum size of a multiRead's data and names; 0 applies only the [limit for all " +
       "replies](limits.md#memory)",
   }),
-  // Java starts with any value of these two.
+  // Java accepts any value for these two keys.
   "java.net.preferIPv6Addresses": setting(javaOnly({ ...text, expected: "true, false or system" }), {
     default: "false",
     about: "try a name's IPv6 addresses first; `system` keeps their order",

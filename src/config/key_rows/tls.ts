@@ -32,7 +32,7 @@ const versions: ValueType<readonly TlsVersion[]> = {
   listUnusedItems: (text) => commaList(text).filter((name) => obsolete.test(name)),
 };
 
-/** Not needed: the format is recognized by the content of the store. */
+/** The store type is not needed: the format is detected from the store's content. */
 const storeType = always({
   ...oneOf({ "": "", jks: "", pem: "", pkcs12: "" }),
   expected:

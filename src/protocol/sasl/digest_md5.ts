@@ -40,7 +40,7 @@ const nonceBytes = 30;
 const tokenBytesMax = 4096;
 const utf8 = new TextEncoder();
 
-/** One login, seen from the server. */
+/** The server's side of one login. */
 export class DigestServer {
   readonly #hasher: Hasher;
   readonly #realm: DigestRealm;
@@ -110,7 +110,7 @@ export class DigestServer {
   }
 }
 
-/** One login, seen from the client. */
+/** The client's side of one login. */
 export class DigestClient implements LoginExchange {
   readonly #hasher: Hasher;
   readonly #realm: DigestRealm;
@@ -147,7 +147,7 @@ export class DigestClient implements LoginExchange {
     return { kind: "failed", reason: "does not speak DIGEST-MD5" };
   }
 
-  /** @returns The answer to the server's challenge; undefined if it is not one of DIGEST-MD5. */
+  /** @returns The answer to the server's challenge; undefined if it is not a DIGEST-MD5 challenge. */
   answer(challenge: Uint8Array): Uint8Array | undefined {
     if (challenge.length > tokenBytesMax) return undefined;
     const fields = parseFields(new TextDecoder().decode(challenge));
@@ -240,7 +240,7 @@ function randomText(random: Random): string {
   return encodeBase64(new Uint8Array(numbers.buffer, 0, nonceBytes));
 }
 
-/** Compares in constant time, so that the time does not tell where the texts differ. */
+/** Compares in constant time, so that timing does not reveal where the texts differ. */
 function isSame(one: string, other: string): boolean {
   let difference = one.length ^ other.length;
   for (let index = 0; index < other.length; index++) {

@@ -57,7 +57,7 @@ export type GssServerStep =
   | { readonly kind: "done"; readonly principal: string }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** One login, seen from the server. */
+/** The server's side of one login. */
 export class GssapiServer {
   readonly #context: GssContext;
   #stage: "context" | "offer" | "choice" | "over" = "context";
@@ -125,7 +125,7 @@ export class GssapiServer {
   }
 }
 
-/** One login, seen from the client. */
+/** The client's side of one login. */
 export class GssapiClient implements LoginExchange {
   readonly description: string;
   readonly #context: GssClientContext;

@@ -9,7 +9,7 @@
  */
 const magic = new Uint8Array([0x5f, 0x24, 0x35, 0x01, 0x35, 0x01, 0xed, 0xcc]);
 const headerBytes = magic.length + 8;
-/** Tokens of Kerberos can be long: they may list all groups of a user. */
+/** Kerberos tokens can be long: they may list all groups of a user. */
 const tokenBytesMax = 64 * 1024;
 
 /** Values of the field `status`. */
@@ -24,7 +24,7 @@ export type QuorumAuthResult =
   /** The packet took the first `size` bytes. */
   | { readonly kind: "packet"; readonly status: number; readonly token: Uint8Array; readonly size: number };
 
-/** @returns A packet in new memory. */
+/** @returns The packet, in a new buffer. */
 export function encodeQuorumAuth(status: number, token: Uint8Array): Uint8Array {
   const packet = new Uint8Array(headerBytes + token.length);
   packet.set(magic);
