@@ -7,7 +7,7 @@ import { wholeNumberParser } from "../lib/kit/flags.ts";
  */
 export function defineForegroundCommand() {
   return new Command("foreground")
-    .description("Become another program, in the foreground of the terminal.")
+    .description("Execute a program in the foreground of the terminal.")
     .argument("<command...>", "program and its arguments")
     .passThroughOptions()
     .action(async (command) => {
@@ -25,7 +25,7 @@ export function defineForegroundCommand() {
  */
 export function defineKillCommand() {
   return new Command("kill-command")
-    .description("Kill a command that another zoon has started, and all that it has started.")
+    .description("Kill a command started by another zoon process, and all its descendants.")
     .argument("<pid>", "first process of the command", wholeNumberParser(2, 0x7fff_ffff))
     .action(async (pid) => {
       const { ProcessGroups } = await import("../lib/kit/process/process_groups.ts");

@@ -23,8 +23,8 @@ export function sizeNotices(
   if (alike) return [];
   const fresh = planLayout({ ...newSize(voters, observers), basePort: layout.basePort });
   return [
-    `${dataDir} holds an ensemble of ${sizeText(layout)}, which is started as it is; ` +
-    `--fresh would replace it by one of ${sizeText(fresh)}`,
+    `${dataDir} holds an ensemble of ${sizeText(layout)}, which is started unchanged; ` +
+    `--fresh would replace it with one of ${sizeText(fresh)}`,
   ];
 }
 

@@ -21,10 +21,10 @@ import { basePortMax, observersMax, votersMax } from "../lib/servers/ensemble_li
 
 const more = `
 With a command after --, it starts the servers, runs the command with ZOON_SERVER set, and stops them.
-Ports are then free ones and the directory is temporary, unless flags name them. The exit code is the
+It then uses free ports and a temporary directory, unless flags set them. The exit code is the
 command's, or 125 if the servers did not start.
 
-If the directory already holds an ensemble, that one starts again with its own size. --tick-time,
+If the directory already holds an ensemble, it is restarted with its existing size. --tick-time,
 --set and --base-port change its zoo.cfg files; --fresh replaces it. Ctrl-C stops all servers.
 
 Use the commands above in another terminal, or at the prompt of "zoon shell".

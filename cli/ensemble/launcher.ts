@@ -142,7 +142,7 @@ export class Launcher {
         return {
           node: id,
           done: false,
-          message: `node ${id} has not stopped within ${stopMaxMs / 1000} s; kill ends it`,
+          message: `node ${id} has not stopped within ${stopMaxMs / 1000} s; use kill to force it`,
         };
       case "pause":
         node.pause();
@@ -160,14 +160,14 @@ export class Launcher {
         return {
           node: id,
           done: true,
-          message: `node ${id} ${action === "cut" ? "is cut off from" : "reaches"} the others`,
+          message: `node ${id} ${action === "cut" ? "is cut off from" : "is reconnected to"} the others`,
         };
       case "slow":
       case "fast": {
         node.delayFsyncs(action === "slow" ? delayMs : 0);
         this.#monitor.checkNow(id);
         const disk = action === "slow"
-          ? `a slow disk: each fsync takes ${delayMs} ms more`
+          ? `a slow disk: each fsync takes ${delayMs} ms longer`
           : "its normal disk again";
         return { node: id, done: true, message: `node ${id} has ${disk}` };
       }
@@ -190,7 +190,10 @@ export class Launcher {
         );
         const result = startResult(this.#viewOf(id));
         if (!isEmpty || !result.done) return result;
-        return { ...result, message: `${result.message}. Its data directory was missing, so it began empty` };
+        return {
+          ...result,
+          message: `${result.message}. Its data directory was missing, so it started empty`,
+        };
       }
     }
   }
@@ -227,7 +230,7 @@ export class Launcher {
     if (!this.#ordered && views.every(({ state }) => state === "down")) {
       this.#options.display.tell({
         event: "notice",
-        message: "all nodes ended during their start",
+        message: "all nodes exited during startup",
       });
       this.#done.resolve("failed");
       return;
@@ -296,12 +299,12 @@ function findRefusal(
   const { id, pid, isPaused, isCut } = node;
   const isSlow = node.fsyncDelayMs > 0;
   if (pid === undefined) {
-    return action === "start" ? undefined : `node ${id} is down: start brings it back`;
+    return action === "start" ? undefined : `node ${id} is down: use start to bring it back`;
   }
   switch (action) {
     case "start":
       return isPaused
-        ? `node ${id} is paused: resume lets it continue`
+        ? `node ${id} is paused: use resume to continue it`
         : `node ${id} is already running (${state}, process ${pid})`;
     case "pause":
       return isPaused ? `node ${id} is already paused` : undefined;
@@ -312,7 +315,7 @@ function findRefusal(
     case "heal":
       return isCut
         ? undefined
-        : `node ${id} is not cut off${isSlow ? "; fast gives it its normal disk again" : ""}`;
+        : `node ${id} is not cut off${isSlow ? "; use fast to restore its disk speed" : ""}`;
     case "slow":
       return node.waitsForDisk
         ? undefined
@@ -327,5 +330,5 @@ function findRefusal(
 function startResult({ id, state, reason, log }: NodeView): NodeResult {
   if (state === "down") return { node: id, done: false, message: `node ${id} ${reason}; its log is ${log}` };
   if (isServing(state)) return { node: id, done: true, message: `node ${id} is started: ${state}` };
-  return { node: id, done: true, message: `node ${id} is started, and ${state} so far` };
+  return { node: id, done: true, message: `node ${id} is started, but still ${state}` };
 }

@@ -26,7 +26,7 @@ export function nextSteps(
     "",
     // Fewer servers could not elect another leader.
     ...(voters < 3 ? ["and check the servers:", "", `  ${zoon} status${server}`] : [
-      "then kill the leader, see who leads instead, and bring it back:",
+      "then kill the leader, see who takes over, and bring it back:",
       "",
       `  ${zoon} ensemble kill ${leader}${flag}`,
       `  ${zoon} status${server}`,
@@ -38,7 +38,7 @@ export function nextSteps(
     `  ${consoleUrl ?? `${zoon} console --write${flag}`}`,
     "",
     ...(tlsFlags === undefined ? [] : [
-      "The same ports take clients with TLS, such as this one:",
+      "The same ports accept TLS clients, for example:",
       "",
       `  ${zoon} shell${server} ${tlsFlags} whoami`,
       "",

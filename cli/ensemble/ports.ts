@@ -80,9 +80,11 @@ export function busyPortsText(
     return owner === undefined ? [] : findNodeByPid(owner.pid)?.directory ?? [];
   }));
   if (busy.length > namedMax) lines.push(`and so are ${busy.length - namedMax} others`);
-  for (const directory of ensembles) lines.push(`Stop that: ${zoon} ensemble down${dataDirFlag(directory)}`);
-  if (ensembles.size === 0) lines.push("Stop what uses them");
-  if (retry !== undefined) lines.push(`or take other ports: ${retry}`);
+  for (const directory of ensembles) {
+    lines.push(`Stop that ensemble: ${zoon} ensemble down${dataDirFlag(directory)}`);
+  }
+  if (ensembles.size === 0) lines.push("Stop the processes that use them");
+  if (retry !== undefined) lines.push(`or use other ports: ${retry}`);
   return lines.join("\n");
 }
 
@@ -93,7 +95,7 @@ export function busyPortText(
 ): string {
   const what = `port ${port} (node ${id}, ${use}) is used by`;
   const owner = ownerOf(port);
-  if (owner === undefined) return `${what} another process, or not allowed`;
+  if (owner === undefined) return `${what} another process, or this user is not allowed to open it`;
   const node = findNodeByPid(owner.pid);
   const by = `${what} ${portOwnerText(owner)}`;
   return node === undefined ? by : `${by}, node ${node.id} of the ensemble in ${node.directory}`;

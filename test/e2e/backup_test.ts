@@ -154,12 +154,12 @@ test("what cannot be saved or restored is refused, and nothing changes", async (
     "… exists",
     `… is no data in ${never}/version-2`,
     `… directory ${never} does not exist`,
-    "… is cut short",
+    "… is truncated",
     "… is not a backup",
     "… already has data",
     // Only Linux shows the open files of a process. Elsewhere the lock of the directory refuses.
     process.platform === "linux"
-      ? `… server uses the data in ${dataDir}`
+      ? `… server is using the data in ${dataDir}`
       : expect.stringContaining("belongs to a running server"),
   ]);
   expect(existsSync(never)).toBe(false);

@@ -55,7 +55,7 @@ test("the data is loaded as by a server, which finds damage and znodes near the 
   const seen = (await doctor(zooCfg)).findings.map(({ seen }) => seen);
   // These findings depend on the machine: its TMPDIR and its disk.
   expect(seen.filter((text) => !/the system deletes files|the disk is slow/.test(text))).toEqual([
-    "/large is near the limit of a message: data take 900 KB of 1.0 MB",
+    "/large is near the message size limit: 900 KB of 1.0 MB for data",
   ]);
   await server.stop();
 
@@ -65,7 +65,7 @@ test("the data is loaded as by a server, which finds damage and znodes near the 
   }
   const { code, findings } = await doctor(zooCfg);
   expect(code).toBe(2);
-  expect(findings[0].seen).toStartWith("the data do not load, so the server will not start.");
+  expect(findings[0].seen).toStartWith("the data cannot be loaded, so the server will not start.");
   expect(readdirSync(place).filter((name) => name.includes("doctor"))).toEqual([]);
 });
 
@@ -174,7 +174,7 @@ test.skipIf(process.getuid?.() !== 0)(
     writeFileSync(zooCfg, lines.join("\n"));
     const closed = expect.objectContaining({
       where: key,
-      seen: "user nobody, who runs the server, may not read this file",
+      seen: "user nobody, who runs the server, cannot read this file",
     });
     expect((await doctor(zooCfg)).findings).toContainEqual(closed);
     chownSync(key, nobody, nobody);
@@ -185,7 +185,7 @@ test.skipIf(process.getuid?.() !== 0)(
     writeFileSync(zooCfg, [`dataLogDir=${logs}`, ...lines].join("\n"));
     const fixed = expect.objectContaining({
       where: logs,
-      seen: expect.stringContaining("may not write here"),
+      seen: expect.stringContaining("cannot write here"),
     });
     expect((await doctor(zooCfg)).findings).toContainEqual(fixed);
     chownSync(logs, nobody, nobody);

@@ -145,7 +145,9 @@ describe("three servers", () => {
 
   test("get a slow disk and their normal one back, and delete an empty container", async () => {
     const ensemble = await launch();
-    expect((await ensemble.order("slow", "1", "--delay", "5ms")).out).toContain("each fsync takes 5 ms more");
+    expect((await ensemble.order("slow", "1", "--delay", "5ms")).out).toContain(
+      "each fsync takes 5 ms longer",
+    );
     expect((await ensemble.order("status")).out).toMatch(/^ +1 .* slow disk: 5 ms per fsync$/m);
     expect([(await ensemble.order("fast", "1")).code, (await ensemble.order("fast", "1")).code]).toEqual([
       0,
@@ -263,7 +265,7 @@ describe("the directory", () => {
     expect(await reader.exists("/old")).not.toBeNull();
     expect(second.hosts).toBe(first.hosts);
     expect(second.out).toContain(
-      `${dataDir} holds an ensemble of 1 server, which is started as it is; --fresh would replace it by one of 3 servers`,
+      `${dataDir} holds an ensemble of 1 server, which is started unchanged; --fresh would replace it with one of 3 servers`,
     );
     await second.stop();
 
@@ -284,7 +286,7 @@ test("busy ports are named with their processes and the remedy, and no files sta
   expect(code).toBe(1);
   expect(out).toBe("");
   expect(err).toContain(`port ${port} (node 2, clients) is used by process ${process.pid} (`);
-  expect(err).toMatch(/\nor take other ports: \S+ ensemble --data-dir \S+ --base-port \d+\n$/);
+  expect(err).toMatch(/\nor use other ports: \S+ ensemble --data-dir \S+ --base-port \d+\n$/);
   expect(existsSync(dataDir)).toBe(false);
 });
 

@@ -90,8 +90,8 @@ test("one backup in two epochs is one history, and a forgotten server says what 
   await down(1, 2);
   ensemble.member(2).wipe();
   const restored = await zoon("backup", "restore", "--move-old", backup, zooCfg(1));
-  expect(restored.out).toMatch(/Given up: the txns after 0x1\w{8} up to 0x\w{9}/);
-  expect((await zoon("backup", "restore", backup, zooCfg(2))).out).not.toContain("Given up");
+  expect(restored.out).toMatch(/Discarded: the old data's txns after 0x1\w{8} up to 0x\w{9}/);
+  expect((await zoon("backup", "restore", backup, zooCfg(2))).out).not.toContain("Discarded");
   await ensemble.start(1, 2);
   await create(2, "/b");
   await ensemble.start(3);
@@ -325,5 +325,5 @@ test("recover-quorum says what it gives up for a backup that was restored", asyn
   await down(1, 2, 3, 4, 5);
   expect((await zoon("backup", "restore", "--move-old", backup, zooCfg(1))).code).toBe(0);
   const { out } = await zoon("recover-quorum", "--yes", zooCfg(1), zooCfg(2));
-  expect(out).toContain("Given up: the txns after 0x100000003 up to 0x100000006");
+  expect(out).toContain("Discarded: the old data's txns after 0x100000003 up to 0x100000006");
 });

@@ -79,7 +79,7 @@ describe("an unreachable server", () => {
       const { port } = mute.address() as { port: number };
       const { code, err } = await runAny(["-s", `127.0.0.1:${port}`, "--timeout", "2000", "ls", "/"]);
       expect(code).toBe(1);
-      expect(err).toContain(`127.0.0.1:${port}: takes connections but does not answer`);
+      expect(err).toContain(`127.0.0.1:${port}: accepts connections but does not answer`);
       expect(err).toEndWith("\nNo session within 2 s\n");
     } finally {
       mute.close();

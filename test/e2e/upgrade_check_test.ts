@@ -31,7 +31,7 @@ test("a server of this version needs nothing, and its files load while it runs",
   writeFileSync(join(conf, "zoo.cfg"), `dataDir=${dataDir}\nclientPort=2181\n`);
   const files = await check(conf);
   expect(files.code).toBe(0);
-  expect(files.plan.data).toMatch(/^5 znodes load, up to zxid 0x3$/);
+  expect(files.plan.data).toMatch(/^5 znodes loaded, up to zxid 0x3$/);
   expect((await check(dataDir)).plan.data).toBe(files.plan.data);
   await server.stop();
 

@@ -29,7 +29,7 @@ export function defineBarrierCommand() {
     .addOption(new Option("--set", "create the barrier").conflicts(["remove", "count"]))
     .addOption(new Option("--remove", "remove the barrier").conflicts("count"))
     .option("--count <n>", "wait until this number of programs has arrived", wholeNumberParser(1, 1_000_000))
-    .option("-w, --timeout <time>", "how long to wait (default: for ever)", durationMs)
+    .option("-w, --timeout <time>", "how long to wait (default: forever)", durationMs)
     .addHelpText("after", more)
     .action(async (path, command, flags) => {
       const { runBarrier } = await import("./run.ts");

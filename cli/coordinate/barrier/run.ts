@@ -28,7 +28,7 @@ export async function runBarrier(
 ): Promise<number> {
   const path = checkedPath(text);
   if (command.length > 0 && flags.count === undefined) {
-    throw wrongUsage("a command needs --count; else: zoon barrier PATH && COMMAND");
+    throw wrongUsage("a command needs --count; without it, use: zoon barrier PATH && COMMAND");
   }
   const waits = flags.set !== true && flags.remove !== true;
   await using run = new HeldRun(flags, waits ? flags.timeout ?? Infinity : 0);

@@ -4,15 +4,15 @@ import { durationMs } from "../../lib/kit/flags.ts";
 
 const more = `
 Without a NAME it prints the names of all services below PATH. With one it prints address:port of
-each enabled instance, one a line. --wait waits until there is one, and for a server that is not up yet.
+each enabled instance, one per line. --wait waits for a server to come up and an instance to appear.
 
-With --register it registers an instance for as long as the command runs, or without a command until
-a signal.
+With --register it registers an instance for as long as the command runs, or, without a command, until
+it receives a signal.
 
 ${serversHelp}
 
-Exit code: 0 done, 1 there is no such service or instance, 124 none came within --timeout, 125 zoon
-failed, 2 wrong usage. With --register that of the command; 126 the command cannot be run, 127 it was
+Exit code: 0 done, 1 there is no such service or instance, 124 none appeared within --timeout, 125 zoon
+failed, 2 wrong usage. With --register, that of the command; 126 the command cannot be run, 127 it was
 not found; 128 plus the signal's number after a signal.
 
 Examples:
@@ -33,13 +33,13 @@ export function defineDiscoverCommand() {
     .option("--wait", "wait until the service has an instance")
     .option(
       "-w, --timeout <time>",
-      "how long to wait, such as 30s; implies --wait (default: for ever)",
+      "how long to wait, such as 30s; implies --wait (default: forever)",
       durationMs,
     )
     .addOption(
       new Option("--register <address:port>", "register an instance").conflicts(["one", "wait", "timeout"]),
     )
-    .option("--payload <json>", "with --register: JSON for its clients")
+    .option("--payload <json>", "with --register: JSON for the instance's clients")
     .option("--json", "print JSON: an array")
     .addHelpText("after", more)
     .action(async (path, name, command, flags) => {

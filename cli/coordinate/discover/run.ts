@@ -44,7 +44,7 @@ export async function runDiscover(operands: DiscoverOperands, flags: DiscoverFla
   const { name, command } = operands;
   const registration = parseRegistration(name, flags);
   if (registration === null && command.length > 0) {
-    throw wrongUsage(`a command needs --register; "${command[0]}" is one word too many`);
+    throw wrongUsage(`unexpected argument "${command[0]}": a command needs --register`);
   }
   const waits = flags.wait === true || flags.timeout !== undefined;
   if (waits && name === undefined) throw wrongUsage("--wait needs the name of the service after the path");

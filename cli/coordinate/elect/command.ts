@@ -23,16 +23,16 @@ export function defineElectCommand() {
     .argument("<path>", "znode of the election; it is created if it is missing")
     .argument("[command...]", "command to run while leading")
     .option("--id <text>", "name of this candidate, for others to see")
-    .option("--observe", "do not campaign: print who leads, now and at each change")
-    .option("--once", "end if leadership is lost")
-    .option("-w, --timeout <time>", "how long to wait to be elected (default: for ever)", durationMs)
+    .option("--observe", "do not campaign: print the leader, now and at each change")
+    .option("--once", "exit if leadership is lost")
+    .option("-w, --timeout <time>", "how long to wait to be elected (default: forever)", durationMs)
     .option(
       "--grace <time>",
       "time from TERM to KILL if leadership is lost (default and maximum: session timeout / 5)",
       durationMs,
     )
     .option("--strict", "resign as soon as the connection is lost")
-    .option("--json", "print JSON, one object a line")
+    .option("--json", "print JSON, one object per line")
     .addHelpText("after", more)
     .action(async (path, command, flags) => {
       const { runElect } = await import("./run.ts");

@@ -27,11 +27,11 @@ export function defineLockCommand() {
     .argument("[command...]", "command to run")
     .option(
       "-w, --timeout <time>",
-      "how long to wait for the lock and for servers (default: for ever)",
+      "how long to wait for the lock and for servers (default: forever)",
       durationMs,
     )
     .option("-n, --try", "do not wait")
-    .addOption(new Option("--shared", "share the lock with others that share it").conflicts("holders"))
+    .addOption(new Option("--shared", "take a shared (read) lock").conflicts("holders"))
     .option(
       "--holders <n>",
       "let n programs hold it at a time; all must give the same n",
@@ -39,7 +39,7 @@ export function defineLockCommand() {
     )
     .option("--data <text>", "text that tells others who holds the lock")
     .addOption(
-      new Option("--layout <name>", "which library's locks it works with").choices(
+      new Option("--layout <name>", "client library whose locks to be compatible with").choices(
         ["curator", "kazoo"] as const,
       )
         .default("curator" as const),

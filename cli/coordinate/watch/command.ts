@@ -2,7 +2,7 @@ import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.t
 import { durationMs } from "../../lib/kit/flags.ts";
 
 const more = `
-Without a command it prints a line for each event, which with --data ends with the data. A command
+Without a command it prints a line for each event; --data appends the data to the line. A command
 runs without a shell, and has the variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID. With --data it gets
 the data on standard input; for a missing znode that is empty, and ZOON_EXISTS is false.
 
@@ -25,8 +25,8 @@ export function defineWatchCommand() {
     .argument("<path>", "znode to watch")
     .argument("[command...]", "command to run for each change")
     .option("-r, --recursive", "watch everything below it, too")
-    .option("--once", "end after the first event")
-    .option("--timeout <time>", "end after this time, such as 30s (default: never)", durationMs)
+    .option("--once", "exit after the first event")
+    .option("--timeout <time>", "exit after this time, such as 30s (default: never)", durationMs)
     .option("--initial", "begin with the event Initial, before any change")
     .option("--data", "read the data of the znode at each event")
     .option("--keep-going", "continue if the command or a read of --data fails")

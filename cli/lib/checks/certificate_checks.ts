@@ -17,7 +17,7 @@ export async function checkCertificates(
     add(
       Number(days) < 0 ? "error" : "warning",
       `${message}: ${Object.values(facts).join(", ")}`,
-      "put new files in its place: a running server takes them without a restart",
+      "replace the files: a running server reloads them without a restart",
       String(path),
     );
   const logger = { ...silentLogger, warn };
@@ -35,12 +35,12 @@ export async function checkCertificates(
       const problem = await new PeerIdentities(ensemble.tls, logger, expiry)
         .findProblem(hosts, (name) => new BunNetwork().resolve(name));
       if (problem === undefined) continue;
-      const advice = "another certificate; zoon certificates makes some";
+      const advice = "use another certificate; zoon certificates can create one";
       add("error", `other servers may refuse this certificate: ${problem.reason}`, advice, problem.path);
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       for (const { where, rule } of error.problems) {
-        add("error", rule, "correct the file or that line; the server does not start with it", where);
+        add("error", rule, "correct the file or that line; otherwise the server will not start", where);
       }
     }
   }

@@ -43,7 +43,7 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
   const dirs = dataDirsOf(config);
   const misplaced = findMisplacedData(config);
   if (misplaced !== undefined) {
-    add("error", misplaced, "run that command; the server does not start before", dataDir);
+    add("error", misplaced, "run that command; the server will not start until then", dataDir);
     return undefined;
   }
   if (!nodeDisk.exists(dirs.snapshots) || !nodeDisk.exists(dirs.logs)) return undefined;
@@ -53,22 +53,22 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     if (history.isLost && config.ensemble !== undefined) {
       add(
         "warning",
-        `this server has lost the history of its data, so servers in an earlier epoch will not take that data. ${history.problem}`,
-        "put one of the files back, or start it beside the other members: it takes the history of its leader",
+        `this server has lost the history of its data, so servers in an earlier epoch will not accept that data. ${history.problem}`,
+        "put one of the files back, or start the server together with the other members: it copies its leader's history",
         dataDir,
       );
     }
     if (isAcceptedKnown || problems.includes(epochsText)) return;
     add(
       "error",
-      `this server may have forgotten an epoch, so it votes only when all voters are there. ${epochsText}`,
+      `this server may have forgotten an epoch, so it votes only when all voters are up. ${epochsText}`,
       "start it together with the other members: it writes the file again",
       dataDir,
     );
   });
   if ("problem" in tree) {
     const seen = config.ensemble === undefined
-      ? "the data do not load, so the server will not start"
+      ? "the data cannot be loaded, so the server will not start"
       : "the data cannot be trusted, so this server will not vote with it";
     add("error", `${seen}. ${tree.problem}`, damageRemedy({ config, dirs, isConfigured: true }), dataDir);
     return undefined;
@@ -111,7 +111,7 @@ function checkOwners(directory: string, data: string, add: AddFinding): void {
   if (foreign.length === 0) return;
   add(
     "error",
-    `${foreign.length} files belong to another user than ${directory} does, such as ${foreign[0]}`,
+    `${foreign.length} files have a different owner than ${directory}, such as ${foreign[0]}`,
     `chown -R --reference=${directory} ${data}`,
     directory,
   );
@@ -140,7 +140,7 @@ function checkSizes({ store }: DataTree, bytesMax: number, add: AddFinding): voi
   if (bytes < largePart * bytesMax) return;
   add(
     bytes > bytesMax ? "error" : "warning",
-    `${path} is near the limit of a message: ${what} take ${bytesText(bytes)} of ${bytesText(bytesMax)}`,
+    `${path} is near the message size limit: ${bytesText(bytes)} of ${bytesText(bytesMax)} for ${what}`,
     `split it, or raise jute.maxbuffer=${bytesMax} on all servers and clients`,
   );
 }

@@ -31,7 +31,7 @@ interface FileCount {
 
 const unknownGuardAdvice =
   "correct a misspelt key. A key of a later ZooKeeper may refuse clients that Zoon lets in: " +
-  "look up what it does, and remove it only if you can do without that";
+  "look up what it does, and remove it only if you do not need it";
 
 const snapshotsMany = 10;
 const movedKeptMs = 8 * 24 * 3600 * 1000;
@@ -96,7 +96,7 @@ export function checkConfig(
       seen: key === undefined
         ? rule
         : `${key}${value === undefined ? "" : `=${shownValue(key, value)}`} ${rule}`,
-      advice: "correct that; the server does not start with it",
+      advice: "correct that; otherwise the server will not start",
     }));
     return { findings };
   }
@@ -113,7 +113,7 @@ export function checkConfig(
         severity: message === noClients && config.ensemble === undefined ? "error" : "warning",
         advice: message === unknownGuardKeys ? unknownGuardAdvice : "remove or correct the lines",
       }
-      : { severity: "note", advice: "nothing, if all servers run Zoon" },
+      : { severity: "note", advice: "no action is needed if all servers run Zoon" },
   }));
   const add = createCollector(findings, zooCfg);
   checkAccess(config, add);
@@ -137,7 +137,7 @@ function checkAccess(config: ServerConfig, add: AddFinding): void {
     add(
       "warning",
       "every four-letter word is answered, on every address",
-      "4lw.commands.whitelist=srvr,ruok,mntr, or a firewall",
+      "set 4lw.commands.whitelist=srvr,ruok,mntr, or use a firewall",
     );
   }
   const { client, tls, auth } = config;
@@ -145,7 +145,7 @@ function checkAccess(config: ServerConfig, add: AddFinding): void {
   if (isRemote && tls?.port !== undefined && auth.enforcedSchemes === undefined) {
     add(
       "warning",
-      `clients need no certificate at port ${client.port}: it is open beside the protected port ${tls.port.port}`,
+      `clients need no certificate at port ${client.port}: it is open alongside the protected port ${tls.port.port}`,
       "remove clientPort once all clients use secureClientPort",
     );
   }
@@ -155,7 +155,7 @@ function checkAccess(config: ServerConfig, add: AddFinding): void {
     add(
       "warning",
       `the HTTP port ${admin.port} is open on every address, without a login`,
-      "admin.serverAddress=127.0.0.1, a firewall, or admin.forceHttps=true with admin.needClientAuth=true",
+      "set admin.serverAddress=127.0.0.1, use a firewall, or set admin.forceHttps=true with admin.needClientAuth=true",
     );
   }
 }
@@ -184,7 +184,7 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
     for (const path of findOldMovedDirectories(directory)) {
       add(
         "warning",
-        "old data that a restore or a leader's data replaced is still there",
+        "old data is still on disk after being replaced by a restore or by a leader's data",
         `rm -r ${path}, if nobody needs it`,
         path,
       );

@@ -14,7 +14,7 @@ const logBytesMax = 64 * 1024 * 1024;
 const sicknesses = {
   disk: { sign: "an fsync in", seen: "an fsync took more than 1 s" },
   standstill: { sign: "stood still", seen: "the process stood still" },
-  port: { sign: "its quorum port", seen: "the server was elected, and its quorum port was not reached" },
+  port: { sign: "its quorum port", seen: "the server was elected, but its quorum port could not be reached" },
 };
 
 /** Log lines that indicate a fault, as Apache's servers and Zoon write them. */
@@ -77,13 +77,13 @@ const signs: readonly {
     pattern: /TLS connection (?:of another server )?refused/,
     severity: "warning",
     seen: () => "TLS connections were refused",
-    advice: "correct what the line gives as reason, on the machine with that address",
+    advice: "fix the cause that the log line gives, on the machine with that address",
   },
   {
     pattern: /Too many connections from|Connection refused.*maxClientCnxns/,
     severity: "warning",
     seen: () => "clients were refused: too many connections from one address",
-    advice: "look for a client that opens and never closes; behind a NAT raise maxClientCnxns",
+    advice: "look for a client that leaks connections; behind a NAT, raise maxClientCnxns",
   },
 ];
 

@@ -39,7 +39,7 @@ export function judgeDisk(
     `the disk is slow: an fsync takes ${median.toFixed(1)} ms${
       isShared ? ", and snapshots and txn log share it" : ""
     }`,
-    isShared ? "dataLogDir=… on a device of its own" : "a quicker device for dataLogDir",
+    isShared ? "put dataLogDir on a device of its own" : "use a faster device for dataLogDir",
     dataLogDir,
   );
 }
@@ -86,7 +86,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
     } else if (Number.parseInt(lines[0]) === pid && !lines.includes(systemLine)) {
       report(
         `either ${noFfi.reason}, or ${unsupported.reason}`,
-        `the start of the log of process ${pid} has the reason and the remedy`,
+        `see the first lines of the log of process ${pid} for the reason and the remedy`,
       );
     }
   }
@@ -107,8 +107,8 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
   if (treeBytes > memoryPart * memory) {
     add(
       "warning",
-      `the data take ${bytesText(treeBytes)} of memory, and ${bytesText(memory)} are there`,
-      "more memory for this machine or container",
+      `the data takes ${bytesText(treeBytes)} of memory, out of ${bytesText(memory)}`,
+      "give this machine or container more memory",
     );
   }
   if (pid === undefined) return;
@@ -117,7 +117,7 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
     add(
       "warning",
       `${bytesText(swapped)} of the server (process ${pid}) are swapped out: it stalls when it needs them`,
-      "swapoff -a, or more memory",
+      "run swapoff -a, or add memory",
     );
   }
   const heap = heapBytes(systemFile(`/proc/${pid}/cmdline`));

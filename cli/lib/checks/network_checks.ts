@@ -61,7 +61,7 @@ export async function checkNetwork(
     if (new Set(hosts).size < 2) continue;
     add(
       "warning",
-      `${hosts.join(" and ")} are one machine, ${address}: if it fails, so may the quorum`,
+      `${hosts.join(" and ")} are the same machine, ${address}: if it fails, the quorum may be lost`,
       "spread them",
     );
   }
@@ -77,7 +77,7 @@ function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[]
   add(
     "error",
     `this is server ${serverId}, but the address of ${names} is this machine's: two servers may share one id`,
-    `write ${here[0]} into ${storage.dataDir}/myid, if the data there are not server ${serverId}'s own`,
+    `write ${here[0]} into ${storage.dataDir}/myid, if the data there is not server ${serverId}'s own`,
   );
 }
 
@@ -89,8 +89,8 @@ function checkOwnName(name: string, host: string, address: string, add: AddFindi
   if (host === "localhost" || isIP(host) !== 0 || !isLoopback(address)) return;
   add(
     "error",
-    `${name} is this server, and its name ${host} means ${address} here: others cannot connect`,
-    `remove the name from the ${address} line of /etc/hosts, or quorumListenOnAllIPs=true`,
+    `${name} is this server, and its name ${host} resolves to ${address} here: others cannot connect`,
+    `remove the name from the ${address} line of /etc/hosts, or set quorumListenOnAllIPs=true`,
   );
 }
 
@@ -107,7 +107,7 @@ async function checkMemberPorts(
     return add(
       "warning",
       `server.${id} cannot be reached at its election port ${hostAndPort(host, electionPort)}: ${problem}`,
-      "start it if it does not run; open both ports of its server line between all members",
+      "start it if it is not running; open both ports of its server line between all members",
     );
   }
   const finding = observer ? undefined : await quorumPortFinding(id, address, "other", timeoutMs);

@@ -21,7 +21,9 @@ export function checkSharedPorts(config: ServerConfig, add: AddFinding): void {
     add(
       others.length > 1 ? "error" : "warning",
       `${settings.join(" and ")} are the same port, ${port}`,
-      others.length > 1 ? "give each its own; the server does not start with it" : "give each its own",
+      others.length > 1
+        ? "give each its own port; otherwise the server will not start"
+        : "give each its own port",
     );
   }
 }
@@ -60,10 +62,14 @@ export async function checkPorts(
       add(
         severity,
         `port ${port} is used by ${portOwnerText(owner)}`,
-        `stop that, or choose another port with ${key}`,
+        `stop that process, or choose another port with ${key}`,
       );
     } else if (code === "EACCES") {
-      add(severity, `this user may not listen on port ${port}`, `choose a port above 1023 with ${key}`);
+      add(
+        severity,
+        `this user is not allowed to listen on port ${port}`,
+        `choose a port above 1023 with ${key}`,
+      );
     } else if (key.startsWith("server.") ? code === "EADDRNOTAVAIL" : code !== undefined) {
       // `checkNetwork` reports a member's name that has no address.
       add(

@@ -60,7 +60,7 @@ export async function quorumPortFinding(
       seen: `server.${id} can be reached at its quorum port, but not at its election port ${
         hostAndPort(host, electionPort)
       }: ${electionProblem}`,
-      advice: "open that port for the other servers: they may not hear this one in the next election",
+      advice: "open that port for the other servers: they may miss this server's votes in the next election",
     };
   }
   if (problem === undefined || electionProblem !== undefined) return undefined;

@@ -41,7 +41,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
             "its log says why. Start the other servers, and check that they reach each other on the ports of their server lines",
         }
         : {
-          seen: `runs, but does not follow ${leader.server}, which leads`,
+          seen: `runs, but does not follow ${leader.server}, the leader`,
           advice: `its log says why. Its zoo.cfg must have the leader's list of servers${lines}`,
         }),
     }));
@@ -59,7 +59,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
       where: [...lists.values()].map((group) => group.join(" and ")).join(" | "),
       seen: "their lists of servers differ",
       advice:
-        "write one list into every zoo.cfg, or change it with reconfig; restart one server after another",
+        "write one list into every zoo.cfg, or change it with reconfig; restart the servers one at a time",
     }];
   },
   (servers) => {
@@ -85,7 +85,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
     return [{
       severity: "error",
       where: leaders.map((server) => server.server).join(", "),
-      seen: "several lead: these servers are not one ensemble",
+      seen: "several servers lead: these servers are not one ensemble",
       advice: "check that each zoo.cfg has the same server lines",
     }];
   },
@@ -117,7 +117,7 @@ export function checkMembers(members: readonly string[], where: string): Finding
     findings.push({
       severity: "warning",
       where,
-      seen: `${voters.length} servers vote: that survives no more failures than ${voters.length - 1} do`,
+      seen: `${voters.length} servers vote: they tolerate no more failures than ${voters.length - 1} would`,
       advice: voters.length === 2 ? "add a third server" : "add one, or make one an observer",
     });
   }
@@ -127,7 +127,7 @@ export function checkMembers(members: readonly string[], where: string): Finding
     findings.push({
       severity: "warning",
       where,
-      seen: `${lines.length} voters are on ${host}: if it fails, so may the quorum`,
+      seen: `${lines.length} voters are on ${host}: if it fails, the quorum may be lost`,
       advice: "spread them over machines",
     });
   }

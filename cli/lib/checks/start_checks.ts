@@ -25,8 +25,8 @@ export function checkStart(config: ServerConfig, add: AddFinding): void {
     } else if (!isWritable(path)) {
       add(
         "error",
-        "this user may not write here, so it cannot start the server",
-        "choose another directory in zoo.cfg, or run server and doctor as a user who may write here",
+        "this user cannot write here, so it cannot start the server",
+        "choose another directory in zoo.cfg, or run server and doctor as a user who can write here",
         path,
       );
     }

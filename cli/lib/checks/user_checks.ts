@@ -31,7 +31,7 @@ export function checkUser(config: ServerConfig, configFiles: readonly string[], 
     if (!isReadable(path)) continue;
     add(
       "error",
-      `user ${user.name}, who runs the server, may not read this file`,
+      `user ${user.name}, who runs the server, cannot read this file`,
       `chgrp ${user.gid} ${path} && chmod g+r ${path}; the user must also be able to enter its directory`,
       path,
     );
@@ -39,7 +39,7 @@ export function checkUser(config: ServerConfig, configFiles: readonly string[], 
   for (const path of fixed) {
     add(
       "error",
-      `user ${user.name}, who runs the server, may not write here, so it does not start`,
+      `user ${user.name}, who runs the server, cannot write here, so the server will not start`,
       `install -d -o ${user.name} -m 750 ${path}; the user must also be able to enter the directories above`,
       path,
     );

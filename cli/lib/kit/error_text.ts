@@ -83,7 +83,7 @@ const explained: ReadonlySet<number> = new Set([
 const remedies: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.sessionClosedRequireSaslAuth,
-    "The ensemble serves only clients that log in, by a scheme that its servers name: " +
+    "The ensemble serves only clients that log in with a scheme that its servers require: " +
     "add --auth sasl:USER:PASSWORD, --auth digest:USER:PASSWORD, --jaas FILE, or --cert FILE",
   ],
 ]);

@@ -106,7 +106,7 @@ function explainLocally(error: ZkError): string | null {
       const what = forbidden[op ?? ""]?.(path ?? "");
       return what === undefined
         ? null
-        : `No permission to ${what}; credentials may give it: --auth digest:user:password, or addauth at the prompt`;
+        : `No permission to ${what}; logging in may grant it: --auth digest:user:password, or addauth at the prompt`;
     }
     case ErrorCode.badArguments:
       if (op === "delete" && path !== null && (path === "/" || isReservedPath(path))) {
@@ -115,7 +115,7 @@ function explainLocally(error: ZkError): string | null {
       if ((op === "create" || op === "setData") && path !== null && quotaZnodePattern.test(path)) {
         return parentPath(path) === quotaRoot
           ? noRootQuota
-          : `${path} takes only a text such as count=10,bytes=-1; setquota writes it for you`;
+          : `${path} accepts only text such as count=10,bytes=-1; setquota writes it for you`;
       }
       return `${path === null ? "" : `${path}: `}${reason}`;
     case ErrorCode.invalidACL:
@@ -126,7 +126,7 @@ function explainLocally(error: ZkError): string | null {
         "Or the tree has reached maxTreeBytes, or the parent has no sequence numbers left. " +
         "zoon status tells which; reads still work";
     case ErrorCode.notReadOnly:
-      return "This server is read-only at the moment: it cannot reach a quorum, or is a copy that zoon mirror makes";
+      return "This server is read-only at the moment: it cannot reach a quorum, or is a copy made by zoon mirror";
     case ErrorCode.noWatcher:
       return `This session has no such watch on ${path}`;
     case ErrorCode.ephemeralOnLocalSession:

@@ -15,7 +15,7 @@ export function wholeNumberParser(min: number, max: number, unit = ""): (text: s
   return (text) => {
     const value = /^[0-9]{1,15}$/.test(text) ? Number(text) : -1;
     if (value < min || value > max) {
-      throw new InvalidArgumentError(`It is a whole number${unit} from ${min} to ${max}.`);
+      throw new InvalidArgumentError(`It must be a whole number${unit} from ${min} to ${max}.`);
     }
     return value;
   };
@@ -27,7 +27,7 @@ export function milliseconds(max: number): (text: string) => number {
     const value = parseDuration(text, "ms") ?? -1;
     if (value < 1 || value > max) {
       throw new InvalidArgumentError(
-        `It is a whole number of milliseconds from 1 to ${max}, or a time such as 5s.`,
+        `It must be a whole number of milliseconds from 1 to ${max}, or a time such as 5s.`,
       );
     }
     return value;
@@ -38,7 +38,7 @@ export function milliseconds(max: number): (text: string) => number {
 export function durationMs(text: string): number {
   const value = /\dd$/.test(text) ? -1 : parseDuration(text, "s") ?? -1;
   if (value < 0 || value > durationMaxMs) {
-    throw new InvalidArgumentError("It is a time such as 500ms, 10s or 2m, a day at most.");
+    throw new InvalidArgumentError("It must be a time such as 500ms, 10s or 2m, and at most one day.");
   }
   return value;
 }

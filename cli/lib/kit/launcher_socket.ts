@@ -16,6 +16,11 @@ export function socketAddress(path: string): string {
 /** Why a launcher gives no answer: none runs, it belongs to another user, or it is suspended. */
 export type NoAnswer = "absent" | "forbidden" | "silent";
 
+/** @param where Identifies the ensemble, such as `in DIR`. */
+export function describeSilentLauncher(where: string): string {
+  return `the "zoon ensemble" ${where} does not answer. If Ctrl-Z has suspended it, type fg in its terminal`;
+}
+
 const reasonsByCode: Readonly<Record<string, NoAnswer>> = {
   EACCES: "forbidden",
   EPERM: "forbidden",

@@ -24,7 +24,7 @@ function problemText(path: string): string | null {
   if (path[0] !== "/") return `A path begins with "/"; did you mean ${meant}?`;
   if (path.includes("//")) return `${shown} has two slashes in a row; did you mean ${meant}?`;
   if (path.endsWith("/")) return `${shown} ends with a slash; did you mean ${meant}?`;
-  if (/\/\.\.?(\/|$)/.test(path)) return `${shown} has a part "." or "..": znodes have absolute paths only`;
+  if (/\/\.\.?(\/|$)/.test(path)) return `${shown} contains "." or "..": znode paths must be absolute`;
   return null;
 }
 

@@ -2,4 +2,4 @@
 
 export const planHelp = "write nothing unless the plan has this id, as --dry-run printed it";
 
-export const showDataHelp = "also print data that not everybody may read, and the hashes in ACLs";
+export const showDataHelp = "also print data that is not world-readable, and the hashes in ACLs";

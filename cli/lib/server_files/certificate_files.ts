@@ -46,7 +46,7 @@ const ownNames: readonly string[] = ["ca", "revoked"];
 export function checkNames(names: readonly string[]): void {
   const taken = names.find((name) => ownNames.includes(name));
   if (taken !== undefined) {
-    throw wrongUsage(`${taken}.pem belongs to the authority: choose another name`);
+    throw wrongUsage(`${taken}.pem belongs to the certificate authority: choose another name`);
   }
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice !== undefined) {
@@ -104,7 +104,7 @@ export class CertificateFiles {
       );
     }
     if (missing.length === 1) {
-      throw failure(`${missing[0]} is missing: ${path} and ${keyPath} sign together`);
+      throw failure(`${missing[0]} is missing: signing needs both ${path} and ${keyPath}`);
     }
     const signer = await openAuthority(path, keyPath);
     const found = new CertificateFiles(directory, describeCertificateFile(path, read(path), "kept"), signer);
@@ -179,7 +179,7 @@ export class CertificateFiles {
 async function openAuthority(path: string, keyPath: string): Promise<Authority> {
   const files: Issued = { certificate: read(path), key: read(keyPath) };
   const certificate = certificateIn(files.certificate, path);
-  if (!certificate.ca) throw failure(`${path} is not the certificate of an authority`);
+  if (!certificate.ca) throw failure(`${path} is not a CA certificate`);
   const passphrase = process.env[passwordVariable] ?? "";
   const { Authority } = await signing();
   try {

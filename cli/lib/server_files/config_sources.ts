@@ -70,7 +70,7 @@ function readSetting(setting: string): ConfigEntry {
 /** A relative directory on the command line starts at the current directory. */
 function parseOverride(key: string, value: string, where: string): ConfigEntry {
   if (/^~(?:\/|$)/.test(value)) {
-    throw wrongUsage(`${where}: the shell left the ~ of ${value} as it is; write the whole path`);
+    throw wrongUsage(`${where}: the shell did not expand the ~ in ${value}; write the full path`);
   }
   const isDirectory = (key === "dataDir" || key === "dataLogDir") && value !== "";
   return { key, value: isDirectory ? resolve(value) : value, where, override: true };

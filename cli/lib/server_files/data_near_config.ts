@@ -20,7 +20,7 @@ export function dataNearConfig(
     const found = [".", ".."].map((up) => resolve(dirname(configFile), up, path)).find(hasData);
     if (found === undefined) continue;
     return {
-      seen: `${key}=${path} means ${
+      seen: `${key}=${path} resolves to ${
         resolve(path)
       } here, which has no data, but there is ZooKeeper data nearby, in ${found}`,
       advice: `if it belongs to this server, write ${key}=${found} into ${configFile}`,

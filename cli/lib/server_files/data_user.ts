@@ -50,7 +50,7 @@ export function findDataUser(
   const owner = port > 0 ? findPortOwner(port, procDirectory) : undefined;
   return owner === undefined || owner.outgoing === true
     ? undefined
-    : `${portOwnerText(owner)} has its client port ${port}`;
+    : `${portOwnerText(owner)} is using its client port ${port}`;
 }
 
 /** @throws {CliError} If a server uses some of this data. */
@@ -58,7 +58,7 @@ export function refuseUsed(storages: readonly ServerStorage[]): void {
   for (const storage of storages) {
     const user = findDataUser(storage);
     if (user === undefined) continue;
-    throw failure(`A server uses the data in ${storage.config.storage.dataDir}: ${user}. Stop it first`);
+    throw failure(`A server is using the data in ${storage.config.storage.dataDir}: ${user}. Stop it first`);
   }
 }
 

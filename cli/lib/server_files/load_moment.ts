@@ -58,7 +58,7 @@ export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): D
     const reach = findReach(files, tree);
     throw failure(
       reach === null
-        ? `There is no whole snapshot in ${files.dirs.snapshots}`
+        ? `There is no complete snapshot in ${files.dirs.snapshots}`
         : `The snapshots and logs in ${dirsText(files)} do not have the state at ${moment}. They go from ` +
           `${momentText(reach.oldest)} to ${momentText(reach.newest)}`,
     );

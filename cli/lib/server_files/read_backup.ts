@@ -9,7 +9,7 @@ import { readDisk } from "../kit/text/reading_progress.ts";
 
 /** End of the message about a snapshot that needs a txn log. */
 export const fuzzyRemedy =
-  "it was taken while writes went on, and needs the txn log that was beside it. Put both into a directory version-2 and save " +
+  "it was taken during writes, and needs the txn log that was next to it. Put both into a directory named version-2 and save " +
   "that: zoon backup save DIR FILE";
 
 export interface Backup extends SnapshotSummary {
@@ -45,7 +45,7 @@ function explainReadErrors<T>(path: string, work: () => T): T {
     const what = error instanceof OtherFormatError
       ? "is not a backup"
       : error.isCut
-      ? "is cut short"
+      ? "is truncated"
       : "is damaged, or is not a backup";
     throw failure(`${path} ${what}: ${error.message}`);
   }

@@ -69,9 +69,7 @@ export function formatZxidRange(after: Zxid, upTo: Zxid): GivenUp {
 }
 
 export function formatDiscardedTxns(txns: GivenUp | undefined): string[] {
-  return txns === undefined
-    ? []
-    : [`Given up: the txns after ${txns.after} up to ${txns.upTo}, which the old data had`];
+  return txns === undefined ? [] : [`Discarded: the old data's txns after ${txns.after} up to ${txns.upTo}`];
 }
 
 /** @returns Directories with the old data. */

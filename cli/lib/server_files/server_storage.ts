@@ -64,8 +64,8 @@ export function isMember({ config, isConfigured }: ServerStorage): boolean {
 export function damageRemedy(storage: ServerStorage): string {
   const { configFile, storage: { dataDir } } = storage.config;
   return isMember(storage)
-    ? "start it together with the other members: it takes the data of their leader. If it cannot, zoon status says what to do"
-    : `put missing files back, restore a backup, or go on with all that can still be read: zoon backup repair ${
+    ? "start it together with the other members: it copies the data of their leader. If it cannot, zoon status says what to do"
+    : `put missing files back, restore a backup, or continue with the data that is still readable: zoon backup repair ${
       shellWord(configFile ?? dataDir)
     }`;
 }
@@ -91,7 +91,7 @@ function detectFileFormat(path: string): string | undefined {
 /** @returns The error if a command about earlier states finds no usable data directory. */
 export function noDataError(directory: string, config: ServerConfig): CliError {
   return wrongUsage(
-    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, by --data-dir. ${howToStart()}${
+    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, with --data-dir. ${howToStart()}${
       nearbyHint(config)
     }`,
   );

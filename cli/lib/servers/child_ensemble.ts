@@ -75,7 +75,7 @@ export class ChildEnsemble implements AsyncDisposable {
     launcher.on("error", ({ message }) => problem += `cannot start the ensemble: ${message}`);
     launcher.stdin.on("error", () => {});
     this.#ended = new Promise((done) => launcher.once("close", done)).then((code) => {
-      const message = problem.replace(/^zoon: /, "").trim() || "the ensemble ended during its start";
+      const message = problem.replace(/^zoon: /, "").trim() || "the ensemble exited during startup";
       this.#started.resolve(new CliError(code === ExitCode.usage ? code : ExitCode.failed, message));
     });
   }

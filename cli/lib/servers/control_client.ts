@@ -1,5 +1,11 @@
 import { type CliError, failure } from "../kit/errors.ts";
-import { connectLauncher, type NoAnswer, readLine, socketAddress } from "../kit/launcher_socket.ts";
+import {
+  connectLauncher,
+  describeSilentLauncher,
+  type NoAnswer,
+  readLine,
+  socketAddress,
+} from "../kit/launcher_socket.ts";
 import { isLauncherRunning, readPid } from "../kit/running_ensemble.ts";
 import { within } from "../kit/within.ts";
 import { type ControlReply, controlReply, type ControlRequest } from "./control_protocol.ts";
@@ -26,7 +32,7 @@ export async function askLauncher(
   const answer = typeof pong === "string" ? pong : await exchange(dataDir, request, commandMaxMs);
   if (answer === "absent" || (answer === "forbidden" && !await isLauncherRunning(dataDir))) return undefined;
   if (typeof answer === "string") throw explainNoAnswer(dataDir, answer);
-  if (answer.line === null) throw failure("the launcher ended before it answered");
+  if (answer.line === null) throw failure("the launcher exited before it answered");
   try {
     return controlReply.parse(JSON.parse(answer.line));
   } catch {
@@ -54,7 +60,7 @@ function explainNoAnswer(dataDir: string, reason: "silent" | "forbidden"): CliEr
   }
   const pid = readPid(launcherPidFile(dataDir));
   return failure(
-    `the "zoon ensemble" in ${dataDir} does not answer. If Ctrl-Z has suspended it, type fg in its terminal` +
+    describeSilentLauncher(`in ${dataDir}`) +
       (pid === undefined ? "" : `, or run: kill -CONT ${pid}`),
   );
 }

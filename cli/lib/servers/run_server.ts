@@ -44,7 +44,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   warnOfManyWorkers(workers, logger);
   // A server without a config file is only a trial, so it gets no warning.
   for (const { key, path, reason } of file === undefined ? [] : emptiedDirectories(config)) {
-    logger.warn(`The data will be lost: set ${key} to another directory, and move them there`, {
+    logger.warn(`The data will be lost: set ${key} to another directory, and move the data there`, {
       path,
       reason,
     });
@@ -66,7 +66,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     });
   } catch (error) {
     if (stopStart.signal.aborted) {
-      logger.info("Stopped before it served", { reason: stopStart.signal.reason });
+      logger.info("Stopped before serving clients", { reason: stopStart.signal.reason });
     }
     await drain();
     if (stopStart.signal.aborted) process.exit(ExitCode.done);
@@ -92,7 +92,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
 
   const failure = await Promise.race([stopAsked, server.failed]);
   if (failure instanceof Error) {
-    logger.error("The server stops because of an error", { error: failure.message });
+    logger.error("The server is stopping because of an error", { error: failure.message });
   } else {
     logger.info("Stopping", { reason: failure });
     service.onStopping();

@@ -66,7 +66,7 @@ const table: readonly Row[] = [
     find: ({ refused }) =>
       refused.length === 0 ? undefined : {
         severity: "note",
-        seen: `may not answer ${refused.join(", ")}, so part of this examination is missing`,
+        seen: `is not allowed to answer ${refused.join(", ")}, so some checks were skipped`,
         advice: `add ${refused.join(",")} to 4lw.commands.whitelist`,
       },
   },
@@ -90,7 +90,7 @@ const table: readonly Row[] = [
           figures?.get("healed_by_server")
         }. Before: ${reason}`,
         advice:
-          "check its disk. Its old files are beside version-2, in version-2.replaced-*; this line goes with its next start",
+          "check its disk. Its old files are beside version-2, in version-2.replaced-*; its next restart clears this message",
       };
     },
   },
@@ -116,8 +116,8 @@ const table: readonly Row[] = [
       if (recent !== undefined && Math.min(recent, average) <= fsyncAverageMs) {
         return {
           severity: "note",
-          seen: `its disk is quick now, but the slowest fsync since its start took ${worst} ms`,
-          advice: "look for the cause in the system's log (dmesg); this line goes with its next start",
+          seen: `its disk is fast now, but the slowest fsync since its start took ${worst} ms`,
+          advice: "look for the cause in the system's log (dmesg); its next restart clears this message",
         };
       }
       return {
@@ -146,7 +146,7 @@ const table: readonly Row[] = [
       const waiting = figure(server, "outstanding_requests");
       return waiting <= outstandingMax ? undefined : {
         severity: "warning",
-        seen: `${waiting} requests wait`,
+        seen: `${waiting} requests are waiting`,
         advice: "it is overloaded: look at its disk, its CPU and its busiest clients (cons)",
       };
     },
@@ -183,8 +183,7 @@ const table: readonly Row[] = [
       return {
         severity: days < 0 ? "error" : "warning",
         seen: `a certificate for TLS ${days < 0 ? "has expired" : `expires in ${left}`}`,
-        advice:
-          "put new files in the place of the old ones: the server takes them without a restart, and its log names them",
+        advice: "replace the files that its log names: the server reloads them without a restart",
       };
     },
   },
@@ -196,7 +195,7 @@ const table: readonly Row[] = [
       return {
         severity: "warning",
         seen: `${address} has ${count} connections, and ${limit} are allowed for one address`,
-        advice: "look for a client that opens and never closes; behind a NAT raise maxClientCnxns",
+        advice: "look for a client that leaks connections; behind a NAT, raise maxClientCnxns",
       };
     },
   },
@@ -219,7 +218,7 @@ const table: readonly Row[] = [
         severity: "warning",
         seen: rejected > 0
           ? `${rejected} requests were refused as too large`
-          : `a reply took ${bytesText(largest)}, and clients take ${bytesText(defaultBytesMax)} by default`,
+          : `a reply took ${bytesText(largest)}, and clients accept ${bytesText(defaultBytesMax)} by default`,
         advice:
           "split large znodes and long lists of children, or raise jute.maxbuffer on all servers and clients",
       };
@@ -312,7 +311,7 @@ function followerFinding(fault: FollowerFault): Fault {
   }
   return {
     severity: "warning",
-    seen: `${server} could not lead: its quorum port ${fault.blockedQuorumPort} takes no connection`,
+    seen: `${server} could not lead: its quorum port ${fault.blockedQuorumPort} accepts no connections`,
     advice: sicknessRemedy({ cause: "port" }),
   };
 }

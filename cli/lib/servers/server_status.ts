@@ -26,7 +26,7 @@ export function sicknessAdvice(sickness: SicknessStatus): string {
 
 export const frozenRemedy =
   "check the port, then look on its machine for a stopped process (state T or D in ps), a paused container, " +
-  "a used-up CPU quota or swapping";
+  "an exhausted CPU quota or swapping";
 
 /** @returns Leaders and standalone servers. More than one means that there are several ensembles. */
 export function leadersOf(servers: readonly ServerEvidence[]): readonly ServerEvidence[] {
@@ -50,7 +50,9 @@ export function findServerProblem(
   if (problem !== undefined) {
     return problem.endsWith(seemsFrozen) ? `${problem}. Next: ${frozenRemedy}` : problem;
   }
-  if (refused.includes("srvr")) return "runs, but may not tell: add srvr to its 4lw.commands.whitelist";
+  if (refused.includes("srvr")) {
+    return "runs, but is not allowed to report its state: add srvr to its 4lw.commands.whitelist";
+  }
   const waiting = explainWaiting(server, all);
   if (report !== undefined) {
     return waiting && monitorOf(server) ? `serves only reads: ${waitingText(waiting)}` : null;
@@ -60,7 +62,7 @@ export function findServerProblem(
     ? "it has no quorum, or is still starting"
     : `it does not follow ${leader.server}, or not yet`;
   const hint = refused.includes("mntr")
-    ? ". Zoon's servers also say it here, if mntr is in their 4lw.commands.whitelist"
+    ? ". Zoon's servers also report the reason here, if mntr is in their 4lw.commands.whitelist"
     : "";
   return `runs, but serves no clients: ${cause}. If that lasts, its log says why${hint}`;
 }

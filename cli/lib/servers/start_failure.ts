@@ -31,7 +31,7 @@ export function startFailure(error: unknown, config: ServerConfig): unknown {
   if (isDamage && config.ensemble === undefined) {
     const server = shellWord(config.configFile ?? config.storage.dataDir);
     return failure(
-      `${error.message}. Put missing files back, or restore a backup. To go on with all that can still be read: zoon backup repair ${server}`,
+      `${error.message}. Put missing files back, or restore a backup. To continue with the data that is still readable: zoon backup repair ${server}`,
     );
   }
   const isAboutData = error instanceof DataDirectoryError || error instanceof RecoveryError ||

@@ -99,7 +99,7 @@ function verdict(
   if (servers.length === 1 && monitor?.mirror !== undefined) {
     const { mirror, mirrorBehindTxns: count } = monitor;
     const behind = count === undefined ? "" : `, ${count} ${nounFor(count, "txn")} behind`;
-    return { text: `${server} is a copy that zoon mirror makes. ${showText(mirror)}${behind}.`, style: null };
+    return { text: `${server} is a copy made by zoon mirror. ${showText(mirror)}${behind}.`, style: null };
   }
   if (leaders.length === 0) return { text: noLeaderText(servers, voters), style: "red" };
   if (leaders.length > 1) {
@@ -160,7 +160,7 @@ function noLeaderText(servers: readonly ServerEvidence[], listed?: readonly stri
     }`;
   }
   if (up >= needed && running.some(({ report, figures }) => !report && parseWaiting(figures))) {
-    return `${count}, and they say above what comes next.`;
+    return `${count}; see the next steps above.`;
   }
   return voters === undefined
     ? `${count}. An election needs a quorum of the voters; observers do not count.`

@@ -66,7 +66,10 @@ export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered
   if (running.length === 0) return waiting;
   return {
     ...waiting,
-    next: `it does not hear ${running.join(" and ")}, which ${running.length === 1 ? "runs" : "run"}. ` +
+    next:
+      `it hears nothing from ${running.join(" and ")}, which ${
+        running.length === 1 ? "is" : "are"
+      } running. ` +
       "Check the network, the firewall and the server.N lines: on its machine, zoon doctor ZOO.CFG tries the ports",
   };
 }

@@ -87,7 +87,7 @@ function describeState(error: ApplyError, context: ApplyContext): string {
     // The ACLs of parents are reported after the znodes below them.
     const last = writes.findLast(({ action }) => action !== "setAcl") ?? writes.at(-1)!;
     sentences.push(
-      `A part was written, up to ${showPath(last.path)}: ${summarizeSteps(writes, "done")}`,
+      `Partly written, up to ${showPath(last.path)}: ${summarizeSteps(writes, "done")}`,
     );
   }
   if (isMultiUnanswered) sentences.push("The last transaction may or may not have been written");

@@ -183,7 +183,7 @@ function layOut(
     if (name === dataFile) throw refuseName(root, relativePath, "that file holds the data of its parent");
     if (Buffer.byteLength(name) > nameBytesMax) throw refuseName(root, relativePath, "its name is too long");
     if (process.platform === "win32" && notOnWindows.test(name)) {
-      throw refuseName(root, relativePath, "Windows does not take this name");
+      throw refuseName(root, relativePath, "Windows does not allow this name");
     }
     if (relativePath !== "" && !isDirectory(relativePath)) {
       files.set(relativePath, data ?? new Uint8Array(0));

@@ -227,7 +227,7 @@ class Planner {
       "Not deleted, as ephemeral or hidden znodes are below them": listKept("above"),
       "These znodes keep an ACL that differs from the source; --acls applies it, --no-acls ignores it":
         listKept("keepAcl"),
-      "ACLs not compared in full, as that needs the permission a": this.#hiddenAcls.sort(),
+      "ACLs not compared in full, as that needs the admin permission": this.#hiddenAcls.sort(),
       "Not compared, as this login may not read them; the interrupted run has completed them": [
         ...this.#closed.keys(),
       ].sort(),
@@ -414,7 +414,7 @@ class Planner {
       const acl = withoutOwnEntries(pending?.findAcl(path) ?? (await fetchAcl(this.#client, path)).acl);
       if (hasHiddenHash(acl)) {
         throw failure(
-          `New znodes get the ACL of ${path}, but the server shows its password hashes only with the permission a`,
+          `New znodes get the ACL of ${path}, but the server shows its password hashes only with the admin permission`,
           { code: "NOAUTH", path },
         );
       }

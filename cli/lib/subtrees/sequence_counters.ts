@@ -140,7 +140,7 @@ export async function advanceCounters(
 
 function describeLoss({ path, from, to }: Counter, reason: string): string {
   return `The sequence counter of ${showText(path)} is ${from}, not ${to} as in the original: ${reason}. ` +
-    "create -s there gives out old numbers again, and fails at a name that exists";
+    "create -s there reuses old numbers, and fails if the name already exists";
 }
 
 function shorten(losses: string[]): string[] {

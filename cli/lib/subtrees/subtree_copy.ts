@@ -137,7 +137,7 @@ export async function moveSubtree(
   if (isAtomic) return;
   await write(client, await completePlan(client, { changes: deletes, counters: [], warnings: [] }), options, {
     remedy: `${to} is complete, and ${from} still has the rest. deleteall ${shellWord(from)} deletes that, ` +
-      "with what other clients have written there meanwhile",
+      "including anything that other clients have written there since",
     earlier: first.changes,
   });
 }

@@ -46,30 +46,33 @@ const encoder = new TextEncoder();
 const znodeSchema = z.strictObject({
   data: z.optional(z.union(
     [z.string(), z.strictObject({ base64: z.string() })],
-    'it is text in quotes, or { "base64": "…" }',
+    'it must be a string, or { "base64": "…" }',
   )),
   /** Entries such as `digest:bob:hash=:cdrwa`. */
-  acl: z.optional(z.array(z.string("an entry is text"), "it is a list")),
-  container: z.optional(z.boolean("it is true or false")),
+  acl: z.optional(z.array(z.string("an entry must be a string"), "it must be a list")),
+  container: z.optional(z.boolean("it must be true or false")),
   ttlMs: z.optional(
-    z.int("it is a whole number").check(z.gte(1, "it is too small"), z.lte(ttlMsMax, "it is too large")),
+    z.int("it must be a whole number").check(z.gte(1, "it is too small"), z.lte(ttlMsMax, "it is too large")),
   ),
   sequence: z.optional(
-    z.int("it is a whole number").check(z.gte(0, "it is too small"), z.lte(0x7fff_ffff, "it is too large")),
+    z.int("it must be a whole number").check(
+      z.gte(0, "it is too small"),
+      z.lte(0x7fff_ffff, "it is too large"),
+    ),
   ),
   // Not a record of znodes: zod would drop a child that is named __proto__.
   children: z.optional(z.custom<Record<string, unknown>>(
     (value) => typeof value === "object" && value !== null && !Array.isArray(value),
-    "it is an object with a znode for each name",
+    "it must be an object that maps names to znodes",
   )),
-}, "a znode is an object");
+}, "a znode must be an object");
 
 const fileSchema = z.strictObject({
   format: z.literal(format, `it must be "${format}"`),
   version: z.literal(version, `this zoon reads only version ${version}`),
-  path: z.string("it is text"),
+  path: z.string("it must be a string"),
   znode: z.unknown(),
-}, "the file is an object");
+}, "the file must contain an object");
 
 type JsonZnode = z.infer<typeof znodeSchema>;
 
@@ -227,7 +230,7 @@ function readAcl({ acl: entries }: JsonZnode, keys: Keys): Pick<ZnodeContent, "a
 
 function readKind({ container, ttlMs }: JsonZnode, keys: Keys): ZnodeContent["kind"] {
   if (ttlMs === undefined) return container === true ? "container" : "persistent";
-  return container === true ? throwWrongValue(keys, "ttlMs", "a container has no time to live") : { ttlMs };
+  return container === true ? throwWrongValue(keys, "ttlMs", "a container cannot have a TTL") : { ttlMs };
 }
 
 function throwWrongValue(keys: Keys, key: string, message: string): never {

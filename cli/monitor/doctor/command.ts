@@ -24,10 +24,10 @@ export function defineDoctorCommand() {
     .description("Check a zoo.cfg or an ensemble for common problems.")
     .argument("[zoo_cfg]", "configuration to examine, with its directories")
     .option("-s, --server <hosts>", "servers to examine: host:port,host:port…")
-    .option("--log <file>", "log of a server, Apache's too, to search for signs of trouble")
+    .option("--log <file>", "log of a Zoon or Apache server, to search for signs of trouble")
     .option(
       "--timeout <time>",
-      "how long each answer may take: ms, or such as 5s (default: 2s for a server's first, then 5s)",
+      "timeout for each answer, in ms or with a unit such as 5s (default: 2s for a server's first answer, then 5s)",
       milliseconds(600_000),
     )
     .option("--json", "print one JSON object")

@@ -27,7 +27,7 @@ export function defineHealthCommand() {
     .option("--ready", "healthy only if the server also serves clients")
     .option(
       "--timeout <time>",
-      "how long to wait for the answer: ms, or such as 5s",
+      "timeout for the answer, in ms or with a unit such as 5s",
       milliseconds(600_000),
       2_000,
     )

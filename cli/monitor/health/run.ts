@@ -23,7 +23,7 @@ export async function runHealth(
   const address = zooCfg === undefined ? server ?? ownServer() : reachNamed(zooCfg, server).own;
   if (address === undefined) {
     throw wrongUsage(
-      `the dataDir of ${zooCfg} has no readable myid of one of its servers: name the server with -s`,
+      `the dataDir of ${zooCfg} has no readable myid that matches one of its servers: name the server with -s`,
     );
   }
   const status = await readStatus(await resolveAddress(address), timeoutMs);

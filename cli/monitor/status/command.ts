@@ -24,7 +24,7 @@ export function defineStatusCommand() {
     .option("-s, --server <hosts>", "servers to ask: host:port,host:port…")
     .option(
       "--timeout <time>",
-      "how long each server may take: ms, or such as 5s",
+      "timeout for each server, in ms or with a unit such as 5s",
       milliseconds(600_000),
       2_000,
     )

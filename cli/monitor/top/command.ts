@@ -25,10 +25,10 @@ export function defineTopCommand() {
         "2s",
       ),
     )
-    .option("-n, --count <n>", "end after this many measurements", wholeNumberParser(1, 1_000_000_000))
+    .option("-n, --count <n>", "exit after this many measurements", wholeNumberParser(1, 1_000_000_000))
     .option(
       "--timeout <time>",
-      "how long each answer may take: ms, or such as 5s",
+      "timeout for each answer, in ms or with a unit such as 5s",
       milliseconds(600_000),
       2_000,
     )

@@ -20,7 +20,7 @@ export function defineUpgradeCheckCommand() {
     .argument("<servers_or_path>", "host:port,host:port…, or a zoo.cfg, its directory or a data directory")
     .option(
       "--timeout <time>",
-      "how long each answer may take: ms, or such as 5s",
+      "timeout for each answer, in ms or with a unit such as 5s",
       milliseconds(600_000),
       5_000,
     )

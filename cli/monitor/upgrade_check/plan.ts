@@ -41,7 +41,7 @@ export const changesFromApache: readonly string[] = [
 const changesUpTo39 = ["The HTTP port 8080 is open only with admin.enableServer=true or another admin key"];
 
 const changesFrom310 = [
-  "A container that never had a child stays. To delete it after 5 minutes, set znode.container.maxNeverUsedIntervalMs=300000",
+  "A container that never had a child is not deleted. To delete it after 5 minutes, set znode.container.maxNeverUsedIntervalMs=300000",
   "Counters for Prometheus do not end in _total",
   "A key such as admin.serverPort opens the HTTP port, unless admin.enableServer=false is set",
 ];

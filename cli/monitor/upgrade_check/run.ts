@@ -130,7 +130,7 @@ function planForFiles(path: string): UpgradePlan {
     ...first,
     order: [],
     changes,
-    data: `${data.store.size} znodes load, up to zxid 0x${zxidToHex(data.lastProcessedZxid)}`,
+    data: `${data.store.size} znodes loaded, up to zxid 0x${zxidToHex(data.lastProcessedZxid)}`,
   };
 }
 
@@ -157,13 +157,13 @@ function planText({ obstacles, first, order, changes, data }: UpgradePlan): stri
     lines.push(
       order.length === 1
         ? "Replace this server:"
-        : "Replace one after another; wait each time until zoon status shows all in step:",
+        : "Replace one at a time; after each, wait until zoon status shows all in step:",
     );
     lines.push(
       ...order.map(({ server, state, version }, at) => `  ${at + 1}. ${server}  ${state}, ${version}`),
     );
   } else {
-    lines.push(data === undefined ? "All run this version." : "Nothing speaks against it.");
+    lines.push(data === undefined ? "All servers run this version." : "Nothing prevents the upgrade.");
   }
   if (changes.length > 0) lines.push("What changes:", ...changes.map((change) => `  ${change}`));
   return `${lines.join("\n")}\n`;

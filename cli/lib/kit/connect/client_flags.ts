@@ -14,7 +14,7 @@ export const credentialsVariable = "ZOON_AUTH";
 /** Help of the flags `--auth`, `--auth-file` and `--jaas`. */
 export const authHelp = "digest:user:password, or sasl:user:password to log in by SASL; may be repeated";
 export const authFileHelp = "a file with such credentials, one per line";
-export const jaasHelp = "log in by SASL with the section Client of this JAAS file";
+export const jaasHelp = "log in by SASL with the Client section of this JAAS file";
 
 export interface CredentialFlags {
   /** `scheme:credentials`, such as `digest:user:password`. */

@@ -62,7 +62,7 @@ export function tlsOptions(environment: Environment): TlsOptions | undefined {
   if (files === undefined) return undefined;
   const { ca, cert, key, caPassword, keyPassword } = files;
   const trusted = ca === undefined ? undefined : open(ca, caPassword).trusted;
-  if (trusted?.length === 0) throw wrongUsage(`${describeKeySource(ca!)} has no certificate of an authority`);
+  if (trusted?.length === 0) throw wrongUsage(`${describeKeySource(ca!)} contains no CA certificate`);
   return {
     ...(trusted === undefined ? {} : { ca: trusted }),
     ...(cert === undefined && key === undefined ? {} : ownKey(cert ?? key!, key, keyPassword)),
@@ -74,7 +74,7 @@ function ownKey(file: string, keyFile: string | undefined, password: string): Ke
   const { keys, trusted } = open(file, password);
   if (keys.length > 0) return chooseBestKey(file, keys, Usage.clientAuth);
   if (keyFile === undefined) {
-    throw wrongUsage(`${describeKeySource(file)} has no private key: name it by --key`);
+    throw wrongUsage(`${describeKeySource(file)} has no private key: name it with --key`);
   }
   const separate = open(keyFile, password).keys;
   if (separate.length === 0) throw wrongUsage(`${describeKeySource(keyFile)} has no private key`);
@@ -140,10 +140,10 @@ function findTlsFiles(environment: Environment): Files | undefined {
  * user expects.
  */
 const missingChecks = {
-  "ssl.context.supplier.class": "TLS by a Java class",
-  "ssl.crl": "lists of revoked certificates",
-  "com.sun.net.ssl.checkRevocation": "lists of revoked certificates",
-  "ssl.ocsp": "a check of certificates by OCSP",
+  "ssl.context.supplier.class": "a custom Java TLS class",
+  "ssl.crl": "certificate revocation lists",
+  "com.sun.net.ssl.checkRevocation": "certificate revocation lists",
+  "ssl.ocsp": "OCSP certificate checks",
 };
 
 /** Reads the settings of Apache's client: `client.secure=true` and the stores. */

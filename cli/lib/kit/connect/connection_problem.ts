@@ -15,7 +15,7 @@ export async function connectionProblem(
   return await new Promise<string | undefined>((resolve) => {
     socket.once("connect", () => resolve(undefined));
     socket.once("timeout", () => {
-      const cause = isTooShort(timeoutMs) ? "" : ", as behind a firewall";
+      const cause = isTooShort(timeoutMs) ? "" : ", possibly because of a firewall";
       resolve(`no answer within ${explainTimeout(timeoutMs)}${cause}`);
     });
     socket.once("error", (error) => {

@@ -44,7 +44,7 @@ export function ownCredentials(): ReturnType<typeof readCredentials> {
 
 function parseSasl(text: string): SaslOptions {
   const colon = text.indexOf(":");
-  if (colon <= 0) throw wrongUsage("credentials of scheme sasl are sasl:user:password");
+  if (colon <= 0) throw wrongUsage("sasl credentials must have the form sasl:user:password");
   return { username: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
@@ -54,7 +54,7 @@ function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
   );
   // With the scheme digest a wrong password is not an error: it just gives a different id.
   if (lines.some((line) => line !== line.trimEnd())) {
-    writeErr(`zoon: warning: ${source}: a line ends with a blank, which counts as part of the password\n`);
+    writeErr(`zoon: warning: ${source}: a line ends with a space, which counts as part of the password\n`);
   }
   return lines.map((line) => parse(line, source));
 }
@@ -70,7 +70,9 @@ function readSecret(path: string): string {
 function parse(text: string, source: string): { readonly scheme: string; readonly auth: string } {
   const colon = text.indexOf(":");
   if (colon <= 0) {
-    throw wrongUsage(`${source}: credentials are scheme:credentials, such as digest:user:password`);
+    throw wrongUsage(
+      `${source}: credentials must have the form scheme:credentials, such as digest:user:password`,
+    );
   }
   return { scheme: text.slice(0, colon), auth: text.slice(colon + 1) };
 }

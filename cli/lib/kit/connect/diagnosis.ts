@@ -125,7 +125,9 @@ function answerProblem(answer: string): string {
     return "is up but serves no clients: it has no quorum, or is still starting";
   }
   const diskError = /^Disk error: (\w+)/m.exec(answer)?.[1];
-  if (diskError !== undefined) return `is up but opens no new session, as ${describeDiskError(diskError)}`;
+  if (diskError !== undefined) {
+    return `is up but opens no new sessions, because ${describeDiskError(diskError)}`;
+  }
   const mode = /^Mode: (.*)$/m.exec(answer)?.[1];
   if (mode === "read-only") return "is read-only at the moment; zoon shell -r accepts that";
   if (mode !== undefined) return `is up (${mode}) but did not open a session`;

@@ -27,7 +27,7 @@ export type WordAnswer =
  * why.
  */
 const dropsAfterHandshake =
-  "ends the connection after the TLS handshake: it may not accept this client's certificate, as its log then says";
+  "ends the connection after the TLS handshake: it may have rejected this client's certificate; see its log";
 
 /** End of the message for a server that accepts a connection but sends nothing. */
 export const seemsFrozen = "its process is frozen, or this is not its client port";
@@ -94,5 +94,5 @@ function describeSilence(step: Step, timeoutMs: number): string {
   if (isTooShort(timeoutMs)) return `gave no answer ${within}`;
   if (step === "lookup") return `the DNS lookup of its name gets no answer ${within}`;
   if (step === "connect") return `does not answer ${within}`;
-  return `takes connections but does not answer ${within}: ${seemsFrozen}`;
+  return `accepts connections but does not answer ${within}: ${seemsFrozen}`;
 }

@@ -17,6 +17,7 @@ import { existsSync } from "node:fs";
 import { isatty } from "node:tty";
 import { failure } from "../errors.ts";
 import { findInstalledZooCfg } from "../files/installed_config.ts";
+import { describeSilentLauncher } from "../launcher_socket.ts";
 import { defaultDataDir, namedDataDir, usualDataDir } from "../local_ensemble.ts";
 import { writeErr } from "../output.ts";
 import type { FoundEnsemble } from "../running_ensemble.ts";
@@ -152,8 +153,7 @@ async function checkOwner(servers: string, dataDir: string): Promise<string> {
   return dataDir;
 }
 
-const silentDefaultText =
-  'the "zoon ensemble" on the default ports does not answer. If Ctrl-Z has suspended it, type fg in its terminal';
+const silentDefaultText = describeSilentLauncher("on the default ports");
 
 // These functions import their modules lazily, since a command with `-s` does not need them.
 async function readEnsemble(dataDir: string): Promise<FoundEnsemble | undefined> {

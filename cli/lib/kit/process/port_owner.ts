@@ -33,7 +33,7 @@ export function portOwnerText(owner: PortOwner | undefined): string {
   if (owner === undefined) return "another process";
   const name = `process ${owner.pid} (${owner.name})`;
   return owner.outgoing === true
-    ? `an outgoing connection of ${name}, for as long as that lasts; systems hand out ports above 32768 to those`
+    ? `an outgoing connection of ${name}, until that connection closes; the system assigns ports above 32768 to outgoing connections`
     : name;
 }
 

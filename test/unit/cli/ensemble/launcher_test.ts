@@ -190,7 +190,7 @@ describe("commands", () => {
     const planned = readFileSync(config, "utf8");
     for (const path of [data, config]) rmSync(path, { recursive: true });
     expect(await ensemble.order("start", "1")).toEqual([
-      "node 1 is started: follower. Its data directory was missing, so it began empty",
+      "node 1 is started: follower. Its data directory was missing, so it started empty",
     ]);
     expect([join(data, "myid"), config].map((path) => readFileSync(path, "utf8"))).toEqual(["1\n", planned]);
   }, 30_000);
@@ -205,12 +205,12 @@ describe("commands", () => {
     expect(await ensemble.order("resume", "1")).toEqual(["not done: node 1 is not paused"]);
     await ensemble.order("kill", "1");
     expect(await ensemble.order("pause", "1", "3")).toEqual([
-      "not done: node 1 is down: start brings it back",
+      "not done: node 1 is down: use start to bring it back",
       "node 3 is paused",
     ]);
     expect(await ensemble.order("pause", "3")).toEqual(["not done: node 3 is already paused"]);
     expect(await ensemble.order("start", "3")).toEqual([
-      "not done: node 3 is paused: resume lets it continue",
+      "not done: node 3 is paused: use resume to continue it",
     ]);
     expect(await ensemble.order("kill", "3", "4")).toEqual([
       "refused: there is no node 4: the nodes are 1, 2, 3",

@@ -82,11 +82,11 @@ describe("busyPortsText()", () => {
     const ownerOf = (port: number) => port === 2181 ? { pid: 999_999_999, name: "java" } : undefined;
     expect(busyPortsText(busy, { zoon: "zoon", retry: "zoon ensemble --base-port 3181", ownerOf })).toBe(
       "port 2181 (node 1, clients) is used by process 999999999 (java)\n" +
-        "port 2182 (node 2, clients) is used by another process, or not allowed\n" +
-        "port 2183 (node 3, clients) is used by another process, or not allowed\n" +
+        "port 2182 (node 2, clients) is used by another process, or this user is not allowed to open it\n" +
+        "port 2183 (node 3, clients) is used by another process, or this user is not allowed to open it\n" +
         "and so are 2 others\n" +
-        "Stop what uses them\n" +
-        "or take other ports: zoon ensemble --base-port 3181",
+        "Stop the processes that use them\n" +
+        "or use other ports: zoon ensemble --base-port 3181",
     );
   });
 
@@ -105,7 +105,7 @@ describe("busyPortsText()", () => {
       const ownerOf = () => ({ pid: child.pid, name: "zoon" });
       expect(busyPortsText(busy.slice(0, 1), { zoon: "zoon", retry: undefined, ownerOf })).toBe(
         `port 2181 (node 1, clients) is used by process ${child.pid} (zoon), node 2 of the ensemble in ${directory}\n` +
-          `Stop that: zoon ensemble down --data-dir ${directory}`,
+          `Stop that ensemble: zoon ensemble down --data-dir ${directory}`,
       );
       await child.stop();
     },

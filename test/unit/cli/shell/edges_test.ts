@@ -47,7 +47,7 @@ describe("checkPath()", () => {
     expect(refusalOf("a//b/").message).toBe('A path begins with "/"; did you mean /a/b?');
     expect(refusalOf("/a//b").message).toBe('"/a//b" has two slashes in a row; did you mean /a/b?');
     expect(refusalOf("/a/").message).toBe('"/a/" ends with a slash; did you mean /a?');
-    expect(refusalOf("/a/../b").message).toContain('has a part "." or ".."');
+    expect(refusalOf("/a/../b").message).toContain('contains "." or ".."');
   });
 
   test("lets good paths pass, and a slash at the end when a number follows", () => {

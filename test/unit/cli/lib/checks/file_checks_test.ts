@@ -43,7 +43,7 @@ test("many snapshots and too little space are reported", () => {
 
 test("a key that Apache takes only as a JVM flag need not be removed", () => {
   expect(examine(["znode.container.checkIntervalMs=1000"]).seen)
-    .toContain("-Dznode.container.checkIntervalMs=1000 → nothing, if all servers run Zoon");
+    .toContain("-Dznode.container.checkIntervalMs=1000 → no action is needed if all servers run Zoon");
 });
 
 test("a port that two lines name is reported, unless both are for HTTP", () => {
@@ -162,11 +162,11 @@ test("names without an address, voters on one machine, and an own name that is l
     (host) => Promise.resolve(addresses[host]),
   );
   expect(seen).toEqual([
-    "server.1 is this server, and its name own means 127.0.1.1 here: others cannot connect",
+    "server.1 is this server, and its name own resolves to 127.0.1.1 here: others cannot connect",
     `server.2 cannot be reached at its election port 127.0.0.1:${port}: nothing listens there`,
     `server.3 cannot be reached at its election port 127.0.0.1:${port}: nothing listens there`,
     "server.4: the name lost has no address",
-    "twin and sister are one machine, 127.0.0.1: if it fails, so may the quorum",
+    "twin and sister are the same machine, 127.0.0.1: if it fails, the quorum may be lost",
   ]);
 });
 
@@ -175,6 +175,6 @@ test.skipIf(process.getuid?.() !== 0)("files that the server's user cannot write
   chownSync(dataDir, 1000, 1000);
   const seen: string[] = [];
   checkData(config, (_severity, text, advice) => void seen.push(`${text} → ${advice}`));
-  expect(seen[0]).toStartWith(`2 files belong to another user than ${dataDir} does, such as`);
+  expect(seen[0]).toStartWith(`2 files have a different owner than ${dataDir}, such as`);
   expect(seen[0]).toEndWith(`→ chown -R --reference=${dataDir} ${dataDir}/version-2`);
 });

@@ -19,7 +19,7 @@ test("data that exceed the machine's memory are a warning", () => {
   checkMemory(undefined, 1e15, (_severity, text) => void seen.push(text));
   checkMemory(undefined, 1000, (_severity, text) => void seen.push(text));
   expect(seen).toHaveLength(1);
-  expect(seen[0]).toStartWith("the data take 1000 TB of memory");
+  expect(seen[0]).toStartWith("the data takes 1000 TB of memory");
 });
 
 test("a slow disk is judged by its median, and the advice depends on what shares it", () => {
@@ -30,7 +30,7 @@ test("a slow disk is judged by its median, and the advice depends on what shares
   judgeDisk([30, 20, 40], false, "/log", add);
   expect(seen).toEqual([
     "the disk is slow: an fsync takes 30.0 ms, and snapshots and txn log share it → dataLogDir=… on a device of its own",
-    "the disk is slow: an fsync takes 30.0 ms → a quicker device for dataLogDir",
+    "the disk is slow: an fsync takes 30.0 ms → use a faster device for dataLogDir",
   ]);
 });
 

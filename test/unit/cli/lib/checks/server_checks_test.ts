@@ -35,7 +35,7 @@ test("a disk is slow by its last fsyncs, and one that has recovered is only a no
   ]);
   expect(found({ recent_fsync_ms: 20, avg_fsynctime: 1 })).toEqual([]);
   expect(found({ recent_fsync_ms: 1, avg_fsynctime: 13, max_fsynctime: 2585 })).toEqual([
-    "note: its disk is quick now, but the slowest fsync since its start took 2585 ms",
+    "note: its disk is fast now, but the slowest fsync since its start took 2585 ms",
   ]);
   expect(found({ recent_fsync_ms: 25, avg_fsynctime: 25, max_fsynctime: 40 })).toEqual([
     "warning: its disk is slow: an fsync takes 25 ms, the slowest took 40 ms",
@@ -141,7 +141,7 @@ describe("one server", () => {
       },
       "it needs the data of a leader (its disk is empty)",
     ],
-    ["refuses words", { refused: ["cons", "hash"] }, "may not answer cons, hash"],
+    ["refuses words", { refused: ["cons", "hash"] }, "is not allowed to answer cons, hash"],
     ["has a slow disk", figures("avg_fsynctime", "25.5"), "an fsync takes 25.5 ms"],
     [
       "is standalone and has another tree than its txns say",
@@ -154,13 +154,13 @@ describe("one server", () => {
       "/l has 7 of 2147483647 sequence numbers left",
     ],
     ["has another tree", figures("digest_mismatches_count", "3"), "differed from the leader's at 3 txns"],
-    ["is overloaded", figures("outstanding_requests", "900"), "900 requests wait"],
+    ["is overloaded", figures("outstanding_requests", "900"), "900 requests are waiting"],
     ["has a greedy client", many(55), "10.0.0.9 has 55 connections, and 60 are allowed"],
     ["refused clients", figures("connection_rejected", "7"), "7 connections were refused since its start"],
     [
       "sends large replies",
       figures("max_client_response_size", "900000"),
-      "a reply took 900 KB, and clients take 1.0 MB",
+      "a reply took 900 KB, and clients accept 1.0 MB",
     ],
     ["refused requests", figures("large_requests_rejected", "2"), "2 requests were refused as too large"],
     ["cuts timeouts", many(6, 40000), "6 of 6 clients have the session timeout 40000 ms"],
@@ -187,7 +187,7 @@ describe("several servers", () => {
 
   test("of which one does not follow the leader", () => {
     const [finding] = checkServers([well(1), { server: "zk2:2181", isServing: false, refused: [] }]);
-    expect(finding.seen).toBe("runs, but does not follow zk1:2181, which leads");
+    expect(finding.seen).toBe("runs, but does not follow zk1:2181, the leader");
     expect(finding.advice).toEndWith(`list of servers: ${members.join(" ")}`);
   });
 
@@ -204,14 +204,14 @@ describe("several servers", () => {
   });
 
   test("of which two lead", () => {
-    expect(seen(well(1), well(2, { figures: well(1).figures }))[0]).toContain("several lead");
+    expect(seen(well(1), well(2, { figures: well(1).figures }))[0]).toContain("several servers lead");
   });
 });
 
 test("an even number of voters and voters on one machine are reported; observers do not count", () => {
   const found = checkMembers(["server.1=a:1:2", "server.2=a:3:4", "server.3=b:1:2:observer"], "zoo.cfg");
   expect(found.map((each) => each.seen)).toEqual([
-    "2 servers vote: that survives no more failures than 1 do",
-    "2 voters are on a: if it fails, so may the quorum",
+    "2 servers vote: they tolerate no more failures than 1 would",
+    "2 voters are on a: if it fails, the quorum may be lost",
   ]);
 });

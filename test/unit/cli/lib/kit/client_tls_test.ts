@@ -72,10 +72,10 @@ describe("TLS of commands", () => {
     const JVMFLAGS = "-Dcom.sun.net.ssl.checkRevocation=true";
     expect(tlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
     expect(() => tlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.ocsp=false") })).toThrow(
-      "JVMFLAGS: com.sun.net.ssl.checkRevocation=true asks for lists of revoked certificates",
+      "JVMFLAGS: com.sun.net.ssl.checkRevocation=true asks for certificate revocation lists",
     );
     expect(() => tlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=true") })).toThrow(
-      "CLIENT_JVMFLAGS: ssl.crl=true asks for lists of revoked certificates",
+      "CLIENT_JVMFLAGS: ssl.crl=true asks for certificate revocation lists",
     );
   });
 
@@ -87,7 +87,7 @@ describe("TLS of commands", () => {
   test("is refused with the file's name if that cannot be used", () => {
     expect(() => tlsOptions({ ZOON_CA: "/none.pem" })).toThrow(CliError);
     expect(() => tlsOptions({ ZOON_CERT: store("ca.pem") })).toThrow(
-      "ca.pem has no private key: name it by --key",
+      "ca.pem has no private key: name it with --key",
     );
     expect(() => tlsOptions({ ZOON_CERT: store("encrypted.pem"), ZOON_KEY_PASSWORD: "wrong" })).toThrow(
       "encrypted.pem cannot be used: the password of its key is wrong or missing",

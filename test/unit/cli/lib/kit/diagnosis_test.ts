@@ -44,6 +44,6 @@ test("a client without a session is told that the server's disk is full", async 
   });
   listeners.push(listener);
   expect((await diagnose(`127.0.0.1:${listener.port}`))[0].problem).toBe(
-    "is up but opens no new session, as its disk is full (ENOSPC)",
+    "is up but opens no new sessions, because its disk is full (ENOSPC)",
   );
 });

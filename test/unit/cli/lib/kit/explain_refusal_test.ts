@@ -71,7 +71,7 @@ describe("explainRefusal()", () => {
   test("says why the server refuses a quota's znode", async () => {
     const refused = async (path: string) =>
       (await explained(new BadArgumentsError(ErrorCode.badArguments, { op: "create", path }))).message;
-    expect(await refused("/zookeeper/quota/a/zookeeper_stats")).toContain("takes only a text such as");
+    expect(await refused("/zookeeper/quota/a/zookeeper_stats")).toContain("accepts only text such as");
     expect(await refused("/zookeeper/quota/zookeeper_limits")).toStartWith("/ cannot have a quota");
   });
 

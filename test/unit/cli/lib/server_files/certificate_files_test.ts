@@ -141,6 +141,6 @@ test.each(["zk1:2181", "", "a b", "../zk1", "zk1/x", "-x"])("%p is no host", (te
 });
 
 test("a name has one file", () => {
-  expect(() => checkNames(["zk1", "ca"])).toThrow("belongs to the authority");
+  expect(() => checkNames(["zk1", "ca"])).toThrow("belongs to the certificate authority");
   expect(() => checkNames(["zk1", "zk1"])).toThrow("named twice");
 });

@@ -146,7 +146,7 @@ describe("askWord()", () => {
     });
     expect(await askWord(silent, "srvr", 100)).toMatchObject({
       problem:
-        "takes connections but does not answer within 100 ms: its process is frozen, or this is not its client port",
+        "accepts connections but does not answer within 100 ms: its process is frozen, or this is not its client port",
       nothingListens: false,
     });
     silent.close();

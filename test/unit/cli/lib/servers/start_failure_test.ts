@@ -12,8 +12,8 @@ test("the error for a busy port names the process that uses it, and for how long
     "cannot listen on 0.0.0.0:40000: process 7 (java) uses it; stop that process, or choose another with --client-port",
   );
   expect(listenFailure(busy, config, () => ({ ...owner, outgoing: true }))).toBe(
-    "cannot listen on 0.0.0.0:40000: an outgoing connection of process 7 (java), for as long as that lasts; systems hand " +
-      "out ports above 32768 to those. Try again, or choose another with --client-port",
+    "cannot listen on 0.0.0.0:40000: an outgoing connection of process 7 (java), until that connection closes; the system " +
+      "assigns ports above 32768 to outgoing connections. Try again, or choose another with --client-port",
   );
 });
 

@@ -70,7 +70,9 @@ describe("statusText()", () => {
     ];
     const shown = text(servers);
     expect(shown).toContain("a:1: runs, but serves no clients");
-    expect(shown).toContain("b:1: runs, but may not tell: add srvr to its 4lw.commands.whitelist\n");
+    expect(shown).toContain(
+      "b:1: runs, but is not allowed to report its state: add srvr to its 4lw.commands.whitelist\n",
+    );
     expect(shown).toContain("c:1: no such host\n");
     expect(shown).toEndWith(
       "\nNo leader: 2 of 3 servers run. An election needs a quorum of the voters; observers do not count.\n",
@@ -88,7 +90,7 @@ describe("statusText()", () => {
     );
     const whole = electing("a:1");
     expect(text([whole, status, status])).toContain(
-      "No leader: 3 of 3 servers run, and they say above what comes next.\n",
+      "No leader: 3 of 3 servers run; see the next steps above.\n",
     );
   });
 

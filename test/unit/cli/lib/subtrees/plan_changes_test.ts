@@ -205,7 +205,7 @@ describe("ACLs without --acls", () => {
     const server = await new ImportServer().plant({ "/app": ["old", "world:anyone:w"] });
     const { code, err } = await server.run(`import -f /app ${saveJson({ "/app": ["new"] })}`);
     expect([code, server.read()["/app"][0]]).toEqual([0, "new"]);
-    expect(err).toStartWith("ACLs not compared in full, as that needs the permission a: /app\n");
+    expect(err).toStartWith("ACLs not compared in full, as that needs the admin permission: /app\n");
   });
 
   test("the znodes of a directory and their missing parents inherit one", async () => {
@@ -221,7 +221,9 @@ describe("ACLs without --acls", () => {
       "/app/x/y": ["", ci],
       "/app/x/y/a": ["1", ci],
     });
-    expect((await server.run(`import /hidden/x ${directory}`)).err).toContain("only with the permission a");
+    expect((await server.run(`import /hidden/x ${directory}`)).err).toContain(
+      "only with the admin permission",
+    );
   });
 });
 

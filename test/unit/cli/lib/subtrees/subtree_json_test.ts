@@ -49,7 +49,7 @@ test.each([
   ],
   ['{"children": {"__proto__": {\n"dta": ""}}}', 'did you mean "data"? (line 4)'],
   ['{"data": {"base64": "AA", "hex": "00"}}', "znode.data"],
-  ['{\n"data": 8080}', 'it is text in quotes, or { "base64": "…" } (line 4)'],
+  ['{\n"data": 8080}', 'it must be a string, or { "base64": "…" } (line 4)'],
   ['{"data": "\\ud800"}', "unpaired Unicode surrogate"],
   ['{"acl": ["world:anyone:x"]}', "Unknown perm type: x (line 3)"],
   ['{"children": {"b/c": {}}}', 'a znode cannot have the name "b/c"'],

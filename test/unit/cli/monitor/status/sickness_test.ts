@@ -90,7 +90,7 @@ slowTest("status and doctor name a slow disk, and what a leader has noticed of i
   for (const command of ["status", "doctor"]) {
     const { text } = await zoon(command, "-s", leader);
     expect(text).toContain("its disk is slow: an fsync takes 311 ms");
-    expect(text).toContain("server 2 could not lead: its quorum port zk2:2888 takes no connection");
+    expect(text).toContain("server 2 could not lead: its quorum port zk2:2888 accepts no connections");
     expect(text).toContain("server 3 has acknowledged no write for 2.1 s");
   }
 }, 60_000);

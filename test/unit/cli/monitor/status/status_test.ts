@@ -58,7 +58,7 @@ describe("zoon status", () => {
     const mute = await server({});
     const { out, code } = await zoon("status", "-s", `${looking},${mute},127.0.0.1:1`);
     expect(out).toContain(`${looking}: runs, but serves no clients`);
-    expect(out).toContain(`${mute}: runs, but may not tell: add srvr`);
+    expect(out).toContain(`${mute}: runs, but is not allowed to report its state: add srvr`);
     expect(out).toContain("127.0.0.1:1: connection refused");
     expect(code).toBe(1);
   });
