@@ -118,7 +118,7 @@ export function isUnknown(first = "help"): boolean {
   return first !== "help" && !first.startsWith("-") && !names.includes(first);
 }
 
-/** What `zoon` has. */
+/** All commands of `zoon`: those in the help, by heading, and the hidden ones. */
 export interface Commands {
   readonly groups: Readonly<Record<string, readonly CommandUnknownOpts[]>>;
   readonly hidden: readonly CommandUnknownOpts[];

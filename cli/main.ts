@@ -13,7 +13,7 @@ process.on("warning", ({ name, message }) => {
   if (!printedWarnings.has(message)) writeErr(`${name === "ZoonWarning" ? "" : `${name}: `}${message}\n`);
 });
 
-/** @returns The arguments, after those that the name of one of ZooKeeper's scripts stands for. */
+/** @returns The arguments. If run as one of ZooKeeper's scripts, the equivalent command comes first. */
 async function readWords(calledAs: string, given: readonly string[]): Promise<string[]> {
   if (given[0] === scriptFlag && given.length > 1) return translateScriptCall(given[1], given.slice(2));
   if (!sourcesEnvFiles(calledAs)) return translateScriptCall(calledAs, given);

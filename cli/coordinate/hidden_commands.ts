@@ -13,7 +13,7 @@ export function defineForegroundCommand() {
     .action(async (command) => {
       const { becomeForeground } = await import("../lib/kit/process/job_control.ts");
       becomeForeground(command);
-      // The command cannot be run. Spawning it reports why.
+      // The command cannot be run. The attempt to spawn it will report why.
       const { spawnCommand } = await import("../lib/kit/process/child_command.ts");
       process.exitCode = await spawnCommand(command, {}).exited;
     });

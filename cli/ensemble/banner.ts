@@ -25,7 +25,7 @@ export function bannerLines(
   const [server, directory] = hasDefaultPorts(layout)
     ? ["", ""]
     : [` -s ${hosts[0]}`, ` --data-dir ${shellWord(resolve(dataDir))}`];
-  // Fewer servers could not elect another leader.
+  // With fewer servers, the survivors could not elect a new leader.
   const canFailOver = votersOf(layout) >= 3;
   const commands = [
     `shell${server} create /hello world`,

@@ -53,7 +53,7 @@ class EnsembleCommandLine extends Command {
     if (this.job?.length === 0) this.error("error: a command must follow --");
     if (word === "restart") {
       const rest = args.filter((each) => each !== word).map(shellWord).join(" ") || "ID";
-      // After the stop, another server leads.
+      // After the stop, `leader` would name another server, so the start needs an id.
       const ids = rest.replace(/(?<=^| )leader(?= |$)/, "ID");
       const [stop, start] = [`${selfName()} ensemble stop ${rest}`, `${selfName()} ensemble start ${ids}`];
       this.error(`error: there is no restart; use two commands: ${stop} && ${start}`);

@@ -23,7 +23,7 @@ export async function ensureCertificates(directory: string): Promise<void> {
   }
 }
 
-/** The client ports take connections with TLS and without, and the servers speak TLS to each other. */
+/** The client ports accept both TLS and plain connections, and the servers use TLS with each other. */
 export function tlsSettings(directory: string): Setting[] {
   const pathOf = (name: string) => resolve(directory, certificatesName, name);
   return [

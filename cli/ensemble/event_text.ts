@@ -12,7 +12,7 @@ export type Hints = (leader: number) => readonly string[];
 export interface EventTextOptions {
   readonly paint?: Paint;
   readonly wallMs: number;
-  /** Lines after the ready line. */
+  /** The lines to print after the ready line. */
   readonly hints?: Hints;
 }
 

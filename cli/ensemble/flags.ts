@@ -10,6 +10,6 @@ export interface EnsembleFlags {
   readonly exitWithParent?: true;
   /** Hidden, for `ChildEnsemble`: stop when standard input closes. */
   readonly exitWithStdin?: true;
-  /** Hidden: then also remove the directory. */
+  /** Hidden: also remove the directory when standard input closes. */
   readonly temporary?: true;
 }

@@ -37,7 +37,7 @@ export interface LauncherOptions {
   writeMissingFiles(node: NodePlan): void;
 }
 
-/** Tells a person what a {@linkcode LocalEnsemble} does, and carries out commands from other terminals. */
+/** Reports what a {@linkcode LocalEnsemble} does, and carries out commands from other terminals. */
 export class Launcher {
   readonly #options: LauncherOptions;
   readonly #ensemble: LocalEnsemble<Node>;

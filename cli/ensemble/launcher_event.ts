@@ -27,6 +27,6 @@ export type LauncherEvent =
 /** Shows the user what happens. */
 export interface Display {
   tell(event: LauncherEvent): void;
-  /** Takes the present state of all nodes. Called whenever it changes. */
+  /** Receives the current state of all nodes. Called whenever it changes. */
   show?(nodes: readonly NodeView[]): void;
 }

@@ -167,7 +167,7 @@ export class Monitor {
   #applyFinding(node: Watched, pid: number, finding: ServerFinding): void {
     const before = node.view.state;
     const found = stateOfFinding(finding);
-    // If nothing listens on the port any more, the node is not starting again.
+    // A node that has already listened on its port is silent now, not starting.
     const state = found === "starting" && before !== "starting" ? "silent" : found;
     // Only the second failure counts: a process that has just ended does not answer either, and
     // `onProcessEnd` will report it.

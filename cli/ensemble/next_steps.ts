@@ -24,7 +24,7 @@ export function nextSteps(
     `  ${zoon} shell${server} create /hello world`,
     `  ${zoon} shell${server} get /hello`,
     "",
-    // Fewer servers could not elect another leader.
+    // With fewer servers, the survivors could not elect a new leader.
     ...(voters < 3 ? ["and check the servers:", "", `  ${zoon} status${server}`] : [
       "then kill the leader, see who takes over, and bring it back:",
       "",

@@ -58,7 +58,7 @@ export class Node extends LocalServer {
     this.#isCut = false;
     try {
       this.#events.onStart();
-      // A paused node cannot notice that this program was killed. Other systems have the guard for that.
+      // A paused node cannot notice that this program was killed. Outside Windows, the guard resumes it.
       if (process.platform === "win32") WindowsJob.join().setKillAtExit(true);
       super.start();
     } catch (error) {

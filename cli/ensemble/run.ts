@@ -53,7 +53,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   const isSecure = flags.tls === true || used.length > 0;
   const settings = [...(flags.tls === true ? tlsSettings(dataDir) : used), ...parseSettings(flags)];
   const ignored = findIgnoredSettings(settings);
-  // Nobody reads the logs of a temporary ensemble, where the servers would warn.
+  // Fail on ignored settings: the servers only log a warning, and nobody reads a temporary ensemble's logs.
   if (flags.temporary && ignored.length > 0) throw wrongUsage(ignored.join("\n"));
   notices.push(...ignored);
 
@@ -75,7 +75,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     throw startFailure(error);
   }
 
-  // The servers run on if the output is lost: programs may be using them.
+  // The servers keep running if the output is lost: programs may be using them.
   const output = new LineWriter(fileWriter(1), noteLostOutput);
   process.on("exit", () => output.writeWaitingNow());
   const consoleUrl = flags.json === true ? undefined : await openConsole(

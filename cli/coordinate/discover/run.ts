@@ -84,7 +84,7 @@ async function readInstances(
   return one ? [service.pick()].filter((each) => each !== null) : [...service.instances];
 }
 
-/** Waits until a service has an instance, also over reconnects and expired sessions. @throws {CliError} */
+/** Waits until a service has an instance, across reconnects and expired sessions. @throws {CliError} */
 async function waitForInstances(query: Query, run: HeldRun, timeoutMs?: number): Promise<ServiceInstance[]> {
   const endMs = performance.now() + (timeoutMs ?? Infinity);
   // An instance that already exists is found, however short the timeout is.
@@ -164,7 +164,7 @@ async function register(
   }
 }
 
-/** Registers the instance, and again after each loss, until `signal` aborts. */
+/** Registers the instance, and registers it again whenever it is lost, until `signal` aborts. */
 async function keepRegistered(
   path: string,
   registration: Registration,

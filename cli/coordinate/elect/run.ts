@@ -93,7 +93,7 @@ function leadershipText({ path, token }: Lock, json: boolean): string {
   return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
 }
 
-/** Prints each leader until a signal. */
+/** Prints the leader at each change, until a signal arrives. */
 async function observe(path: string, run: HeldRun, flags: ElectFlags): Promise<never> {
   return await run.withSession(async (zk) => {
     for await (const leader of new Election(zk, path).leaders({ signal: run.signal })) {

@@ -75,7 +75,7 @@ export async function runLock(text: string, command: readonly string[], flags: L
     else await run.hold(lock, heldSinceMs + (flags.hold ?? 0));
     return exitCode;
   } finally {
-    // A lost lock ends with its session: there may be no server to release it.
+    // A lost lock is not released, since no server may be reachable. It ends with its session.
     if (lock.held) await lock.release();
   }
 }

@@ -78,7 +78,7 @@ class Watch {
 
   async run(): Promise<number> {
     const opened = await Promise.race([openFlagged(this.#flags, { forEver: true }), this.#end.promise]);
-    // A signal or the timeout came while it waited for a server.
+    // A signal or the timeout arrived while this command waited for a server.
     if (typeof opened === "number") process.exit(opened);
     this.#use(opened);
     try {

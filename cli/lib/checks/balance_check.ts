@@ -1,7 +1,7 @@
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
-/** With fewer clients for each server, chance explains an imbalance, and it does no harm. */
+/** With fewer clients per server than this, an imbalance is due to chance, and harmless. */
 const clientsPerServerMin = 10;
 
 /**

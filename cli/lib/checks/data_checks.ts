@@ -92,7 +92,7 @@ function checkLimits(
   for (const { severity, seen, advice, where } of findings) add(severity, seen, advice, where);
 }
 
-/** @returns Why a standalone server would not start although it has data; undefined if that is not so. */
+/** @returns Why a standalone server that has data would not start; undefined if there is no such problem. */
 export function findMisplacedData(config: ServerConfig): string | undefined {
   const dirs = dataDirsOf(config);
   return config.ensemble !== undefined || hasTxns(nodeDisk, dirs) ? undefined : misplacedData(nodeDisk, dirs);

@@ -35,7 +35,7 @@ const unknownGuardAdvice =
 
 const snapshotsMany = 10;
 const movedKeptMs = 8 * 24 * 3600 * 1000;
-/** Assumed rate at which a leader sends a snapshot, in bytes a second: that of a slow disk or network. */
+/** Assumed rate at which a leader sends a snapshot over a slow disk or network, in bytes per second. */
 const snapshotBytesPerSecond = 50e6;
 
 /**
@@ -107,7 +107,7 @@ export function checkConfig(
   ): Finding => ({
     where: zooCfg,
     seen: `${message}: ${Object.values(fields).join(", ")}`,
-    // JVM flags are advice for Apache's servers. The lines themselves are right.
+    // The JVM flags matter only to Apache's servers. The lines of zoo.cfg themselves are correct.
     ...fields.flags === undefined
       ? {
         severity: message === noClients && config.ensemble === undefined ? "error" : "warning",

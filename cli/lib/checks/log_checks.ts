@@ -21,7 +21,7 @@ const sicknesses = {
 const signs: readonly {
   readonly pattern: RegExp;
   readonly severity: Finding["severity"];
-  /** @returns What was seen; undefined if the line means something else. */
+  /** @returns The text of the finding; undefined if the line means something else. */
   seen(match: RegExpExecArray): string | undefined;
   readonly advice: string;
 }[] = [

@@ -14,7 +14,7 @@ import { existingPart } from "../server_files/emptied_directory.ts";
 
 const fsyncsMeasured = 40;
 const fsyncsMeasuredMs = 1000;
-/** Above this median writes are slow, and leaders lose their followers under load. */
+/** Above this median fsync time, writes are slow, and leaders lose their followers under load. */
 const slowFsyncMs = 10;
 
 /** Measures how long the disk of the txn log takes for a small write. */
@@ -94,7 +94,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
 
 /** Fraction of the machine's memory that the data may use. */
 const memoryPart = 0.7;
-/** Smaller amounts are not reported: the system swaps out a few pages of any process that sleeps. */
+/** Less swap than this is not reported: the system swaps out a few pages of any idle process. */
 const swapBytesMin = 16e6;
 
 /**

@@ -114,7 +114,7 @@ async function checkMemberPorts(
   if (finding !== undefined) add(finding.severity, finding.seen, finding.advice);
 }
 
-/** @returns The addresses, which are none for an unknown name; or why DNS gave no answer. */
+/** @returns The addresses (none for an unknown name), or the reason why DNS gave no answer. */
 function awaitLookup(
   lookup: Promise<readonly string[]>,
   timeoutMs: number,

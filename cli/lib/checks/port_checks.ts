@@ -9,7 +9,7 @@ import type { ClientAddress } from "../../../src/quorum/membership.ts";
 import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
 import type { AddFinding } from "../servers/finding.ts";
 
-/** HTTP ports may be the same, and without them a server still starts. */
+/** Matches the keys of HTTP ports. These may share a port, and a server starts even if they fail to open. */
 const ofHttp = /^(?:admin|metricsProvider)\./;
 
 /** Reports a port that several lines of zoo.cfg name. */
@@ -57,7 +57,7 @@ export async function checkPorts(
     const code = await listenProblem(address);
     if (code === "EADDRINUSE") {
       const owner = findPortOwner(port);
-      // The owner is probably this server: Apache's leaves no lock for `runningServer` to find.
+      // The owner is probably this server: an Apache server leaves no lock for `runningServer` to find.
       if (owner?.name === "java") continue;
       add(
         severity,

@@ -24,7 +24,7 @@ export async function checkQuorumPorts(
   const findings = await Promise.all(
     votersIn(servers[at].members!).flatMap(({ id, addresses: listed }) => {
       const asked = servers.find(({ conf }) => conf?.get("serverId") === String(id));
-      // The leader has tried that port, and its finding says so.
+      // The leader has already probed that port, and has its own finding about it.
       if (servers.some(({ figures }) => figures?.has(`blocked_quorum_port_${id}`))) return [];
       const isZoon = asked?.report?.version.includes("-zoon-") === true;
       const kind = isZoon ? "Zoon" : asked?.report?.mode === "leader" ? "leader" : "other";

@@ -8,7 +8,7 @@ import { checkElections } from "./election_check.ts";
 /** Compares the servers with each other. */
 type EnsembleCheck = (servers: readonly ServerEvidence[]) => Finding[];
 
-/** @returns All that is wrong with running servers. */
+/** @returns All findings about the running servers. */
 export function checkServers(servers: readonly ServerEvidence[]): Finding[] {
   return [...checkHealth(servers), ...findNearLimits(servers), ...checkBalance(servers)];
 }

@@ -98,7 +98,7 @@ export function isWritable(directory: string): boolean {
   }
 }
 
-/** A function of the runtime that its types lack. */
+/** The runtime has this function, but its type declarations lack it. */
 interface GroupsOfUser {
   initgroups(user: string, group: number): void;
 }

@@ -5,7 +5,7 @@ import { CliError, ExitCode, failure } from "./errors.ts";
 export interface Failure {
   /** Apache's sentence, then the advice if there is any. */
   readonly message: string;
-  /** 1 refused or failed, 2 wrong usage, 3 a write may have been done or not. */
+  /** 1 refused or failed, 2 wrong usage, 3 the outcome of a write is unknown. */
   readonly exitCode: ExitCode;
   readonly json: {
     readonly code: string;
@@ -109,7 +109,7 @@ export function noNode(path: string): CliError {
   return failure(`Node does not exist: ${path}`, { code: "NONODE", path });
 }
 
-/** @returns True if the error, or one that caused it, is that of a write whose reply was lost. */
+/** @returns True if the error, or one of its causes, comes from a write whose reply was lost. */
 export function isOutcomeUnknown(error: unknown): boolean {
   if (error instanceof ConnectionLossError) return error.mayHaveHappened;
   return error instanceof Error && isOutcomeUnknown(error.cause);

@@ -64,7 +64,7 @@ async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string |
   }
 }
 
-/** The limits of a znode's quota are in the znode `quotaLimitsPath(path)` (Quotas). */
+/** The root of the quota znodes. A quota's limits are at `quotaLimitsPath(path)`, as in Apache's Quotas. */
 export const quotaRoot = "/zookeeper/quota";
 export const limitsName = "zookeeper_limits";
 export const noRootQuota = "/ cannot have a quota; set one on each znode below it";

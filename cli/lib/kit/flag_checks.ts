@@ -1,4 +1,4 @@
-/** Checks that all commands share, so that no word of a command line is dropped or misread in silence. */
+/** Checks that all commands share, so that no argument is silently dropped or misread. */
 import type { CommandUnknownOpts, Option } from "@commander-js/extra-typings";
 import { wrongUsage } from "./errors.ts";
 import { writeErr } from "./output.ts";
@@ -20,7 +20,7 @@ export function warnOfRepeats(command: CommandUnknownOpts): void {
   }
 }
 
-/** @returns True if the flag's value is more than the last text alone would give. */
+/** @returns True if the flag accumulates repeated values instead of keeping only the last. */
 function hasCollected(command: CommandUnknownOpts, option: Option, text: string): boolean {
   const alone = option.parseArg?.(text, undefined) ?? text;
   return !Bun.deepEquals(alone, command.getOptionValue(option.attributeName()));

@@ -53,7 +53,7 @@ export function parseDuration(text: string, bareUnit: "ms" | "s"): number | null
   const [, digits, unit] = /^([0-9]{1,15}(?:\.[0-9]{1,3})?)(?: ?([a-z]+))?$/.exec(text) ?? [];
   const [, unitMs] = units.find(([names]) => names.test(unit ?? bareUnit)) ?? [];
   if (digits === undefined || unitMs === undefined) return null;
-  // "1.5" without a unit is hardly meant as milliseconds.
+  // "1.5" without a unit is unlikely to mean milliseconds.
   if (unit === undefined && bareUnit === "ms" && digits.includes(".")) return null;
   return Math.round(Number(digits) * unitMs);
 }

@@ -24,7 +24,7 @@ export function describeSilentLauncher(where: string): string {
 const reasonsByCode: Readonly<Record<string, NoAnswer>> = {
   EACCES: "forbidden",
   EPERM: "forbidden",
-  // The queue of connections that it has not accepted is full.
+  // The launcher's backlog of unaccepted connections is full.
   EAGAIN: "silent",
 };
 

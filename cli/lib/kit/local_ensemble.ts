@@ -10,7 +10,7 @@ export const usualDataDir = "./zoon-ensemble";
 /** Directory of a new ensemble if no flag names another. */
 export const defaultDataDir = namedDataDir ?? usualDataDir;
 
-/** @returns The flag for a directory, with a blank before it; empty for the default directory. */
+/** @returns The flag for a directory, with a leading space; empty for the default directory. */
 export function dataDirFlag(dataDir: string): string {
   if (resolve(dataDir) === resolve(defaultDataDir)) return "";
   return ` --data-dir ${shellWord(dataDir)}`;

@@ -54,7 +54,7 @@ const connectingFlag = /^--(?:server|tls|ca|cert|key|auth|auth-file|jaas|client-
 /** Lists the flags for connecting last, under a heading of their own. */
 function groupItems<T extends object>(all: T[], visible: T[], getGroup: (item: T) => string) {
   const flagOf = (item: T) => (item as Partial<Option>).long ?? "";
-  // Without --ca the command is no client, and its --tls means something else.
+  // A command without --ca is not a client, and its --tls means something else.
   const isClient = all.some((item) => flagOf(item) === "--ca");
   const last = visible.filter((item) => isClient && connectingFlag.test(flagOf(item)))
     .sort((one, other) => Number(flagOf(other) === "--server") - Number(flagOf(one) === "--server"));
@@ -104,7 +104,7 @@ export function buildProgram(
       outputError: (text, write) =>
         write(hostFlag.test(text) ? `${text.split("\n")[0]}\n(${hostAdvice})\n` : text),
     })
-    // The default leaves options as they are on a narrow terminal.
+    // By default, Commander does not wrap the help of options on a narrow terminal.
     .configureHelp({ minWidthToWrap: 20, groupItems, subcommandTerm })
     .addHelpText("after", more);
   for (const [heading, commands] of Object.entries(groups)) {
@@ -181,7 +181,7 @@ function inheritSettings(command: CommandUnknownOpts, parent: CommandUnknownOpts
 function fileProblem(error: unknown): string | undefined {
   const reason = refusalOfFile(error);
   if (reason === undefined) return undefined;
-  // A call with an open file does not tell its path.
+  // The error of a call on an open file has no path.
   const { path = "" } = error as { readonly path?: string };
   return `cannot use ${path === "" ? "a file" : path}: ${reason}`;
 }

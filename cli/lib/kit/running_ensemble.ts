@@ -62,7 +62,7 @@ export async function isLauncherRunning(dataDir: string): Promise<boolean> {
   const socket = await connectLauncher(socketAddress(resolve(dataDir, launcherSocketName)));
   if (typeof socket === "object") socket.destroy();
   if (socket !== "forbidden") return socket !== "absent";
-  // A killed launcher leaves its socket, and another user cannot tell that by connecting.
+  // A killed launcher leaves its socket behind. Another user cannot connect to find out, so check the pid.
   const pid = readPid(resolve(dataDir, launcherPidName));
   return pid === undefined || exists(pid);
 }

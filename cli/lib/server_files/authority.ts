@@ -26,7 +26,7 @@ import { toPem } from "../../../src/tls/pem.ts";
 
 /** Every ZooKeeper server and client supports this curve. A handshake costs half as much as with RSA. */
 const newKey = { name: "ECDSA", namedCurve: "P-256" };
-/** Certificates are valid from this long ago, since other machines' clocks may be behind. */
+/** Certificates are backdated by this much, since other machines' clocks may be behind. */
 const clockSkewMs = 3_600_000;
 
 /** A certificate and its key, as PEM. */
@@ -43,7 +43,7 @@ export interface Owner {
   readonly hosts?: readonly string[];
 }
 
-/** Signs with one key. */
+/** A certificate authority, which signs with one key. */
 export class Authority {
   readonly #certificate: X509Certificate;
   readonly #keys: CryptoKeyPair;

@@ -206,7 +206,7 @@ function randomName(): string {
   return crypto.randomUUID().slice(0, 4);
 }
 
-/** @throws {CliError} */
+/** Describes a certificate file. @throws {CliError} */
 function describeCertificateFile(
   path: string,
   text: string,
@@ -234,7 +234,7 @@ function daysFromNow(days: number): Date {
   return new Date(Date.now() + days * dayMs);
 }
 
-/** @throws {CliError} */
+/** Parses a certificate. @throws {CliError} If the text has none, or a damaged one. */
 function certificateIn(text: string, path: string): X509Certificate {
   try {
     return new X509Certificate(text);
@@ -243,7 +243,7 @@ function certificateIn(text: string, path: string): X509Certificate {
   }
 }
 
-/** @throws {CliError} */
+/** Reads a PEM file. @throws {CliError} If it cannot be read. */
 function read(path: string): string {
   try {
     return tidyPem(plainText(readFileSync(path)));
@@ -252,7 +252,7 @@ function read(path: string): string {
   }
 }
 
-/** @throws {CliError} */
+/** Creates a directory and its parents. @throws {CliError} */
 function make(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true });
@@ -261,7 +261,7 @@ function make(directory: string): void {
   }
 }
 
-/** Replaces a file at once, so that a running server never reads half of it. @throws {CliError} */
+/** Replaces a file atomically, so that a running server never reads half of it. @throws {CliError} */
 function write(path: string, text: string, mode: number): void {
   const partial = `${path}.part`;
   try {

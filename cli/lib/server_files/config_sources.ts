@@ -67,7 +67,7 @@ function readSetting(setting: string): ConfigEntry {
   return parseOverride(key, setting.slice(at + 1).trim(), "--set");
 }
 
-/** A relative directory on the command line starts at the current directory. */
+/** A relative path on the command line is resolved against the current directory. */
 function parseOverride(key: string, value: string, where: string): ConfigEntry {
   if (/^~(?:\/|$)/.test(value)) {
     throw wrongUsage(`${where}: the shell did not expand the ~ in ${value}; write the full path`);

@@ -1,4 +1,4 @@
-/** How commands that only ask four-letter words reach the server that is installed on this machine. */
+/** How commands that only send four-letter words reach the server that is installed on this machine. */
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { clientTls, connectAsServer } from "../kit/connect/client_tls.ts";
 import { type InstalledAddresses, installedAddresses } from "../kit/connect/installed_addresses.ts";

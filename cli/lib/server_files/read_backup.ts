@@ -16,17 +16,17 @@ export interface Backup extends SnapshotSummary {
   readonly tree: DataTree;
 }
 
-/** Checks a backup. @throws {CliError} If the file is no whole snapshot. */
+/** Checks a backup. @throws {CliError} If the file is not a complete snapshot. */
 export function examineBackup(path: string): SnapshotSummary {
   return explainReadErrors(path, () => checkBackup(readDisk, path));
 }
 
-/** Loads a backup. @throws {CliError} If the file is no whole snapshot. */
+/** Loads a backup. @throws {CliError} If the file is not a complete snapshot. */
 export function readBackup(path: string, tree: DataTree = newTree()): Backup {
   return { ...explainReadErrors(path, () => loadBackup(readDisk, path, tree)), tree };
 }
 
-/** Loads a backup that is exact. @throws {CliError} If the file is no whole snapshot, or needs a txn log. */
+/** Loads an exact backup. @throws {CliError} If it is not a complete snapshot, or needs a txn log. */
 export function readExactBackup(path: string): Backup {
   const backup = readBackup(path);
   if (backup.isExact === false) throw failure(`${path} is not exact: ${fuzzyRemedy}`);

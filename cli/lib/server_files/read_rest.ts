@@ -17,7 +17,7 @@ export function readRest({ config, dirs }: ServerStorage): Survivor {
     throw wrongUsage(`There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg`);
   }
   try {
-    // A dataLogDir may not be mounted.
+    // The dataLogDir may be missing because its volume is not mounted.
     const logs = nodeDisk.exists(dirs.logs) ? dirs.logs : dirs.snapshots;
     return readSurvivor(readDisk, { ...dirs, logs }, newTree(), config.limits.fieldBytesMax);
   } catch (error) {

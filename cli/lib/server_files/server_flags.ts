@@ -25,6 +25,6 @@ export type ServerFlags =
     readonly workers?: string;
     readonly console?: number;
     readonly consoleWrite?: true;
-    /** For local ensembles: orders on stdin cut it off from the other servers, or slow its disk. */
+    /** For local ensembles: commands on stdin cut the server off from the others, or slow its disk. */
     readonly faultsByStdin?: true;
   };

@@ -34,7 +34,7 @@ export function staleText(storage: ServerStorage, state: string): string {
   return `the server of ${storage.config.storage.dataDir} ${state}, so its data may be out of date${age}`;
 }
 
-/** @returns Undefined if the newest log has no txn that can be read. */
+/** @returns The time of the last txn; undefined if the newest log has no readable txn. */
 function lastTxnMs({ dirs: { logs }, config }: ServerStorage): number | undefined {
   let timeMs;
   try {

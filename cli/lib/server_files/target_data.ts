@@ -123,7 +123,7 @@ async function isServedFrom(servers: string, path: string): Promise<boolean | un
     host === thisMachine ? findPortOwner(port)?.pid ?? [] : []
   );
   if (owners.length === 0 || (isInUse && pid === undefined)) return undefined;
-  // With --workers, children of the server have the port.
+  // With --workers, the server's child processes own the port.
   return owners.some((owner) => owner === pid || Number(readProcessStat(owner)[1]) === pid);
 }
 

@@ -25,12 +25,12 @@ const logTail = { bytes: 16 * 1024, lines: 20 };
 export interface ChildEnsembleOptions {
   /** Arguments of `zoon ensemble`, apart from directory and ports. */
   readonly words: readonly string[];
-  /** Default: free ports. */
+  /** The first client port. Default: free ports are chosen. */
   readonly basePort?: number;
   readonly dataDir: string;
   /** True to remove the directory at the end. */
   readonly isTemporary: boolean;
-  /** Takes each line of `zoon ensemble --json`. */
+  /** Receives each line of `zoon ensemble --json`. */
   onEvent?(line: string): void;
 }
 

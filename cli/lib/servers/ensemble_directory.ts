@@ -214,7 +214,7 @@ function configText(path: string): string {
   return latin1(plainBytes(readFileSync(path)));
 }
 
-/** Writes a file at once: a reader never sees half of it, and a full disk does not destroy the old one. */
+/** Writes a file atomically: a reader never sees half of it, and a full disk keeps the old one. */
 function writeWhole(path: string, text: string): void {
   const partial = `${path}.part`;
   writeFileSync(partial, text, "latin1");

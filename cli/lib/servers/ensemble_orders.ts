@@ -18,7 +18,7 @@ export async function askState(dataDir: string): Promise<Extract<ControlReply, {
   return reply;
 }
 
-/** `ensemble status`. The answer is good if there is a leader. */
+/** Runs `ensemble status`, which succeeds if there is a leader. */
 export async function showEnsemble(dataDir: string): Promise<ServersAnswer> {
   const { nodes, pid, upMs } = await askState(dataDir);
   const leader = leaderOf(nodes) ?? null;
@@ -62,7 +62,7 @@ export async function orderNodes(
   };
 }
 
-/** `ensemble down`. */
+/** Runs `ensemble down`. */
 export async function takeDown(dataDir: string): Promise<ServersAnswer> {
   const reply = await order(dataDir, { command: "down" });
   if (reply.kind !== "down") throw unexpectedReplyError(reply);

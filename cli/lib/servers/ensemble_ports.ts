@@ -11,7 +11,7 @@ import { parsePairs } from "./server_report.ts";
 
 export interface EnsemblePorts {
   readonly ports: readonly ServerPort[];
-  /** Undefined for a standalone server, and with a `problem`. */
+  /** The members. Undefined for a standalone server, or if `problem` is set. */
   readonly membership?: Membership;
   /** Why the ports between the servers are unknown. */
   readonly problem?: string;
@@ -102,7 +102,7 @@ async function ask(
 
 function parseReportedPorts({ address: { host, port }, srvr, conf }: Told): ServerPort[] {
   const keys = parsePairs(conf, "=");
-  // On this machine the usual ports may as well belong to another server.
+  // Do not guess on loopback: there the usual ports could belong to another server.
   const isGuessed = !srvr.get("Zookeeper version")?.includes("zoon") &&
     !/^(?:127\.|::1$|localhost$)/.test(host);
   const usual = isGuessed ? usualPorts : undefined;

@@ -4,7 +4,7 @@ import { observersMax, portStride, votersMax } from "./ensemble_limits.ts";
 import { nodeHost } from "../kit/running_ensemble.ts";
 import { formatCount } from "../kit/text/quantities.ts";
 
-/** The most nodes of one ensemble. */
+/** Maximum number of nodes in one ensemble. */
 const nodesMax = votersMax + observersMax;
 
 const port = z.int().min(1).max(65_535);

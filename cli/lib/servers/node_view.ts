@@ -60,7 +60,7 @@ export function isServing(state: NodeState): boolean {
   return serving.has(state);
 }
 
-/** @returns True if a node in this state decides on writes. */
+/** @returns True if a node in this state orders writes: it is the leader, or standalone. */
 export function isLeading(state: NodeState): boolean {
   return state === "leader" || state === "standalone";
 }

@@ -53,7 +53,7 @@ export function tryPorts(
     const { speaksTls } = secure;
     if (plain.isAnswered) return { ...port, speaksTls, open: "without TLS" };
     if (secure.isAnswered) return { ...port, speaksTls, open: "without a certificate" };
-    // Each member that runs listens on its election port. Any other port may well be closed.
+    // Every running member listens on its election port. Its other ports may be closed.
     if (plain.nothingListens && port.kind !== "election") return port;
     if (needsTls && port.kind === "election" && (await send(loginProbe, false)).isAnswered) {
       return { ...port, speaksTls, open: "without TLS" };
@@ -105,12 +105,12 @@ function attempt(
   });
 }
 
-/** @returns Such as `the election port zk1:3888`. */
+/** @returns A name such as `the election port zk1:3888`. */
 export function portName({ kind, host, port }: ServerPort): string {
   return `the ${kind} port ${hostAndPort(host, port)}`;
 }
 
-/** @returns How an open port answers, and the harm. */
+/** @returns A sentence that says how an open port answers, and what the risk is. */
 export function openPortText(port: TriedPort): string {
   const harm = port.kind === "election" || port.kind === "quorum"
     ? ": anybody can join and read all data"

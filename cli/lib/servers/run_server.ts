@@ -222,7 +222,7 @@ function stopRequest(exitWithParent: boolean, logger: Logger): Promise<string> {
 
 function readyLine(server: RunningServer, mode: string, config: ServerConfig, json: boolean): string {
   const { dataDir } = config.storage;
-  // The runtime counts from the start of the process.
+  // The runtime's clock counts from the start of the process.
   const startMs = Math.round(performance.now());
   const address = formatClientAddress(server);
   if (json) return `${JSON.stringify({ event: "ready", mode, address, dataDir, startMs })}\n`;

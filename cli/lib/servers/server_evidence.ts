@@ -66,7 +66,7 @@ export async function examineServer(
 ): Promise<ServerEvidence> {
   const server = formatServer(address);
   const replies: Replies = {};
-  // One after the other: several connections at once would count among the server's clients.
+  // Ask sequentially: parallel connections would inflate the server's count of clients.
   for (const word of words) {
     const answer = await ask(address, word, timeoutMs);
     if (answer.kind === "problem") {
@@ -111,7 +111,7 @@ export function readReplies(server: string, replies: Replies): ServerEvidence {
     if (text?.includes("is not in the whitelist")) refused.push(word);
     else if (text?.includes("not currently serving requests")) {
       isServing = false;
-      // Zoon's servers say more below that line.
+      // A Zoon server gives more detail below the "not serving" line.
       if (word === "srvr" || (word === "mntr" && text.includes("\nzk_"))) texts[word] = text;
     } else texts[word] = text;
   }

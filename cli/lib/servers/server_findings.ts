@@ -24,16 +24,16 @@ interface Row {
   find(server: ServerEvidence, all: readonly ServerEvidence[]): Fault | undefined;
 }
 
-/** A disk with slower fsyncs is a finding, ms. The alert for a slow disk has the same bound. */
+/** Slower fsyncs than this are reported, in ms. The alert for a slow disk has the same threshold. */
 const slowFsyncMs = 100;
-/** Days ahead at which the end of a certificate is worth a line. */
+/** A certificate that expires within this many days is reported. */
 const certificateDaysMin = 30;
 const fsyncAverageMs = 10;
 const fsyncWorstMs = 1000;
 const filesUsedPart = 0.7;
 const outstandingMax = 10;
 const sameTimeoutsMin = 5;
-/** Default of jute.maxbuffer. No four-letter word tells the value of a server. */
+/** Default of jute.maxbuffer. No four-letter word reports a server's actual value. */
 const defaultBytesMax = 1_048_575;
 const largeReplyBytes = 0.8 * defaultBytesMax;
 
@@ -155,7 +155,7 @@ const table: readonly Row[] = [
     isUrgent: true,
     find: (server) => {
       const mismatches = figure(server, "digest_mismatches_count");
-      // A server that is healing, or has healed, found these in the data that it replaces.
+      // If the server is healing or has healed, the mismatches were in the data that it replaces.
       const isOld = server.figures?.has("healing_reason") || server.figures?.has("healed_reason");
       if (isOld || !(mismatches > 0)) return undefined;
       if (server.figures?.get("server_state") === "standalone") {
@@ -333,7 +333,7 @@ function lookupFinding(lookups: readonly FailedLookup[] = []): Fault | undefined
   };
 }
 
-/** @returns 0 where the server does not tell. */
+/** @returns A number from `mntr`; 0 if the server does not report it. */
 function figure({ figures }: ServerEvidence, name: string): number {
   return Number(figures?.get(name) ?? 0);
 }

@@ -31,9 +31,9 @@ export interface ServerReport {
 /** Meaning of a server's reply. */
 export type ServerFinding =
   | { readonly kind: "serving"; readonly report: ServerReport }
-  /** It runs but has no quorum or is still starting. */
+  /** The server runs, but has no quorum or is still starting. */
   | { readonly kind: "looking" }
-  /** It runs but may not answer this word. */
+  /** The server runs, but its whitelist does not allow this word. */
   | { readonly kind: "forbidden" }
   | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
 
@@ -47,7 +47,7 @@ export async function askServer(server: ServerAddress, timeoutMs: number): Promi
   return parseSrvrAnswer(await askOrExplain(server, "srvr", timeoutMs));
 }
 
-/** @returns The meaning of what came back for `srvr`. */
+/** @returns The meaning of the reply to `srvr`. */
 export function parseSrvrAnswer(answer: WordAnswer): ServerFinding {
   if (answer.kind === "text") return readSrvr(answer.text);
   return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };
@@ -144,7 +144,7 @@ export interface MonitorReport {
   readonly followerFaults?: readonly FollowerFault[];
 }
 
-/** Reads the reply to `mntr`. @returns Null if the server may not answer it. */
+/** Reads the reply to `mntr`. @returns Null if the server's whitelist does not allow it. */
 export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | null {
   if (!values.has("server_state")) return null;
   const number = (name: string) => {
@@ -180,7 +180,7 @@ export type FollowerFault =
   | { readonly serverId: number; readonly blockedQuorumPort: string }
   | { readonly serverId: number; readonly lateAckMs: number };
 
-/** @param figures The `mntr` of a server. @returns Undefined if there is none. */
+/** Reads from a leader's `mntr` the faults of its followers. @returns Undefined if there are none. */
 export function followerFaultsOf(figures: ReadonlyMap<string, string>): FollowerFault[] | undefined {
   const faults = [...figures].flatMap(([name, value]): FollowerFault[] => {
     const [, kind, id] = /^(blocked_quorum_port|late_ack_ms)_(\d+)$/.exec(name) ?? [];
@@ -195,7 +195,7 @@ export function followerFaultsOf(figures: ReadonlyMap<string, string>): Follower
   return faults.length === 0 ? undefined : faults;
 }
 
-/** @param figures The `mntr` of a server. @returns Undefined if it does not tell. */
+/** Reads the tree's size from `mntr`. @returns Undefined if the server does not report it. */
 export function parseTreeSize(figures: ReadonlyMap<string, string>): TreeSizeStatus | undefined {
   if (!figures.has("tree_bytes")) return undefined;
   const number = (name: string) => Number(figures.get(name));
@@ -216,7 +216,7 @@ export function parseLimits(figures: ReadonlyMap<string, string>): LimitUse[] {
   });
 }
 
-/** @param figures The `mntr` of a server. */
+/** Reads from `mntr` which znode has the fewest sequence numbers left. */
 export function parseHighestCounter(figures: ReadonlyMap<string, string>): HighCounter | undefined {
   const path = figures.get("sequence_path");
   return path === undefined ? undefined : { path, numbersLeft: Number(figures.get("sequence_numbers_left")) };

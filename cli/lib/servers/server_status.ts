@@ -6,7 +6,7 @@ import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import { type MonitorReport, readMntr } from "./server_report.ts";
 import { waitingText } from "./waiting.ts";
 
-/** @returns `unknown` if the server may not answer `srvr`. */
+/** @returns `unknown` if the server is not allowed to answer `srvr`. */
 export function stateOf(
   { problem, report, refused }: ServerEvidence,
 ): ServerMode | "looking" | "unknown" | "unreachable" {
@@ -14,7 +14,7 @@ export function stateOf(
   return report?.mode ?? (refused.includes("srvr") ? "unknown" : "looking");
 }
 
-/** @returns Null if the server does not serve, or may not answer `mntr`. */
+/** @returns Null if the server does not serve, or is not allowed to answer `mntr`. */
 export function monitorOf({ report, figures }: ServerEvidence): MonitorReport | null {
   return report === undefined || figures === undefined ? null : readMntr(figures);
 }

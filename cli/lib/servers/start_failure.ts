@@ -65,7 +65,7 @@ function portUse({ address }: ListenError, config: ServerConfig): PortUse {
   return { host, port, purpose: "", remedy: "choose another with --client-port" };
 }
 
-/** @param ownerOf Finds the process that has a port. */
+/** @param ownerOf Finds the process that uses a port. */
 export function listenFailure(
   error: ListenError,
   config: ServerConfig,

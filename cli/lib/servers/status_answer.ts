@@ -48,7 +48,7 @@ async function openPorts(
   return (await tryPorts(ports, timeoutMs)).filter(({ open }) => open !== undefined);
 }
 
-/** While one server is waited for, the others may elect a leader. So after a long wait, it asks again. */
+/** Asks all servers, and again after a long wait for one: the others may have elected a leader. */
 async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): Promise<ServerEvidence[]> {
   const beganMs = performance.now();
   const first = await Promise.all(addresses.map((each) => readStatus(each, timeoutMs)));

@@ -53,7 +53,7 @@ export function statusText(
   lines.push("");
   const { text, style } = verdict(servers, voters);
   say(text, style);
-  // The figures of a server that serves nobody are covered by its problem above.
+  // Skip the figures of a server that serves no clients: its problem is already printed above.
   const current = servers.map((each) => monitorOf(each) === null ? { ...each, figures: undefined } : each);
   for (const { severity, where, seen, advice } of findUrgentFaults(current)) {
     say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");

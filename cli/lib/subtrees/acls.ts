@@ -60,7 +60,7 @@ function hideHash({ scheme, id }: Acl): string | null {
   return scheme === "digest" ? `${id?.split(":")[0]}:x` : id;
 }
 
-/** @returns Such as `digest:bob:x:cdrwa,world:anyone:r`. */
+/** @returns Text such as `digest:bob:x:cdrwa,world:anyone:r`. */
 export function showAcl(acl: readonly Acl[], showsHashes: boolean): string {
   return showText(
     acl.map((entry) =>
@@ -70,7 +70,7 @@ export function showAcl(acl: readonly Acl[], showsHashes: boolean): string {
   );
 }
 
-/** @returns Such as `world:anyone:cdrwa -> digest:bob:x:cdrwa`. */
+/** @returns Text such as `world:anyone:cdrwa -> digest:bob:x:cdrwa`. */
 export function showAclChange(
   before: readonly Acl[],
   after: readonly Acl[],

@@ -59,7 +59,7 @@ export interface ApplyOptions {
   readonly abandon?: AbortSignal;
   /** Receives completed changes. An ACL change is complete once the final ACL is set. */
   readonly onWritten?: (changes: readonly Change[]) => void;
-  /** Receives a sentence about what the result lacks. */
+  /** Receives a warning about something that the apply could not preserve. */
   readonly onLoss?: (sentence: string) => void;
   readonly onAdvanced?: (counter: Counter) => void;
 }
@@ -142,7 +142,7 @@ class Apply {
     if (batch.some(isInMulti)) {
       [this.#step, this.#newParents] = ["multi", newParents];
       await multi.commit().catch((error: unknown) => {
-        // The old ACLs must not come back if the new data may be there.
+        // Do not restore the old ACLs if the new data may have been written.
         if (!isOutcomeUnknown(error)) this.#step = "interimAcls";
         throw error;
       });
@@ -158,7 +158,7 @@ class Apply {
     this.#report();
   }
 
-  /** The first signal does not stop this: after a move, no second run could do it. */
+  /** Sets the final counters and ACLs. Ignores the first signal, since a move cannot be run again. */
   async #finishPlan(): Promise<void> {
     const { onLoss, onAdvanced = () => {} } = this.#options;
     for (const loss of await advanceCounters(this.#client, this.#plan.counters, this.#abandon, onAdvanced)) {
@@ -216,7 +216,7 @@ async function addChanges(
       if (acl !== znode.acl) extended.push(change);
       multi.create(path, znode.data, makeCreateOptions(znode, acl));
     } else if (action === "setData" || action === "rewrite") {
-      // The source's data would turn null data into empty data, which a directory cannot tell apart.
+      // A rewrite keeps the old data: a directory source would turn null data into empty data.
       const { data = null } = action === "rewrite" ? change.old : change.znode;
       multi.setData(path, data, change.old.version);
     } else if (action === "delete") {

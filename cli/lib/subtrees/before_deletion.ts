@@ -23,7 +23,7 @@ export function loadBeforeDeletion(
   return { deletion, tree: loadZxid(files, before, `zxid 0x${before.toString(16)}`) };
 }
 
-/** @returns The error for a znode that cannot come back. */
+/** @returns The error for an ephemeral znode, which cannot be restored. */
 export function ephemeralError(path: string): CliError {
   return failure(`${path} was ephemeral: it belonged to a session that has ended, and is not put back`);
 }

@@ -80,7 +80,7 @@ export class ChildList {
     return this.#bytes.toString("utf8", this.#starts[index] + 4, this.#starts[index + 1]);
   }
 
-  /** @returns Null if the server did not send it. */
+  /** @returns A child's Stat; null if the server did not send it. */
   statAt(place: number): Stat | null {
     if (this.#statsAt < 0) return null;
     this.#reply.position = this.#statsAt + this.#order[place] * statBytes;

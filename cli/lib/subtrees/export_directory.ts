@@ -55,7 +55,7 @@ export interface DirectoryPlan {
   readonly root: string;
   /** The data of each file of the export, and null for each directory. Parents come first. */
   readonly files: ReadonlyMap<string, Uint8Array | null>;
-  /** The deletes, children before their parents. Then the others, parents first. */
+  /** Deletes come first, children before their parents. The other changes follow, parents first. */
   readonly changes: readonly FileChange[];
 }
 
@@ -77,7 +77,7 @@ export async function planDirectory(
     const parents = countChildren(znodes);
     const names = new Set(znodes.map(({ relativePath }) => relativePath));
     const present = new Map(exists ? listEntries(directory, "", names, options.deleteOthers) : []);
-    // A directory stays one, as it may hold hidden files such as `.gitkeep`.
+    // An existing directory stays a directory, since it may hold hidden files such as `.gitkeep`.
     const files = layOut(
       root,
       znodes,
@@ -265,7 +265,7 @@ function refuseEmptySource({ root, directory }: DirectoryPlan): CliError {
   );
 }
 
-/** Writes the new files. Names can collide only if one is new: then it writes the unchanged files, too. */
+/** Writes the changed files. If a name is new, it writes all files, to detect name collisions. */
 async function writeFiles(staging: string, plan: DirectoryPlan, options: FileOptions): Promise<void> {
   const { root, files, changes } = plan;
   const hasNewNames = changes.some(({ action }) => action === "create");

@@ -105,7 +105,7 @@ function getFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
 }
 
 async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
-  // If a connection begins with the second request, servers reply in ClickHouse's format.
+  // Send `exists` first: if a connection begins with the next request, servers reply in ClickHouse's format.
   const isThere = client.exists("/");
   const flags = sendRaw(client, OpCode.getData, (body) => {
     body.string("/keeper/feature_flags");

@@ -43,7 +43,7 @@ interface Source {
 export class LimitedParents {
   readonly #client: ZooKeeper;
   #logins: Promise<Logins> | undefined;
-  /** Whether an ACL limits this client. If so, it has a login. */
+  /** True if ACLs restrict this client. In that case the client has a login. */
   #isLimited: Promise<boolean> | undefined;
   #hasOwnLogin = false;
   readonly #unfinished = new Map<string, Promise<boolean>>();
@@ -131,7 +131,7 @@ export class LimitedParents {
     return this.#hasOwnLogin;
   }
 
-  /** @returns True if an interrupted call has created a znode, since it created one above it. */
+  /** @returns True if an interrupted call created an ancestor of the znode, and so the znode too. */
   isBelowUnfinished(path: string): Promise<boolean> {
     const parent = parentPath(path);
     const known = this.#unfinished.get(parent) ?? this.#isUnfinished(parent);

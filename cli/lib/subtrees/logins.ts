@@ -13,7 +13,7 @@ export type Logins = readonly Identity[] | null;
  * @throws {ZkError} The session has ended.
  */
 export async function readLogins(client: ZooKeeper): Promise<Logins> {
-  // A keeper would end the session, too. Zoon has a keeper's features, but only Zoon reports kinds.
+  // ClickHouse Keeper ends the session on `whoAmI`. Zoon has its features, but also reports znode kinds.
   if (await hasKeeperFeatures(client) && await kindOf(client, "/").catch(() => "refused") === null) {
     return null;
   }

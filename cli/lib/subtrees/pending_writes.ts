@@ -16,18 +16,18 @@ import { addSizes, noSize, type Size, WriteSizes } from "./write_sizes.ts";
 
 /** The state of an existing znode, as far as a plan knows it. */
 export interface TargetZnode {
-  /** Absent if it was not read. */
+  /** The data; absent if it was not read. */
   readonly data?: Uint8Array | null;
-  /** -1 if the znode may not be read. */
+  /** The version; -1 if this session may not read the znode. */
   readonly version: number;
   readonly mzxid: number;
   readonly isEphemeral: boolean;
   readonly children: number;
   /** The number of its next sequential child. */
   readonly sequence: number;
-  /** Absent if it was not read. */
+  /** The ACL; absent if it was not read. */
   readonly acl?: readonly Acl[];
-  /** Present if the znode may not be read. */
+  /** The server's error, if this session may not read the znode. */
   readonly refusal?: NoAuthError;
 }
 

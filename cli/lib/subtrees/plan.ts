@@ -38,7 +38,7 @@ export type Change =
   }
   | AclChange
   | { readonly action: "delete"; readonly path: string; readonly old: TargetZnode }
-  /** With a version, a transaction that has room for it checks that version. */
+  /** No change. If `version` is set and the transaction has room, it checks that version. */
   | { readonly action: "same"; readonly path: string; readonly version?: number }
   /** The reason is present if the source asks for a change that the plan does not make. */
   | { readonly action: "keep"; readonly path: string; readonly reason?: "ephemeral" | "above" };
@@ -61,7 +61,7 @@ export interface Plan {
   readonly batches: readonly (readonly Change[])[];
   /** Sequence counters to advance once all is written. */
   readonly counters: readonly Counter[];
-  /** Sentences about what the result will lack. */
+  /** Warnings about what the plan cannot preserve. */
   readonly warnings: readonly string[];
   /** The znodes whose data may be a secret, and that everybody will be able to read. */
   readonly exposed?: ReadonlyMap<string, unknown>;

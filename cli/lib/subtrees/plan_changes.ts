@@ -281,7 +281,7 @@ class Planner {
     if (old.refusal !== undefined && existing !== "keep") {
       // An interrupted run wrote this znode, with an ACL that locks this client out.
       if (await this.#parents.isBelowUnfinished(path)) return [{ action: "keep", path }];
-      // An import needs only the permission to write.
+      // An import may overwrite a znode that it cannot read: it needs only the permission to write.
       if (this.#sparesForeign) throw old.refusal;
     }
     const change = this.#compareData(source, old);
@@ -399,7 +399,7 @@ class Planner {
     return [...new Set([...listed ?? [], ...pending?.listCreated(this.#target) ?? []])];
   }
 
-  /** Gives each new znode without an ACL that of its parent. */
+  /** Gives each new znode that has no ACL the ACL of its parent. */
   async #inheritAcls(changes: Change[]): Promise<Change[]> {
     const { isDirectory, pending, signal } = this.#options;
     const creates = changes.filter((change) => change.action === "create");

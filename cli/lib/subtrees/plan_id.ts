@@ -39,7 +39,7 @@ function* listFacts({ changes, counters }: Plan): Generator<Fact> {
     } else if (action === "setAcl" || action === "keepAcl") {
       yield [`${line}${change.aclVersion} ${aclKey(change.znode.acl)}`];
     } else if (action === "setData" || action === "delete") {
-      // The zxid tells a znode from an earlier one with the same path and version.
+      // The zxid distinguishes a znode from an earlier one with the same path and version.
       yield [
         `${line}${change.old.version} ${change.old.mzxid}`,
         action === "delete" ? null : change.znode.data,
@@ -53,7 +53,7 @@ function* listFacts({ changes, counters }: Plan): Generator<Fact> {
   }
 }
 
-/** @param reviewed The value of `--plan`. @throws {CliError} The plan is another one. */
+/** @param reviewed The value of `--plan`. @throws {CliError} The plan has a different id. */
 export function requireReviewed(reviewed: string | undefined, identify: () => string): void {
   if (reviewed === undefined || reviewed === identify()) return;
   throw failure(

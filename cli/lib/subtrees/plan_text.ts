@@ -30,7 +30,7 @@ export interface Step {
 
 export type Tense = "planned" | "done";
 
-/** @returns Such as `to create  /a`. */
+/** @returns A line such as `to create  /a`. */
 export function formatStep({ action, path }: Step, tense: Tense): string {
   return `${words[action][tense]}  ${showPath(path)}`;
 }
@@ -46,7 +46,7 @@ export function describeDryRun(connectionString: string, chroot: string): string
   return showText(`Dry run on ${servers}, ${chroot === "" ? "without a chroot" : `in the chroot ${chroot}`}`);
 }
 
-/** @returns Such as `2 created, 1 deleted`. */
+/** @returns A summary such as `2 created, 1 deleted`. */
 export function summarizeSteps(steps: readonly Step[], tense: Tense): string {
   const counts = new Map<Step["action"], number>();
   for (const { action } of steps) counts.set(action, (counts.get(action) ?? 0) + 1);
@@ -96,7 +96,7 @@ export class ApplyReport {
   }
 }
 
-/** @returns Such as `a, b, c and 2 more`. */
+/** @returns A list such as `a, b, c and 2 more`. */
 export function listSome(names: readonly string[], max = namedMax): string {
   const more = names.length - max;
   return names.slice(0, max).map(showText).join(", ") + (more > 0 ? ` and ${groupDigits(more)} more` : "");

@@ -16,7 +16,7 @@ interface Wanted {
   readonly resolve: (result: ReadResult | null) => void;
 }
 
-/** @returns Null for a few znodes: they are not worth a request that old servers lack. */
+/** @returns Null if there are few znodes: they do not justify a request that old servers lack. */
 export function createReadBatches(client: ZooKeeper, znodes: number): ReadBatches | null {
   return znodes > 4 * batchMax ? new ReadBatches(client) : null;
 }

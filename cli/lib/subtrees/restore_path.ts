@@ -85,7 +85,7 @@ export async function restorePath(
   });
 }
 
-/** Lets a signal end the process only after `work` has stopped, and has said what it leaves. */
+/** Delays the exit on a signal until `work` has stopped and reported the state that it leaves. */
 async function delaySignals(work: (interruption: Interruption) => Promise<void>): Promise<void> {
   const interruption = new Interruption(note);
   const signals = stopSignals();
@@ -106,7 +106,7 @@ async function delaySignals(work: (interruption: Interruption) => Promise<void>)
   }
   if (received === undefined) return;
   process.kill(process.pid, received);
-  // The first process of a container does not die of a signal.
+  // A signal does not kill the first process of a container.
   process.exit(exitCodeAfter(received));
 }
 

@@ -46,7 +46,7 @@ export function checkRestore(client: ZooKeeper, plan: Plan): Promise<void> {
   });
 }
 
-/** @throws {CliError} Says what was written. */
+/** Writes a planned restore. @throws {CliError} If it fails; the message says what was written. */
 export async function applyRestore(
   client: ZooKeeper,
   plan: Plan,

@@ -50,11 +50,11 @@ export function nextSequenceNumber({ cversion, numChildren }: Stat): number {
   return ((cversion + numChildren) >>> 0) >>> 1;
 }
 
-/** @returns The counter that the names of a znode's children suggest, for a source that does not tell it. */
+/** @returns The counter guessed from the names of a znode's children, for a source that lacks it. */
 export function guessSequence(
   names: readonly string[],
 ): Pick<ZnodeContent, "sequence" | "isSequenceGuessed"> {
-  // A number without a leading zero, or with more digits, is more likely a time.
+  // A number without a leading zero, or with more digits, is more likely a timestamp.
   const next = names.reduce(
     (most, name) => Math.max(most, Number(/(?<!\d)0\d{9}$/.exec(name)?.[0] ?? -1) + 1),
     0,

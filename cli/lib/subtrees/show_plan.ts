@@ -1,4 +1,4 @@
-/** The text of a dry run. It has sizes in place of data that not everybody may read, before or after. */
+/** The text of a dry run. Data that is not world-readable, before or after, is shown only by its size. */
 import { isOpenAcl } from "../kit/text/acl_text.ts";
 import { describeData } from "../kit/text/data_excerpt.ts";
 import { formatCount } from "../kit/text/quantities.ts";

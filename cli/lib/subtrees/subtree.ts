@@ -16,7 +16,7 @@ export interface ZnodeContent {
   readonly data: Uint8Array | null;
   /** Empty if the source has no ACLs. */
   readonly acl: readonly Acl[];
-  /** True if the source has ACLs, but none for this znode. Its ACL is the open one then. */
+  /** True if the source has ACLs, but none for this znode, which then gets the open ACL. */
   readonly hasDefaultAcl?: true;
   /** Absent if it is not known: the znode is then created as a persistent one. */
   readonly kind?: LastingKind;

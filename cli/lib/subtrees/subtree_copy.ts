@@ -170,7 +170,7 @@ async function write(
   for (const warning of plan.warnings) options.onLoss?.(warning);
 }
 
-/** If the first create is refused, nothing is written, and the fault is in the destination. */
+/** Explains a refusal of the first create: nothing was written, and the destination is at fault. */
 function explainTarget(error: unknown, to: string, more: string): unknown {
   const stop = (error as Error).cause;
   if (!(stop instanceof ApplyError) || !(stop.cause instanceof MultiError) || stop.refusal?.path !== to) {

@@ -64,7 +64,7 @@ export async function deleteSubtree(
       }
       return deleted;
     } catch (error) {
-      // Only the walk fails like this, at its root. In a later round another client has deleted the rest.
+      // NoNode means that the root is missing. After the first round, another client has deleted the rest.
       if (error instanceof NoNodeError && round > 1) return deleted;
       if (error instanceof NoNodeError || !isRace(error) || round === roundsMax) {
         throw explainDeleteFailure(root, error, deleted);

@@ -39,7 +39,7 @@ export interface DirectoryContent {
   readonly hidden: string[];
 }
 
-/** @throws {CliError} A file cannot be read or be a znode, or a link leads out of the directory. */
+/** @throws {CliError} A file is unreadable or cannot become a znode, or a link leaves the directory. */
 export async function readDirectory(directory: string, options: FileOptions): Promise<DirectoryContent> {
   const znodes: ZnodeContent[] = [];
   const hidden: string[] = [];

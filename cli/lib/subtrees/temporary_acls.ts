@@ -36,7 +36,7 @@ export class TemporaryAcls {
   readonly #extended = new Map<Change, number>();
   readonly #final = new Set<Change>();
 
-  /** @param abandon No request is sent after it. */
+  /** @param abandon Once this signal aborts, no more requests are sent. */
   constructor(client: ZooKeeper, parents: LimitedParents, abandon: AbortSignal) {
     this.#client = client;
     this.#parents = parents;
@@ -65,7 +65,7 @@ export class TemporaryAcls {
     });
   }
 
-  /** Takes the interim ACLs back. Call it only if the batch's multi is certainly not committed. */
+  /** Undoes the interim ACLs. Call it only if the batch's multi is certainly not committed. */
   async restoreOld(): Promise<void> {
     await this.#forEachInterim((change) => this.#replace(change.path, change.oldAcl, change.aclVersion + 1));
   }
@@ -124,7 +124,7 @@ export class TemporaryAcls {
     return this.#final.has(change);
   }
 
-  /** @param newParents Those that an unanswered multi may have created with entries for this client. */
+  /** @param newParents Parents that an unanswered multi may have created with entries for this client. */
   listLeft(newParents: readonly Change[]): LeftAcls {
     const interim = [...this.#interim.keys()];
     const extended = [
@@ -183,7 +183,7 @@ function listAclChanges(batch: readonly Change[]): AclChange[] {
   return batch.filter((change): change is AclChange => change.action === "setAcl");
 }
 
-/** True if a refusal shows that the znode does not have the temporary ACL, which lets this client in. */
+/** True if a refusal shows that the temporary ACL is gone: that ACL would have allowed the request. */
 function isReplaced(error: unknown): boolean {
   return error instanceof BadVersionError || error instanceof NoAuthError || error instanceof NoNodeError;
 }

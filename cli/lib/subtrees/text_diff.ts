@@ -3,7 +3,7 @@ import { dataExcerpt } from "../kit/text/data_excerpt.ts";
 import { formatCount, groupDigits } from "../kit/text/quantities.ts";
 import { showText, utf8Text } from "../kit/text/show.ts";
 
-/** The time for a comparison grows with the square of this number of added and removed lines. */
+/** Maximum number of added and removed lines. The time for a diff grows with its square. */
 const editsMax = 1_000;
 
 /** Characters of a long line that are shown before and after its change. */
@@ -15,7 +15,7 @@ const wholeChars = 3 * contextChars;
 /** Characters that look like nothing or like a space, and spaces at the end of a line. */
 const invisible = /(?! )[\p{Cf}\p{Z}]|(?<![ \t])[ \t]+$/gu;
 
-/** @returns The lines of a unified diff, safe for a terminal. For data that is no text, one line. */
+/** @returns The lines of a unified diff, safe for a terminal. Binary data gets a single line. */
 export function diffData(before: Uint8Array | null, after: Uint8Array | null): string[] {
   const [old, now] = [before, after].map((data) =>
     data === null ? "" : data.includes(0) ? null : utf8Text(data)
@@ -32,7 +32,7 @@ export function diffData(before: Uint8Array | null, after: Uint8Array | null): s
   if (isOneLine(old) && isOneLine(now)) {
     return ["@@ -1,1 +1,1 @@", `-${showChange(old, now)}`, `+${showChange(now, old)}`];
   }
-  // Most values have no line feed at their end. That is worth a remark only if it changes.
+  // Most values do not end with a line feed, so mention that only if it changes.
   const end = old.endsWith("\n") || now.endsWith("\n") ? "" : "\n";
   const [oldText, newText] = [old, now].map((text) => text === "" ? "" : text + end);
   const patch = structuredPatch("", "", oldText, newText, "", "", { context: 3, maxEditLength: editsMax });

@@ -75,7 +75,7 @@ export interface Visited {
   readonly stat: Stat | null;
   /** Null if the walk does not descend below this znode. */
   readonly children: ChildList | null;
-  /** Names of children to leave out. Only a walk by level heeds it: depth first, they are already read. */
+  /** Names of children to skip. Only a walk by level uses it: a depth-first walk has already read them. */
   skipped: ReadonlySet<string> | null;
 }
 
@@ -88,7 +88,7 @@ export async function* walk(
   root: string,
   options: WalkOptions,
 ): AsyncGenerator<readonly Visited[]> {
-  // If this fails, the listing fails too, and says why.
+  // An error is ignored here: the listing then fails too, and reports it.
   let starts = [new Visit(root, 0, await client.exists(root).catch(() => null), null)];
   let crowded: Visit[] = [];
   using reader = new ReadAhead(client, options);

@@ -26,7 +26,7 @@ const entryFrameBytes = 12;
 /** Bytes that a digest id has after its user: a colon, and the longest hash in base64. */
 const hashBytesMax = 1 + 88;
 
-/** Bytes that are assumed for an `auth` entry if the server does not tell the logins. */
+/** Assumed size of an `auth` entry in bytes, if the server does not report the logins. */
 const unknownLoginsBytes = 4096;
 
 /** Digits that the server appends to a sequential name. */

@@ -50,7 +50,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
       const isMixed = !first.isServing && (first.report !== undefined || first.figures?.has("server_state"));
       return isMixed ? await examineServer(address, timeout, undefined, ask) : first;
     }));
-    // A server that did not answer would only take another timeout.
+    // Skip servers that did not answer: they would only time out again.
     const answering = addresses.filter((_, at) => evidence[at].problem === undefined);
     const ports = await Promise.all([
       checkQuorumPorts(addresses, evidence, timeout),

@@ -60,7 +60,7 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
   }
 }
 
-/** Draws over the last picture, so that nothing flickers. */
+/** Draws over the previous frame, so that nothing flickers. */
 function draw(load: EnsembleLoad): void {
   const [columns, rows] = [process.stdout.columns || 80, process.stdout.rows || 24];
   // The last column and row stay free: some terminals scroll when they are filled.

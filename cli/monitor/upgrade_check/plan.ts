@@ -24,7 +24,7 @@ export interface UpgradePlan {
 /** This version as `srvr` reports it, without the build date. */
 const thisVersion = `${zookeeperVersion}-zoon-${zoonVersion}`;
 
-/** True if the server runs this very build. */
+/** True if the server runs exactly this build. */
 function isThisBuild({ version, built }: ServerReport): boolean {
   return version === thisVersion && built === buildDate;
 }
@@ -49,7 +49,7 @@ const changesFrom310 = [
 /** The minor versions of ZooKeeper 3 with which mixed ensembles are tested. */
 const tested = { oldest: 8, newest: 10, text: "3.8, 3.9 and 3.10" };
 
-/** @returns 9 for `3.9.7`; Infinity from 4.0 on; NaN if the text is no version. */
+/** @returns 9 for `3.9.7`; Infinity from 4.0 on; NaN if the text is not a version. */
 function parseMinorVersion(version = ""): number {
   const [major, minor] = version.split(".").map((part) => parseInt(part, 10));
   return major > 3 ? Infinity : minor;
@@ -100,7 +100,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
     }]
   ).sort((one, other) => orderOfModes.indexOf(one.state) - orderOfModes.indexOf(other.state));
   const apacheVersions = order.map(({ version }) => version).filter((version) => !version.includes("-zoon-"));
-  // Without the word conf, an observer that is not named cannot be seen.
+  // If a server does not answer `conf`, there may be observers that the user did not name.
   const mayHaveObservers = servers.some(({ report, members }) =>
     report?.mode === "observer" ||
     (report?.mode !== "standalone" && (members?.join().includes(":observer") ?? true))

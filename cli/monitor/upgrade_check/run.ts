@@ -58,7 +58,7 @@ function zooCfgIn(directory: string): string {
     const name = resolveText(apache.valueOf("ZOOCFG") ?? []) || "zoo.cfg";
     return name.includes("/") ? name : join(directory, name);
   } catch (error) {
-    // The check of the configuration reports it.
+    // The configuration check reports this error.
     if (error instanceof ConfigError) return usual;
     throw error;
   }

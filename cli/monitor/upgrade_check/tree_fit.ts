@@ -9,7 +9,7 @@ import { parseTreeSize } from "../../lib/servers/server_report.ts";
 const mebibyte = 2 ** 20;
 const stepMib = 256;
 
-/** @returns The memory with which the default admits this tree, in MiB. */
+/** @returns The memory, in MiB, that a server needs for its default limit to allow this tree. */
 function neededMib(treeBytes: number): number {
   let mib = stepMib;
   while (memoryShares(mib * mebibyte).tree < treeBytes) mib += stepMib;

@@ -23,7 +23,7 @@ export const flagVariables = ["CLIENT_JVMFLAGS", "JVMFLAGS"] as const;
 /** `-DKEY=VALUE`, perhaps with quotes around all of it or around the value. */
 const flagPattern = /(^|\s)["']?-D([^\s=]+)=("[^"]*"|'[^']*'|\S*)/g;
 
-/** Kafka's name of `client.secure`. Its other names differ from ZooKeeper's only in upper and lower case. */
+/** Kafka's name for `client.secure`. Its other names differ from ZooKeeper's only in case. */
 const kafkaSecure = "ssl.client.enable";
 
 /**

@@ -8,7 +8,7 @@ import { collect, durationMs } from "../flags.ts";
 import { serversVariable } from "./named_servers.ts";
 import { withTlsFlags } from "./tls_flags.ts";
 
-/** Environment variable with credentials. Unlike flags, it does not show in lists of processes. */
+/** Environment variable with credentials. Unlike flags, it does not show in `ps`. */
 export const credentialsVariable = "ZOON_AUTH";
 
 /** Help of the flags `--auth`, `--auth-file` and `--jaas`. */

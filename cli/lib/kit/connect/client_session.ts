@@ -6,7 +6,7 @@ import { readCredentials } from "./credentials.ts";
 import { openSession, type SessionWait } from "./session.ts";
 import { chooseTarget, type Target } from "./target.ts";
 
-/** Chosen once, so that a second session goes to the servers of the first. */
+/** The default target is chosen once, so that a second session uses the same servers as the first. */
 let defaultTarget: Promise<Target> | undefined;
 
 /** The servers that flags name, or the ones a command uses by default. */

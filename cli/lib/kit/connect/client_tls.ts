@@ -169,7 +169,7 @@ function findApacheTlsFiles(settings: ClientSettings): Files | undefined {
       password: value(`${store}.password`) ?? "",
       passwordPath: value(`${store}.passwordPath`),
     });
-  // From 3.10 on a client prefers the store that is for clients.
+  // Since 3.10, Apache's client prefers ssl.client.keyStore to ssl.keyStore.
   const keyStore = value("ssl.client.keyStore.location") ? "ssl.client.keyStore" : "ssl.keyStore";
   return {
     ca: value("ssl.trustStore.location"),
@@ -184,7 +184,7 @@ export function isPem(path: string): boolean {
   return /-----BEGIN |^LS0tLS1CRUdJTi/.test(path);
 }
 
-/** No message may repeat a key. */
+/** A message must never contain a private key. */
 function describeKeySource(path: string): string {
   return isPem(path) ? "the PEM text in the variable" : path;
 }

@@ -35,7 +35,7 @@ export function installedAddresses(zooCfg: string, wantsTls: boolean): Installed
 
   const addressOf = (kind: "client" | "secureClient", member?: EnsembleMember): ClientAddress | undefined => {
     const port = Number(keys.get(`${kind}Port`));
-    // An address in the keys is this machine's. The other members have their own.
+    // clientPortAddress and its secure twin apply only to this machine, not to the other members.
     const host = member === self ? keys.get(`${kind}PortAddress`) ?? "" : "";
     return member?.[kind] ?? (port > 0 ? { host, port } : undefined);
   };

@@ -21,7 +21,7 @@ export function isLarge(dataBytes = 0): boolean {
   return dataBytes >= limits.frameBytesMax;
 }
 
-/** @throws {BadArgumentsError} The server takes no request with this much data. */
+/** @throws {BadArgumentsError} The server does not accept a request with this much data. */
 export async function checkDataSize(client: ZooKeeper, path: string | null, dataBytes = 0): Promise<void> {
   if (isLarge(dataBytes)) await checkRequestSize(client, dataBytes + existsBytes, path);
 }
@@ -34,7 +34,7 @@ export async function checkRequestSize(client: ZooKeeper, bytes: number, path: s
     acceptedBytes.set(client, bytes);
   } catch (error) {
     if (!(error instanceof ZkError)) throw error;
-    // The server has read the request if it refuses it.
+    // A refusal proves that the server has read the request.
     if (!(error instanceof ConnectionLossError)) return;
     if (error.reason.startsWith("not sent")) throw error;
     const reason = `${bytes} bytes were not sent, because the server closes the connection at this size. ` +

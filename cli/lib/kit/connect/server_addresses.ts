@@ -32,7 +32,7 @@ export async function lookUpSrv(servers: readonly ServerAddress[]): Promise<read
   return found.toSorted((one, other) => one.host.localeCompare(other.host) || one.port - other.port);
 }
 
-/** After this time a name counts as one server, ms. The resolver repeats a lost query after 5 s. */
+/** Timeout in ms after which an unresolved name counts as one server. The resolver retries after 5 s. */
 const lookupMsMax = 6000;
 
 /**

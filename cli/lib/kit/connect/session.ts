@@ -1,4 +1,4 @@
-/** Opens sessions for commands and says, for each server, why there is none. */
+/** Opens sessions for commands. If that fails, it gives the reason for each server. */
 import {
   AuthFailedError,
   BadArgumentsError,

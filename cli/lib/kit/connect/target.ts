@@ -33,7 +33,7 @@ export interface TargetFlags {
 export interface TargetOptions {
   /** True for `zkCli.sh`, which looks for no ensemble in other directories. */
   readonly isZkCli?: boolean;
-  /** True to name an ensemble in another directory also if stderr is not a terminal. */
+  /** True to name an ensemble in another directory even if stderr is not a terminal. */
   readonly isVerbose?: boolean;
   /** Gives the servers if there is no local ensemble. Default: {@link findInstalledServer}. */
   readonly findOthers?: () => string | Promise<string>;
@@ -61,7 +61,7 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
   }
   const here = await readEnsemble(dataDir ?? usualDataDir);
   if (here?.isRunning) {
-    // The variable may add a chroot, or choose one server.
+    // `ZOON_SERVER` may add a chroot, or choose one server.
     const variable = namedServers();
     const servers = variable !== undefined && here.owns(variable) ? variable : here.servers;
     return toTarget({ ...here, servers });
@@ -75,7 +75,7 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
     return toTarget(other);
   }
   const servers = (dataDir && here?.servers) || await (options.findOthers ?? findInstalledServer)();
-  // The named ensemble may be about to start. But a server that listens already is not one of its own.
+  // The named ensemble may be about to start. But a server that is already listening does not belong to it.
   if (dataDir !== undefined && (here === undefined ? typeof other === "object" : await isPortUsed(here))) {
     throw failure(`ZOON_ENSEMBLE_DIR: ${problem}, and another server has the address ${servers}`);
   }

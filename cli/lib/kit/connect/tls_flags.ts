@@ -13,7 +13,7 @@ export const tlsVariables = {
   clientConfiguration: "ZOON_CLIENT_CONFIGURATION",
 } as const;
 
-/** Password of stores and keys. There is no flag for it, as lists of processes show flags. */
+/** Password of stores and keys. There is no flag for it, since `ps` shows flags. */
 export const passwordVariable = "ZOON_KEY_PASSWORD";
 
 /** Gives a command the flags `--tls`, `--ca`, `--cert` and `--key`. */

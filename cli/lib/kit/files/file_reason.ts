@@ -12,7 +12,7 @@ export function refusalOfFile(error: unknown): string | undefined {
   return reason === code ? undefined : reason;
 }
 
-/** As {@link refusalOfFile}, with the message of any other error. */
+/** Like {@link refusalOfFile}, but returns the message of any other error. */
 export function fileReason(error: unknown): string {
   return refusalOfFile(error) ?? (error as Error).message;
 }

@@ -146,7 +146,7 @@ export class ChildCommand implements Disposable {
     return this.#exitCode;
   }
 
-  /** Ctrl-Z has stopped the command. Stops zoon's own group, too, so that the shell goes on. */
+  /** Ctrl-Z has stopped the command. Stops zoon's own group too, so that the shell regains control. */
   #onStopped(terminal: TerminalControl): void {
     const { pid } = this.#process;
     terminal.takeFrom(pid);

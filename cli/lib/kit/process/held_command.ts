@@ -48,7 +48,7 @@ export class HeldRun implements AsyncDisposable {
   #child: ChildCommand | null = null;
   #endedBy: CommandSignal | null = null;
 
-  /** @param waitMs How long to wait for servers that serve (default: 5 s, or less if none listens). */
+  /** @param waitMs How long to wait for a working server (default: 5 s, or less if none listens). */
   constructor(flags: ClientFlags, waitMs = 0) {
     this.#flags = flags;
     this.#waitMs = waitMs;
@@ -101,7 +101,7 @@ export class HeldRun implements AsyncDisposable {
     }
   }
 
-  /** @throws {CliError} There was no session in time: says why, by server. */
+  /** @throws {CliError} No session opened in time. The message gives the reason for each server. */
   async #untilServed(client: ZooKeeper, servers: string, waitMs: number): Promise<void> {
     const problem = await waitLong(client, servers, waitMs, this.signal);
     if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem);
@@ -111,7 +111,7 @@ export class HeldRun implements AsyncDisposable {
   async refuseSelfDeadlock(zk: ZooKeeper, path: string, isShared = false): Promise<void> {
     for (const node of heldLocks()) {
       if (parentPath(node) !== path || isShared && readLock.test(node)) continue;
-      // It may be a lock of another ensemble.
+      // The inherited lock may belong to another ensemble.
       if (await zk.exists(node) === null) continue;
       const reason = `the command that started this one holds ${path}, so it would wait for itself`;
       throw new CliError(ExitCode.zoonFailed, reason);
@@ -151,7 +151,7 @@ export class HeldRun implements AsyncDisposable {
         if (this.#endedBy !== null || child.mayBeKilled) await child.stop(graceMs);
         return { exitCode: end, lost: null };
       }
-      // For any other reason another client may have the lock already, so the command is killed at once.
+      // Only a disconnect allows a grace period. Otherwise another client may already have the lock.
       await child.stop(end.why === "disconnected" ? graceMs : 0);
       return lostLockResult(end);
     } finally {

@@ -97,7 +97,7 @@ function openLibc(): Libc | null {
     try {
       return dlopen(name, functions).symbols;
     } catch {
-      // Try the library's name on the next system.
+      // Try the name that the library has on another system.
     }
   }
   return null;

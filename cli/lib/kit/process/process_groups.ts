@@ -16,7 +16,7 @@ export class ProcessGroups {
 
   /** Sends a signal to the command's own group. @returns False if that has ended. */
   sendToFirst(signal: NodeJS.Signals | 0): boolean {
-    // At a terminal the command joins its group some ms after its start.
+    // On a terminal, the command joins its group a few ms after it starts.
     return trySend(-this.#pid, signal) || trySend(this.#pid, signal);
   }
 

@@ -18,7 +18,7 @@ export interface ParsedAcl {
   readonly complaints: string[];
 }
 
-/** A comma between two entries. Subjects of certificates have others, as in `x509:CN=ann,O=Example:r`. */
+/** Matches a comma between two entries, but not one in a subject such as `x509:CN=ann,O=Example:r`. */
 const entryEnd = /(?<!\\),(?!\s*[A-Za-z][\w.]*=)/;
 
 /**
@@ -70,7 +70,7 @@ export function aclText(acl: readonly Acl[]): string {
     .join("\n");
 }
 
-/** @returns A text that is equal for equal ACLs only. */
+/** @returns A key that is the same for two ACLs only if they are equal. */
 export function aclKey(acl: readonly Acl[]): string {
   return JSON.stringify(acl.map(({ perms, scheme, id }) => [perms, scheme, id]));
 }

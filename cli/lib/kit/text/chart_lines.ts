@@ -13,10 +13,10 @@ export interface TimeSpan {
 }
 
 const spanMs = { min: 30_000, max: 180_000 };
-/** After a longer time without an open page, earlier samples are left out. */
+/** If no page was open for longer than this, the samples before that gap are left out. */
 const pauseMs = 10_000;
 
-/** @returns The last three minutes, or less if there is less to see, but at least half a minute. */
+/** @returns The last three minutes, or less if the samples cover less, but at least half a minute. */
 export function chooseTimeSpan(timesMs: readonly number[]): TimeSpan {
   const times = timesMs.toSorted((one, other) => one - other);
   const endMs = times.at(-1) ?? 0;
@@ -29,7 +29,7 @@ export function positionInSpan({ startMs, endMs }: TimeSpan, atMs: number): numb
   return (atMs - startMs) / (endMs - startMs);
 }
 
-/** @returns 1, 2 or 5 times a power of ten that is not below the value, so that the scale seldom changes. */
+/** @returns The value rounded up to 1, 2 or 5 times a power of ten, so that the scale seldom changes. */
 export function niceMax(value: number): number {
   if (value <= 1) return 1;
   const power = 10 ** Math.floor(Math.log10(value));

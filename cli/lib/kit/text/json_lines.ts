@@ -9,7 +9,7 @@ export function parseJson(text: string): unknown {
     const value: unknown = JSON.parse(text);
     if (countKeys(text) === countKeys(JSON.stringify(value))) return value;
   } catch {
-    // The scanner is slower, but tells the line.
+    // The scanner is slower, but reports the line number.
   }
   new Scanner(text, () => {}).scan();
   return JSON.parse(text);

@@ -41,7 +41,7 @@ function plainLine(line: string): string {
   return line.startsWith("\ufeff") || line.endsWith("\r") ? line.replace(/^\ufeff|\r+$/g, "") : line;
 }
 
-/** Makes the first chunk at least two bytes long, since those tell the encoding. */
+/** Makes the first chunk at least two bytes long, since these bytes identify the encoding. */
 async function* joinFirstChunks(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

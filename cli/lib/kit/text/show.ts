@@ -28,7 +28,7 @@ export function showData(bytes: Uint8Array): string {
   return text === null ? escapeData(bytes) : showText(text);
 }
 
-/** As {@linkcode showData}, but always on one line: it escapes line feeds, tabs and backslashes, too. */
+/** Like {@linkcode showData}, but always on one line: it also escapes line feeds, tabs and backslashes. */
 export function escapeData(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
   if (text !== null) return escapeText(text);

@@ -15,12 +15,12 @@ export function formatTimeout(ms: number): string {
   return `${ms / size} ${name}`;
 }
 
-/** @returns True if silence for this long says nothing about a server. */
+/** @returns True if this timeout is so short that even a healthy server may miss it. */
 export function isTooShort(ms: number): boolean {
   return ms < plausibleMsMin;
 }
 
-/** As {@link formatTimeout}, for flags that read a number as milliseconds: `3 ms; for seconds write 3s`. */
+/** Like {@link formatTimeout}, for flags that read a number as ms: `3 ms; for seconds write 3s`. */
 export function explainTimeout(ms: number): string {
   return isTooShort(ms) ? `${ms} ms; for seconds write ${ms}s` : formatTimeout(ms);
 }

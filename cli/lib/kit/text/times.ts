@@ -42,7 +42,7 @@ export function readZxid(text: string): Zxid | null {
 
 async function parseTime(text: string, now: Date): Promise<number | null> {
   if (/^\d{4}-\d\d-\d\d/.test(text)) {
-    // JavaScript takes a date alone for UTC, but a date with a time for local.
+    // JavaScript reads a date alone as UTC, but a date with a time as local time.
     const timeMs = Date.parse(text.length === 10 ? `${text}T00:00` : text);
     return Number.isNaN(timeMs) ? null : timeMs;
   }

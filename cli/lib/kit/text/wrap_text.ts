@@ -1,4 +1,4 @@
-/** Breaks running text into lines at its blanks; a word longer than `width` gets a line of its own. */
+/** Breaks running text into lines at spaces; a word longer than `width` gets a line of its own. */
 export function wrapText(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = "";
@@ -39,7 +39,7 @@ export function fitText(text: string, width: number): string {
   return lines.join("\n");
 }
 
-/** Breaks a line that is too long. The rest goes below its second column if it has one, else is indented. */
+/** Wraps a long line. Continuation lines align with its second column, or else are indented. */
 export function wrapIndented(line: string, width: number): string[] {
   if (Bun.stringWidth(line) <= width) return [line];
   const margin = /^ */.exec(line)![0];

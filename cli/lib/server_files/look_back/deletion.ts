@@ -14,7 +14,7 @@ export interface Deletion {
   readonly isEnd: boolean;
 }
 
-/** Two deletions with a longer pause between them do not belong together, ms. */
+/** Two deletes that are further apart than this belong to different deletions, in ms. */
 const pauseMaxMs = 10_000;
 
 /**

@@ -35,7 +35,7 @@ export interface HistorySearch {
   readonly below: boolean;
   /** Leave out changes before this time, in ms since 1970. */
   readonly sinceMs?: number;
-  /** Called before the first txn that is searched, with -1, and where txns are missing after `before`. */
+  /** Called at the start of the search (`before` is -1), and at each gap in the txns after `before`. */
   onBegin?(before: Zxid, next: { readonly zxid: Zxid; readonly timeMs: number }): void;
 }
 
