@@ -29,7 +29,7 @@ test("a slow disk is judged by its median, and the advice depends on what shares
   judgeDisk([30, 20, 40], true, "/log", add);
   judgeDisk([30, 20, 40], false, "/log", add);
   expect(seen).toEqual([
-    "the disk is slow: an fsync takes 30.0 ms, and snapshots and txn log share it → dataLogDir=… on a device of its own",
+    "the disk is slow: an fsync takes 30.0 ms, and snapshots and txn log share it → put dataLogDir on a device of its own",
     "the disk is slow: an fsync takes 30.0 ms → use a faster device for dataLogDir",
   ]);
 });

@@ -145,6 +145,6 @@ slowTest("a server that accepts connections and says nothing is called frozen", 
   const frozen = await listen(() => {});
   for (const command of ["status", "doctor"]) {
     const { text } = await zoon(command, "-s", frozen, "--timeout", "1000");
-    expect(text).toMatch(new RegExp(`${frozen}: takes connections .* frozen.* paused container`));
+    expect(text).toMatch(new RegExp(`${frozen}: accepts connections .* frozen.* paused container`));
   }
 }, 60_000);
