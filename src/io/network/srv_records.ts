@@ -4,8 +4,8 @@ import { SystemClock } from "../system_clock.ts";
 import { listFullNames, readResolverSettings, type ResolverSettings } from "./resolver_settings.ts";
 
 /**
- * A query is sent again after this time, in ms, while its timeout runs. The default timeout is 5 s, and so is
- * a command's wait for its session: one lost packet must not use that up.
+ * After this time, in ms, a query is sent again, and also to the next name server. The default timeout is 5 s,
+ * and so is a command's wait for its session: a lost packet or a dead name server must not use that up.
  */
 const resendMs = 2000;
 
@@ -44,7 +44,7 @@ class SrvLookup {
   readonly #settings: ResolverSettings;
   /** The system's name servers, unless the program has chosen others. Deno lists each twice. */
   readonly #nameServers = [...new Set(dns.getServers())];
-  /** Name servers that let a query time out. They are asked last. */
+  /** Name servers that were slow to answer, or did not answer. They are asked last. */
   readonly #silent = new Set<string>();
   /** Functions that each cancel one query in flight. */
   readonly #cancels = new Set<() => void>();
@@ -82,18 +82,38 @@ class SrvLookup {
   }
 
   async #resolve(fullName: string): Promise<Answer> {
-    const rank = (nameServer: string) => Number(this.#silent.has(nameServer));
-    let failure = "no name server is known";
-    for (let attempt = 0; attempt < this.#settings.attempts; attempt++) {
-      for (const nameServer of this.#nameServers.toSorted((one, other) => rank(one) - rank(other))) {
-        if (this.#isCancelled) return "ECANCELLED";
-        const answer = await this.#query(fullName, nameServer);
-        if (typeof answer !== "string") return answer;
-        if (answer === "ETIMEOUT") this.#silent.add(nameServer);
-        failure = answer;
-      }
+    if (this.#nameServers.length === 0) return "no name server is known";
+    for (let attempt = 1; !this.#isCancelled; attempt++) {
+      const answer = await this.#askEach(fullName);
+      if (typeof answer !== "string" || attempt >= this.#settings.attempts) return answer;
     }
-    return failure;
+    return "ECANCELLED";
+  }
+
+  /** Asks the next name server when one has failed or is slow. The first answer wins. */
+  #askEach(fullName: string): Promise<Answer> {
+    const rank = (nameServer: string) => Number(this.#silent.has(nameServer));
+    const unasked = this.#nameServers.toSorted((one, other) => rank(one) - rank(other));
+    let inFlight = 0;
+    return new Promise((resolve) => {
+      const askNext = async () => {
+        const nameServer = unasked.shift();
+        if (nameServer === undefined || this.#isCancelled) return;
+        const timer = clock.setTimer(resendMs, () => {
+          this.#silent.add(nameServer);
+          void askNext();
+        });
+        inFlight++;
+        const answer = await this.#query(fullName, nameServer);
+        inFlight--;
+        timer.cancel();
+        if (answer === "ETIMEOUT") this.#silent.add(nameServer);
+        if (typeof answer === "string") void askNext();
+        else unasked.length = 0;
+        if (typeof answer !== "string" || inFlight === 0) resolve(answer);
+      };
+      void askNext();
+    });
   }
 
   /** A resolver adapts its timeouts and doubles them. So each query gets a new one, and our own timer. */

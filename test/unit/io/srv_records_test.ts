@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import dns from "node:dns";
 import { listFullNames, parseResolverSettings } from "../../../src/io/network/resolver_settings.ts";
 import { resolveSrv } from "../../../src/io/network/srv_records.ts";
@@ -71,6 +72,15 @@ test("the next name server is asked if one fails", async () => {
   using second = await startNameServer();
   dns.setServers([server.address, second.address]);
   server.failing.add("_zk._tcp.ns.svc.test");
+  second.records.set("_zk._tcp.ns.svc.test", inside);
+  expect(await server.lookUp()).toEqual(inside);
+});
+
+slowTest("the next name server is asked long before a silent one times out", async () => {
+  using server = await setUp(3_600_000);
+  using second = await startNameServer();
+  dns.setServers([server.address, second.address]);
+  server.losses.set("_zk._tcp.ns.svc.test", Infinity);
   second.records.set("_zk._tcp.ns.svc.test", inside);
   expect(await server.lookUp()).toEqual(inside);
 });
