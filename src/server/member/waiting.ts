@@ -84,7 +84,11 @@ export class Waiting {
         next: `make room on that disk${remove}`,
       };
     }
-    if (cause === "election" && this.#refused !== null) return { ...common, ...this.#explain(this.#refused) };
+    // A refusal comes at the start of a sync. So a sync that has lasted longer was accepted.
+    const isSyncing = clock.monotonicMs() - this.#electedMs >= timeouts.report.waitingMs;
+    if (cause === "election" && this.#refused !== null && !isSyncing) {
+      return { ...common, ...this.#explain(this.#refused) };
+    }
     const { status: sickness } = this.#core.sickness;
     if (cause === "election" && sickness?.cause === "disk") {
       return { ...common, cause, reason: "it is waiting for its slow disk", next: sicknessRemedy(sickness) };
