@@ -87,3 +87,29 @@ test.skipIf(process.getuid?.() !== 0).each(hasImageUser ? ["nobody", ""] : ["nob
     expect((await run.stop()).code).toBe(0);
   },
 );
+
+test("a script that changes zoo.cfg and calls the entry point again keeps the file with the logins", () => {
+  const conf = makeTempDir();
+  const script = `echo snapCount=777 >> ${conf}/zoo.cfg; exec "$0" container cat ${conf}/zoo_jaas.conf`;
+  const logins = { ZOO_ENABLE_AUTH: "yes", ZOO_SERVER_USERS: "ann", ZOO_SERVER_PASSWORDS: "secret" };
+  const { out } = runProcessSync([zoonBinary, "container", "sh", "-c", script, zoonBinary], {
+    env: { ZOO_CONF_DIR: conf, ZOO_DATA_DIR: makeTempDir(), ...logins },
+  });
+  expect(out).toContain("user_ann");
+});
+
+test("a command that names a missing zoo.cfg is told that it was generated", () => {
+  const zooCfg = join(makeTempDir(), "zoo.cfg");
+  const { err } = runProcessSync([zoonBinary, "container", zoonBinary, "upgrade-check", zooCfg], {
+    env: { ZOO_CONF_DIR: dirname(zooCfg), ZOO_DATA_DIR: makeTempDir() },
+  });
+  expect(err).toContain(`${zooCfg} did not exist, so it was generated`);
+});
+
+test("the health check reads the file that ZOOCFG names", () => {
+  const conf = makeTempDir();
+  writeFileSync(join(conf, "my.cfg"), `dataDir=${conf}\nclientPort=1\n`);
+  const env = { ZOO_CONF_DIR: conf, ZOOCFG: "my.cfg" };
+  const { out, err } = runProcessSync([zoonBinary, "health"], { env, cwd: conf });
+  expect(out + err).toMatch(/:1\b/);
+});

@@ -4,7 +4,8 @@
  * the first call lists its files in the environment, and the second removes those that nobody has changed.
  */
 import { createHash } from "node:crypto";
-import { readFileSync, unlinkSync } from "node:fs";
+import { existsSync, readFileSync, unlinkSync } from "node:fs";
+import { dirname } from "node:path";
 
 /** Has one line for each file: the hash of its content, a blank, and its path. */
 const draftsVariable = "ZOON_DRAFT_FILES";
@@ -14,14 +15,28 @@ export function noteDrafts(paths: readonly string[]): void {
 }
 
 export function removeDrafts(): void {
-  for (const [, hash, path] of (process.env[draftsVariable] ?? "").matchAll(/^(\w+) (.+)$/gm)) {
+  const drafts = [...(process.env[draftsVariable] ?? "").matchAll(/^(\w+) (.+)$/gm)];
+  // A zoo.cfg and the file with its logins stay or go together.
+  const keptDirs = drafts.filter(([, hash, path]) => !isUnchanged(path, hash)).map(([, , path]) =>
+    dirname(path)
+  );
+  for (const [, , path] of drafts) {
     try {
-      if (hashFile(path) === hash) unlinkSync(path);
+      if (!keptDirs.includes(dirname(path))) unlinkSync(path);
     } catch {
       // The script has removed the file, or has changed to a user who may not remove it.
     }
   }
   delete process.env[draftsVariable];
+}
+
+/** A file that the script has removed counts as unchanged. */
+function isUnchanged(path: string, hash: string): boolean {
+  try {
+    return hashFile(path) === hash;
+  } catch {
+    return !existsSync(path);
+  }
 }
 
 function hashFile(path: string): string {

@@ -50,6 +50,10 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
     const written = writeFiles(plan, { skipsMyid: isClient && plan.files.idVariable === undefined });
     if (user !== undefined) { for (const path of written) giveTo(path, user); }
     noteDrafts(written);
+    // The user may have forgotten to mount the file that the command is to check.
+    if (file !== undefined && !plan.isSupplied) {
+      writeErr(`zoon: ${plan.zooCfg} did not exist, so it was generated from the variables\n`);
+    }
     if (plan.confDir !== undefined) process.env.ZOOCFGDIR = plan.confDir;
     if (!isClient) printWarnings(plan.warnings);
   } catch (error) {

@@ -25,7 +25,9 @@ export function howToStart(
  *   there is none.
  */
 export function findInstalledZooCfg(): string | undefined {
-  const { ZOO_CONF_DIR, ZOOCFGDIR } = process.env;
+  const { ZOO_CONF_DIR, ZOOCFGDIR, ZOOCFG } = process.env;
   const inContainer = [ZOO_CONF_DIR, ZOOCFGDIR, "/opt/bitnami/zookeeper/conf"].filter(Boolean);
-  return [...inContainer.map((directory) => `${directory}/zoo.cfg`), installedConfig].find(existsSync);
+  const file = ZOOCFG || "zoo.cfg";
+  const paths = file.includes("/") ? [file] : inContainer.map((directory) => `${directory}/${file}`);
+  return [...paths, installedConfig].find(existsSync);
 }
