@@ -218,6 +218,11 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     ]);
   });
 
+  test("a directory that overrides ZOON_SERVER says so", async () => {
+    const { err } = await zoon("undelete /gone --dry-run FLAGS", { dataDir: dirB, env: { ZOON_SERVER: A } });
+    expect(err).toContain(`--data-dir overrides ZOON_SERVER; using ${B}`);
+  });
+
   test("the data of a single server goes only to that server", async () => {
     const { undelete } = commands.both;
     const copy = makeTempDir();

@@ -52,7 +52,13 @@ export async function chooseData(named: string | undefined): Promise<string> {
  * @throws {CliError} Only one of the two is named, and the other cannot be found.
  */
 export async function chooseTargetData({ server, dataDir }: TargetFlags): Promise<TargetData> {
-  if (dataDir !== undefined) return await chooseServers(chooseNode(dataDir), server);
+  if (dataDir !== undefined) {
+    const chosen = await chooseServers(chooseNode(dataDir), server);
+    if (server === undefined && chosen.servers !== (namedServers() ?? chosen.servers)) {
+      writeErr(`zoon: --data-dir overrides ZOON_SERVER; using ${chosen.servers}. -s names other servers\n`);
+    }
+    return chosen;
+  }
   const { servers, findEnsemble } = await chooseTarget({ server }, { isVerbose: true });
   const ensemble = await findEnsemble();
   if (ensemble === undefined) return { servers, dataDir: await findSingleServer(servers) };

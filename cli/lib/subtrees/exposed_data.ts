@@ -12,7 +12,7 @@ import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
 export const exposures = {
   keptAcl: "they keep their open ACL; --acls applies that of the source",
   noAcl:
-    'the source gives them no "acl", and ACLs are not inherited; --no-acls gives new znodes that of their parent',
+    'the source gives them no "acl", and ACLs are not inherited; add one, or protect the parent and use --no-acls',
   openedAcl: 'the source gives them no "acl", so --acls opens them',
 } as const;
 
