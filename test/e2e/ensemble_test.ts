@@ -8,7 +8,7 @@ import { connect } from "../../mod.ts";
 import { until } from "../kit/wait.ts";
 import { type Finished, type RunningProcess, startProcess } from "../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
-import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
+import { patientFlags, runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 import { TerminalRun } from "../kit/terminal.ts";
 
 /** Runs `zoon` until it ends. */
@@ -28,7 +28,7 @@ interface ReadyEnsemble extends RunningProcess {
 const readyPattern = /^ready (\S+) leader (\d+) data (.+) in (\d+) ms$/;
 
 /** Starts `zoon ensemble` on free ports and waits until it is ready. */
-async function launch(words: string[] = [], dataDir = makeTempPath()): Promise<ReadyEnsemble> {
+async function launch(words: string[] = patientFlags, dataDir = makeTempPath()): Promise<ReadyEnsemble> {
   const run = startZoon(["ensemble", ...words, "--base-port", "0", "--data-dir", dataDir]);
   const [, hosts, leader, , startMs] = await run.line(readyPattern);
   console.log(`ready after ${startMs} ms`);
@@ -314,7 +314,7 @@ test("zoon status and zoon shell use the ensemble in the default directory", asy
 
 test("on a terminal a table is kept up to date, with a line for each event above it", async () => {
   const dataDir = makeTempPath();
-  const words = ["ensemble", "--base-port", "0", "--data-dir", dataDir];
+  const words = ["ensemble", "--base-port", "0", "--data-dir", dataDir, ...patientFlags];
   const terminal = new TerminalRun([zoonBinary, ...words], {
     columns: 110,
     rows: 60,
@@ -358,7 +358,7 @@ test.skipIf(!existsSync("/dev/full"))(
 
 test("each election gets a line with its winner, the votes and the reason", async () => {
   const dataDir = makeTempPath();
-  const run = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);
+  const run = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir, ...patientFlags]);
   await run.line(/^ready/);
   const [, first] = await run.line(/Server (\d) won the election/);
   await runZoon(["ensemble", "kill", first, "--data-dir", dataDir]);

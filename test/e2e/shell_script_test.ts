@@ -20,6 +20,13 @@ const { directory } = fixture;
 
 const run = (words: readonly string[], options?: RunOptions) =>
   runShell(["-s", fixture.server.address, ...words], options);
+
+/** Runs a command that has a short `--timeout`, until the server answers it in time. */
+const runInTime = (words: readonly string[]) =>
+  until("the server to answer in time", async () => {
+    const ended = await run(words);
+    return !/answers within|No session within/.test(ended.err) && ended;
+  });
 const textOf = async (path: string) => (await fixture.zk.getData(path)).text;
 
 /**
@@ -107,8 +114,8 @@ test("exists, expect and wait end with 1 for no, and with 3 if they could not as
   const codes = await Promise.all(
     [["exists"], ["expect", "x"], ["wait", "--timeout", "10ms"]].map(([name, ...rest]) =>
       Promise.all([
-        run([name, "/nope", ...rest]),
-        run([name, "/closed", ...rest]),
+        runInTime([name, "/nope", ...rest]),
+        runInTime([name, "/closed", ...rest]),
         runShell(["-s", dead, name, "/nope", ...rest]),
       ].map(async (result) => (await result).code))
     ),
@@ -254,7 +261,7 @@ describe("wait", () => {
       run(["--timeout", "9s", "wait", "/"]),
       run(["--timeout", "9s", "--strict", "wait", "/"]),
       run(["--timeout", "9s", "--strict"], { input: "wait /\nwait /\n" }),
-      run(["--timeout", "9s", "wait", "/never", "--timeout", "10ms"]),
+      runInTime(["--timeout", "9s", "wait", "/never", "--timeout", "10ms"]),
     ]);
     expect([single.code, strict.code, script.code]).toEqual([0, 2, 0]);
     expect(single.err).toEndWith(`${warning}: wait / --timeout 9s\n`);

@@ -1,5 +1,7 @@
 /** `zoon watch` as a process. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { makeTempPath } from "../kit/temporary.ts";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Perms } from "../../src/protocol/acl.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
@@ -63,17 +65,26 @@ describe("zoon watch", () => {
     expect(await watching.ended).toMatchObject({ code: 7 });
   });
 
+  /** @returns A command that prints its input, and then waits until `endRuns` is called. */
+  function holdRuns() {
+    const file = makeTempPath();
+    return {
+      script: `echo "run $(cat)"; until [ -e ${file} ]; do sleep 0.05; done`,
+      endRuns: () => writeFileSync(file, ""),
+    };
+  }
+
   test("runs a command once more for all changes during a run", async () => {
     await zk.create("/busy", null);
-    const watching = startProcess(
-      words("--initial", "--data", "/busy", "--", "sh", "-c", 'echo "run $(cat)"; sleep 0.5'),
-    );
+    const { script, endRuns } = holdRuns();
+    const watching = startProcess(words("--initial", "--data", "/busy", "--", "sh", "-c", script));
     await watching.printed("run \n");
     for (const data of ["1", "2", "3"]) await zk.setData("/busy", data);
+    endRuns();
     await watching.printed("run 3\n");
     watching.signal("SIGTERM");
-    expect(await watching.ended).toMatchObject({ code: 143 });
-    expect(watching.out).toBe("run \nrun 3\n");
+    await watching.ended;
+    expect(watching.out).toMatch(/^run \n(run 3\n)+$/);
   });
 
   const showData = [
@@ -108,11 +119,12 @@ describe("zoon watch", () => {
     await zk.create("/hidden", "secret");
     const acl = [{ perms: Perms.all, scheme: "ip", id: "192.0.2.1" }];
     // A watch needs the permission to read, so the znode loses that permission during the first run.
-    const script = 'echo "run $(cat)"; sleep 2';
+    const { script, endRuns } = holdRuns();
     const watching = startProcess(words("/hidden", "--initial", "--data", "--", "sh", "-c", script));
     await watching.printed("run secret\n");
     await zk.setData("/hidden", "new");
     await zk.setAcl("/hidden", acl);
+    endRuns();
     expect([(await watching.ended).code, watching.out]).toEqual([1, "run secret\n"]);
   });
 

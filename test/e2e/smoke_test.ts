@@ -103,10 +103,16 @@ test("the processes of a command end when zoon lock is killed", async () => {
   const detached = process.platform === "win32";
   const wrapper = writeFile(
     "wrapper.js",
-    `await Bun.spawn(${JSON.stringify([bun, "-e", worker])}, { detached: ${detached} }).exited;`,
+    `process.on("SIGUSR2", () => console.log("signal"));
+    await Bun.spawn(${JSON.stringify([bun, "-e", worker])}, { detached: ${detached} }).exited;`,
   );
   const lock = startZoon(["lock", "/lock", "--", bun, wrapper], { env });
   const [connection]: Socket[] = await once(listener, "connection");
+  if (process.platform !== "win32") {
+    // A signal that zoon passes on shows that it has finished starting the command.
+    lock.signal("SIGUSR2");
+    await lock.printed("signal");
+  }
   const closed = new Promise((done) => connection.on("error", () => {}).once("close", done).resume());
   lock.signal("SIGKILL");
   await closed;

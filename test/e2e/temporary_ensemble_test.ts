@@ -5,7 +5,7 @@ import type { Report } from "../../cli/bench/report/report.ts";
 import { connectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { untilMaxMs } from "../kit/wait.ts";
-import { startZoon, zoonBinary } from "../kit/zoon.ts";
+import { patientFlags, startZoon, zoonBinary } from "../kit/zoon.ts";
 
 /** Runs zoon in an empty directory, which is its TMPDIR, too. */
 function start(words: string, ...more: string[]) {
@@ -56,7 +56,10 @@ test("a directory that was named stays", async () => {
 });
 
 test("the bench starts servers for each size, with the keys and the disk that were asked for", async () => {
-  const run = start(`bench --servers 1,2 --fsync-delay 20ms --set tickTime=700 --ops 30 ${brief}`);
+  const run = start(
+    `bench --servers 1,2 --fsync-delay 20ms --set tickTime=700 --ops 30 ${brief}`,
+    ...patientFlags,
+  );
   await run.ended;
   const { clusters, results }: Report = JSON.parse(run.out);
   const ticks = clusters.map(({ servers }) => servers.map(({ configuration }) => configuration?.tickTime));
@@ -70,7 +73,7 @@ test("the bench starts servers for each size, with the keys and the disk that we
 });
 
 test("the bench compares ensembles with and without observers", async () => {
-  const run = start(`bench --servers 1 --observers 0,1 --ops 30 ${brief}`);
+  const run = start(`bench --servers 1 --observers 0,1 --ops 30 ${brief}`, ...patientFlags);
   await run.ended;
   const { clusters, variants }: Report = JSON.parse(run.out);
   expect(variants.map(({ name }) => name)).toEqual(["0 observers", "1 observer"]);
@@ -79,7 +82,7 @@ test("the bench compares ensembles with and without observers", async () => {
 
 test("each value of --vary gets its servers, and each round its fault", async () => {
   const fault = "--fault kill:1@100ms+100ms --goal max<20s --rounds 2 --duration 1s";
-  const run = start(`bench --servers 3 --vary tickTime=600,700 ${fault} ${brief}`);
+  const run = start(`bench --servers 3 --vary tickTime=600,700 ${fault} ${brief}`, ...patientFlags);
   const { code } = await run.ended;
   const { clusters, results, variants }: Report = JSON.parse(run.out);
   expect(clusters.map(({ servers }) => servers[0].configuration?.tickTime)).toEqual(["600", "700"]);
@@ -99,6 +102,7 @@ test.if(existsSync("/dev/shm"))(
   async () => {
     const run = start(
       "bench --servers 3 --data-dir /dev/shm --fault kill:leader@500ms --duration 2s --rate 100",
+      ...patientFlags,
     );
     await run.ended;
     expect(run.out).toMatch(/^during /m);

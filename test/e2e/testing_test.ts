@@ -12,7 +12,7 @@ import { until } from "../kit/wait.ts";
 const root = join(import.meta.dir, "..", "..");
 
 test("a leader that is cut off is replaced, and follows once it is healed", async () => {
-  await using ensemble = await startEnsemble({ servers: 3 });
+  await using ensemble = await startEnsemble({ servers: 3, config: { holdClientsMs: 60_000 } });
   const leader = await ensemble.leader();
   await leader.cut();
   const next = await ensemble.leader();
@@ -38,7 +38,7 @@ test("a paused server does not reply until it is resumed", async () => {
 });
 
 test("a lock outlives the freeze of its server", async () => {
-  await using ensemble = await startEnsemble({ servers: 3 });
+  await using ensemble = await startEnsemble({ servers: 3, config: { holdClientsMs: 60_000 } });
   await using zk = await connect(ensemble.connectionString);
   const lock = await new Mutex(zk, "/lock").acquire();
   const frozen = ensemble.servers.find(({ address }) => address === zk.server)!;
