@@ -14,7 +14,7 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
-import { thisMachine, watchCpu } from "../cli/bench/machine.ts";
+import { describeThisMachine, watchCpu } from "../cli/bench/machine.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
 import { decodeLines } from "../cli/lib/kit/text/lines.ts";
 import manifest from "../package.json";
@@ -92,7 +92,7 @@ export class Rig {
    * @returns Machine, versions and other load, in Markdown.
    */
   surroundings(apache?: ApacheVersion): string {
-    const { cores, cpu, memoryBytes, system, runtime } = thisMachine();
+    const { cores, cpu, memoryBytes, system, runtime } = describeThisMachine();
     const busy = [this.#busyBefore, busyShare()];
     const java = () => /version "([^"]+)"/.exec(spawnSync("java", ["-version"]).stderr.toString())?.[1];
     const [date, gib] = [new Date().toISOString().slice(0, 10), Math.round(memoryBytes / 2 ** 30)];

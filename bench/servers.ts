@@ -1,6 +1,6 @@
 /** Servers to measure: Zoon's and Apache's, with the same zoo.cfg, one or an ensemble. */
 import { spawnSync } from "node:child_process";
-import { systemFile } from "../src/io/process/system_file.ts";
+import { readSystemFile } from "../src/io/process/system_file.ts";
 import { alike, createEnsemble, sampleCfg } from "../test/kit/ensemble.ts";
 import type { ApacheVersion } from "../test/interop/apache_install.ts";
 import { startServer as startKitServer } from "../test/kit/server.ts";
@@ -112,7 +112,9 @@ export async function readyMs(rig: Rig, binary: string, words: string): Promise<
  * @returns Resident memory of a process in MB; NaN if unknown.
  */
 export function memoryMb(pid: number, field = "VmRSS"): number {
-  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(systemFile(`/proc/${pid}/status`))?.[1]) *
+  return Number(
+    new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(readSystemFile(`/proc/${pid}/status`))?.[1],
+  ) *
     1024 /
     1e6;
 }

@@ -26,7 +26,7 @@ const guesses: readonly (readonly [RegExp, string])[] = [
  * @param words The arguments of `zoon`, which has no such command.
  * @returns What was probably meant; null if that is unknown.
  */
-export function adviceFor(words: readonly string[]): string | null {
+export function adviseOnUnknownCommand(words: readonly string[]): string | null {
   const [name] = words;
   const guess = guesses.find(([names]) => names.test(name));
   if (guess !== undefined) return `${name} is not a command; ${guess[1]}`;

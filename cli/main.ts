@@ -2,7 +2,7 @@
 import { addPriority } from "../src/io/process/journal.ts";
 import { changingCommands, isUnknown, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./lib/kit/errors.ts";
-import { hasOutputFailed, outputIsOnlyReport, printedWarnings, writeErr } from "./lib/kit/output.ts";
+import { continueIfOutputFails, hasOutputFailed, printedWarnings, writeErr } from "./lib/kit/output.ts";
 import { failIfUnfinished } from "./lib/kit/process/unfinished.ts";
 import { buildProgram, runProgram } from "./lib/kit/program.ts";
 import { scriptFlag, sourcesEnvFiles, translateScriptCall } from "./setup/zk_scripts/names.ts";
@@ -31,9 +31,11 @@ async function routeHelp(words: string[]): Promise<string[]> {
 
 async function main(): Promise<void> {
   const words = await routeHelp(await readWords(process.argv0, process.argv.slice(2)));
-  if (changingCommands.has(words[0])) outputIsOnlyReport();
+  if (changingCommands.has(words[0])) continueIfOutputFails();
   const { groups, hidden } = await loadCommands(words[0]);
-  const advice = isUnknown(words[0]) ? (await import("./first_guesses.ts")).adviceFor(words) : null;
+  const advice = isUnknown(words[0])
+    ? (await import("./first_guesses.ts")).adviseOnUnknownCommand(words)
+    : null;
   if (advice !== null) {
     writeErr(`zoon: ${advice}\n`);
     process.exitCode = ExitCode.usage;

@@ -16,7 +16,7 @@ import type {
   SupervisorOptions,
   SupervisorOrder,
 } from "./supervisor_protocol.ts";
-import { optionsProblem } from "../src/client/arguments.ts";
+import { findOptionsProblem } from "../src/client/arguments.ts";
 
 /** What {@linkcode startEnsemble} starts. */
 export interface EnsembleOptions {
@@ -114,7 +114,7 @@ const sleep = (delayMs: number) => new Promise<void>((done) => clock.setTimer(de
  * ```
  */
 export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ensemble> {
-  const problem = optionsProblem(options, optionNames);
+  const problem = findOptionsProblem(options, optionNames);
   if (problem !== null) throw new TypeError(`startEnsemble(): ${problem}`);
   const { servers = 3, config = {} } = options;
   if (!Number.isInteger(servers) || servers < 1 || servers > serversMax) {
@@ -239,12 +239,12 @@ class SupervisorProcess {
       child.once("exit", (code, signal) => end(signal ?? `exit code ${code}`));
     });
     child.stdin!.on("error", () => {});
-    this.#hold(false);
+    this.#keepProcessAlive(false);
     createInterface({ input: child.stdout! }).on("line", (line) => {
       const { number, ...answer } = JSON.parse(line);
       const asked = this.#waiting.get(number);
       this.#waiting.delete(number);
-      this.#hold(this.#waiting.size > 0);
+      this.#keepProcessAlive(this.#waiting.size > 0);
       if (answer.problem === undefined) asked?.done(answer);
       else asked?.fail(new Error(answer.problem));
     });
@@ -256,20 +256,20 @@ class SupervisorProcess {
         return fail(new Error("the ensemble has ended"));
       }
       this.#waiting.set(this.#count++, { done, fail });
-      this.#hold(true);
+      this.#keepProcessAlive(true);
       this.#child.stdin!.write(`${JSON.stringify(message)}\n`);
     });
   }
 
   /** Resolves when the servers have ended and their files are deleted. */
   async end(): Promise<void> {
-    this.#hold(true);
+    this.#keepProcessAlive(true);
     this.#child.stdin!.end();
     await this.#ended;
   }
 
   /** Keeps the test's process from ending by itself. That is needed only while it waits for an answer. */
-  #hold(isHeld: boolean): void {
+  #keepProcessAlive(isHeld: boolean): void {
     const word = isHeld ? "ref" : "unref";
     this.#child[word]();
     // The pipes are sockets, although their declared types do not say so.

@@ -79,8 +79,8 @@ async function ready(server: LocalServer): Promise<void> {
   throw new Error([`server ${server.id} did not start:`, ...lastLines].join("\n"));
 }
 
-async function carryOut({ action, server: id, delayMs = 0 }: SupervisorOrder): Promise<SupervisorAnswer> {
-  if (action === "leader") return { leader: (await ensemble.leader(reachable()))?.id ?? null };
+async function executeOrder({ action, server: id, delayMs = 0 }: SupervisorOrder): Promise<SupervisorAnswer> {
+  if (action === "leader") return { leader: (await ensemble.leader(listReachableServers()))?.id ?? null };
   const server = ensemble.member(id);
   switch (action) {
     case "kill":
@@ -91,7 +91,9 @@ async function carryOut({ action, server: id, delayMs = 0 }: SupervisorOrder): P
     case "start":
       server.start();
       // Without a quorum no server becomes ready.
-      if (reachable().includes(server) && reachable().length > ensemble.members.length / 2) {
+      if (
+        listReachableServers().includes(server) && listReachableServers().length > ensemble.members.length / 2
+      ) {
         await ready(server);
       }
       return {};
@@ -122,7 +124,7 @@ async function carryOut({ action, server: id, delayMs = 0 }: SupervisorOrder): P
   }
 }
 
-function reachable(): LocalServer[] {
+function listReachableServers(): LocalServer[] {
   return ensemble.running.filter(({ id, isPaused }) => !isPaused && !cut.has(id));
 }
 
@@ -148,7 +150,7 @@ const input = createInterface({ input: process.stdin });
 input.on("line", (line) => {
   const number = count++;
   const message = JSON.parse(line);
-  const done = number === 0 ? start(message) : carryOut(message);
+  const done = number === 0 ? start(message) : executeOrder(message);
   done.then(
     (content) => answer(number, content),
     (error: unknown) => answer(number, { problem: error instanceof Error ? error.message : String(error) }),

@@ -2,7 +2,7 @@
 /** Writes docs/guide/metrics.md from what a server exports. A test compares the two. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { prometheusText } from "../src/admin/http/prometheus.ts";
+import { formatPrometheus } from "../src/admin/http/prometheus.ts";
 import { statusWithAllMetrics } from "../test/kit/status.ts";
 import { metricTexts } from "./metric_texts.ts";
 import { root } from "../packaging/repository.ts";
@@ -25,7 +25,7 @@ the name of each counter at \`/metrics\`. Zoon does not, and its alerts and dash
 
 /** @throws {Error} If a metric has no text, or a text has no metric. */
 export function metricPage(): string {
-  const families = prometheusText(statusWithAllMetrics())
+  const families = formatPrometheus(statusWithAllMetrics())
     .matchAll(/^# TYPE (\w+) (\w+)\n\w+(?:\{(?!quantile)(\w+)=)?/gm);
   const types = new Map(
     families.map(([, name, type, label]) => [name, label ? `${type}, by \`${label}\`` : type]),

@@ -63,7 +63,7 @@ export class Bench {
     this.#live = live;
     this.#interruption = interruption;
     if (target.temporary) return;
-    interruption.leftover(() =>
+    interruption.addLeftovers(() =>
       [...this.#trees].map(({ path, hosts }) => `${path} was left behind on ${hosts}`)
     );
   }
@@ -167,10 +167,14 @@ function describeShape({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): st
 }
 
 async function mentionOtherTrees(tree: BenchTree): Promise<string[]> {
-  const others = (await tree.siblings()).filter(({ path }) => !BenchTree.ownPaths.has(path));
+  const others = (await tree.listSiblings()).filter(({ path }) => !BenchTree.ownPaths.has(path));
   for (const { path, createdMs } of others) {
     const age = durationText(Math.max(0, Date.now() - createdMs));
-    writeErr(`zoon: another run created ${path} ${age} ago. If that run has ended: ${tree.removal(path)}\n`);
+    writeErr(
+      `zoon: another run created ${path} ${age} ago. If that run has ended: ${
+        tree.formatRemovalCommand(path)
+      }\n`,
+    );
   }
   return others.map(({ path }) => path);
 }

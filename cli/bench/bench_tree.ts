@@ -11,7 +11,7 @@ import { selfName } from "../lib/kit/self.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
-import { directoriesFor, keyPath, needsKeys } from "./load/layout.ts";
+import { keyPath, listDirectories, needsKeys } from "./load/layout.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
 import { checkDataSize, writesInFlight } from "../lib/kit/connect/large_requests.ts";
@@ -55,7 +55,7 @@ export class BenchTree {
   }
 
   /** @returns The parents of all runs on this ensemble; none if the root cannot be listed. */
-  async siblings(): Promise<{ path: string; createdMs: number }[]> {
+  async listSiblings(): Promise<{ path: string; createdMs: number }[]> {
     try {
       await using client = await this.#open();
       const { children } = await client.getChildren("/");
@@ -72,7 +72,7 @@ export class BenchTree {
   }
 
   /** @returns The command that deletes the parent of a run. */
-  removal(path: string): string {
+  formatRemovalCommand(path: string): string {
     return `${selfName()} shell -s ${shellWord(this.hosts)} deleteall ${path}`;
   }
 
@@ -80,7 +80,7 @@ export class BenchTree {
   async fill(signal: AbortSignal, onProgress: (part: number) => void): Promise<void> {
     const { mix, keyCount, depth, valueBytesMin, valueBytesMax, seed } = this.#load;
     const operations = new Set(mix.map(({ operation }) => operation));
-    const directories = directoriesFor(this.path, operations, this.#load);
+    const directories = listDirectories(this.path, operations, this.#load);
     const keys = [...Array(needsKeys(operations) ? keyCount : 0).keys()];
     const random = seededRandom(seed);
     const bytes = new Uint8Array(valueBytesMax).map(() => random.uint32());
@@ -126,7 +126,7 @@ export class BenchTree {
         // An earlier attempt has succeeded, and its reply was lost.
         if (error instanceof NoNodeError) return;
         if (attempt === removalsMax || signal.aborted || performance.now() - seenMs > absenceMaxMs) {
-          const remedy = `Delete it later: ${this.removal(path)}`;
+          const remedy = `Delete it later: ${this.formatRemovalCommand(path)}`;
           throw failure(`${path} was left behind on ${hosts}. ${(error as Error).message}\n${remedy}`);
         }
         await Bun.sleep(1_000);

@@ -192,7 +192,7 @@ function comparePair(
     return [{ ...rest, ratio, ...bounds, figure, operation }];
   });
   if (estimates.length === 0) return null;
-  const shown = findMostTelling(selectJudged(estimates));
+  const shown = chooseHeadlineEstimate(selectJudged(estimates));
   const requests = nameRequests(shown.operation === "all" ? names : [shown.operation]);
   const describe = isDifferent(shown) ? describeDifference : describeTie;
   const text = describe(shown, sides.map(({ name }) => name), requests);
@@ -282,7 +282,7 @@ function boundSlowdown({ low, high, figure }: FigureEstimate): number[] {
  * @returns A certain difference of the rate. Else the latency that proves the largest slowdown, else the
  *   largest speed-up. Without a certain difference: the rate, or the latency that is closest to one.
  */
-function findMostTelling(estimates: readonly FigureEstimate[]): FigureEstimate {
+function chooseHeadlineEstimate(estimates: readonly FigureEstimate[]): FigureEstimate {
   const [main] = estimates;
   if (main.figure !== "p50Ms" && (isDifferent(main) || !estimates.some(isDifferent))) return main;
   const latencies = estimates.filter(({ figure }) => figure === "p50Ms");

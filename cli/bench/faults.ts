@@ -14,7 +14,7 @@ import type { Bench, Measurement, RoundSettings } from "./bench.ts";
 import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
 import type { RoundFigures } from "./figures.ts";
 import type { Fault } from "./flags.ts";
-import { machineMs } from "./load/cue.ts";
+import { machineClockMs } from "./load/cue.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { findMissingWrites, type Writes } from "./missing_writes.ts";
 import { maxOf, medianOf } from "./statistics.ts";
@@ -131,7 +131,7 @@ export class Faults {
   async check(flag: string, { hosts, temporary }: Target): Promise<void> {
     const local = this.#faults.filter(({ action }) => action !== "run");
     // A run without such faults does not depend on the launcher.
-    const nodes = await (local.length > 0 ? this.#nodes() : this.#nodes().catch(() => []));
+    const nodes = await (local.length > 0 ? this.#fetchNodes() : this.#fetchNodes().catch(() => []));
     for (const node of nodes) {
       for (const [action, state] of listFaults(node)) {
         const undoing = this.#formatUndoCommand(action, node.id);
@@ -140,7 +140,7 @@ export class Faults {
     }
     const lacking = local.find(({ subject }) => selectNodes(subject, nodes) === undefined);
     if (lacking === undefined && (flag !== "--kill-leader" || nodes.length > 1)) return;
-    const node = nodeText((lacking ?? local[0]).subject);
+    const node = describeNode((lacking ?? local[0]).subject);
     if (temporary) {
       const remedy = lacking?.subject === "observer" ? "add --observers 1" : "raise --servers";
       throw wrongUsage(`${flag} needs ${node}, which the bench's own ensemble does not have: ${remedy}`);
@@ -155,7 +155,7 @@ export class Faults {
 
   /** Slows the disks of all servers down for the whole run. @throws {CliError} */
   async delayFsyncs(): Promise<void> {
-    for (const { id } of await this.#nodes()) await this.#order("slow", id, this.#baseDelayMs);
+    for (const { id } of await this.#fetchNodes()) await this.#sendNodeCommand("slow", id, this.#baseDelayMs);
   }
 
   /**
@@ -174,7 +174,7 @@ export class Faults {
       keepsLedger: true,
       onStart: () => {
         this.#beganMs = performance.now() + load.warmUpMs;
-        all = Promise.all(this.#faults.map((fault) => this.#cause(fault, load.durationMs)));
+        all = Promise.all(this.#faults.map((fault) => this.#injectFault(fault, load.durationMs)));
       },
     }).finally(async () => {
       this.#isOver.resolve(true);
@@ -192,7 +192,7 @@ export class Faults {
   async #awaitRejoin(bench: Bench): Promise<void> {
     const hit = this.#events.flatMap(({ node, problem }) => problem === null ? node ?? [] : []);
     for (const endMs = this.#nowMs + rejoinMs; hit.length > 0 && !bench.stopped && this.#nowMs < endMs;) {
-      const nodes = await this.#nodes().catch(() => []);
+      const nodes = await this.#fetchNodes().catch(() => []);
       if (nodes.every(({ id, state }) => !hit.includes(id) || isServing(state))) return;
       await Bun.sleep(100);
     }
@@ -213,7 +213,10 @@ export class Faults {
   }
 
   /** Carries out one fault at its time, and undoes it. Never rejects. */
-  async #cause({ text, action, subject, atMs, lengthMs, delayMs }: Fault, durationMs: number): Promise<void> {
+  async #injectFault(
+    { text, action, subject, atMs, lengthMs, delayMs }: Fault,
+    durationMs: number,
+  ): Promise<void> {
     const isOverBy = (ms: number) => within(this.#isOver.promise, Math.max(0, ms + 1 - this.#nowMs));
     if (await isOverBy(atMs)) return;
     const unknown = { node: null, state: null, endedAtMs: null, problem: null };
@@ -221,14 +224,16 @@ export class Faults {
     this.#events.push(event);
     try {
       if (action === "run") return await this.#runCommand(subject, event);
-      const node = selectNodes(subject, await this.#nodes(), this.#events);
-      if (node === undefined) throw new Error(`the ensemble did not have ${nodeText(subject)} at that time`);
+      const node = selectNodes(subject, await this.#fetchNodes(), this.#events);
+      if (node === undefined) {
+        throw new Error(`the ensemble did not have ${describeNode(subject)} at that time`);
+      }
       Object.assign(event, { node: node.id, state: node.state, atMs: this.#nowMs });
-      await this.#order(action, node.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
+      await this.#sendNodeCommand(action, node.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
       await isOverBy(Math.min(atMs + lengthMs, durationMs));
       const endedAtMs = this.#nowMs;
-      await this.#order(remedies[action], node.id);
-      if (this.#baseDelayMs > 0) await this.#order("slow", node.id, this.#baseDelayMs);
+      await this.#sendNodeCommand(remedies[action], node.id);
+      if (this.#baseDelayMs > 0) await this.#sendNodeCommand("slow", node.id, this.#baseDelayMs);
       event.endedAtMs = endedAtMs;
     } catch (error) {
       event.problem = (error as Error).message;
@@ -249,13 +254,13 @@ export class Faults {
     if (code !== 0) throw new Error(`the command ended with ${ending}`);
   }
 
-  async #nodes(): Promise<readonly NodeView[]> {
+  async #fetchNodes(): Promise<readonly NodeView[]> {
     if (this.#dataDir === undefined) return [];
     const reply = await askLauncher(this.#dataDir, { command: "status" });
     return reply?.kind === "status" ? reply.nodes : [];
   }
 
-  async #order(command: NodeAction, node: number, delayMs?: number): Promise<void> {
+  async #sendNodeCommand(command: NodeAction, node: number, delayMs?: number): Promise<void> {
     const reply = await askLauncher(this.#dataDir!, { command, nodes: [String(node)], delayMs });
     if (reply?.kind !== "results") {
       throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has stopped");
@@ -265,7 +270,7 @@ export class Faults {
 
   #report({ outcome, result }: Measurement, phases: readonly PhaseFigures[], writes: Writes): FaultReport {
     const connections = outcome.ends.flatMap(({ silencesMs }) => silencesMs.map(Math.round));
-    const onMachine = (atMs: number) => machineMs(this.#beganMs + atMs);
+    const onMachine = (atMs: number) => machineClockMs(this.#beganMs + atMs);
     const events = this.#events.map((event) => {
       const nextMs = this.#events.find(({ atMs }) => atMs > event.atMs + togetherMs)?.atMs ?? Infinity;
       const span = [onMachine(event.atMs), onMachine(nextMs)] as const;
@@ -308,6 +313,6 @@ function listFaults({ state, isCut, fsyncDelayMs }: NodeView): (readonly [keyof 
   ];
 }
 
-function nodeText(subject: string): string {
+function describeNode(subject: string): string {
   return /^\d/.test(subject) ? `a node ${subject}` : `${subject === "observer" ? "an" : "a"} ${subject}`;
 }

@@ -1,6 +1,6 @@
 /** Answers flags that people often guess with a pointer to the real ones. */
 import { Command } from "@commander-js/extra-typings";
-import { nearest } from "../../src/base/nearest.ts";
+import { findClosestWord } from "../../src/base/nearest.ts";
 import { selfName } from "../lib/kit/self.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
 
@@ -48,7 +48,7 @@ export class CommandWithHints extends Command {
       return `${saved} is a saved run, not a server. Save a second one, and compare them: ${bench} --json > after.json && ${compare}`;
     }
     // The program's own message answers a misspelt command.
-    if (excess.length !== 1 || nearest(excess[0], commands) !== null) return undefined;
+    if (excess.length !== 1 || findClosestWord(excess[0], commands) !== null) return undefined;
     const flag = server === undefined
       ? "-s"
       : this.name() === "bench" && against === undefined

@@ -153,12 +153,14 @@ export async function findRate(
     } else if (isFirstMiss && rate === Math.max(...misses) && step.reached >= keptShare * rate) {
       // The servers kept up with the doubled rate. A second try is cheaper than a search below it.
       continue;
-    } else if (low > 0) rate = tidy(high() === Infinity ? 2 * low : Math.sqrt(low * high()));
-    else rate = rate === lowestRate ? 0 : Math.max(lowestRate, tidy(Math.min(rate / 4, step.reached / 2)));
+    } else if (low > 0) rate = roundRate(high() === Infinity ? 2 * low : Math.sqrt(low * high()));
+    else {rate = rate === lowestRate
+        ? 0
+        : Math.max(lowestRate, roundRate(Math.min(rate / 4, step.reached / 2)));}
   }
   return { rate: low || null, missedRate: high() === Infinity ? null : high(), isPrecise: isClose() };
 }
 
-function tidy(rate: number): number {
+function roundRate(rate: number): number {
   return Math.round(Number(rate.toPrecision(3)));
 }

@@ -24,7 +24,7 @@ export class Interruption implements Disposable {
   }
 
   /** Registers messages about what the run has not cleaned up yet, such as its znodes. */
-  leftover(messages: () => readonly string[]): void {
+  addLeftovers(messages: () => readonly string[]): void {
     this.#leftovers.push(messages);
   }
 

@@ -2,12 +2,12 @@
 import { arch, cpus, loadavg, networkInterfaces, release, totalmem, type } from "node:os";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
-import { readProcessStat, systemFile } from "../../src/io/process/system_file.ts";
+import { readProcessStat, readSystemFile } from "../../src/io/process/system_file.ts";
 import { findPortOwner } from "../lib/kit/process/port_owner.ts";
 import { versionText } from "../lib/kit/version.ts";
 import { sumOf } from "./statistics.ts";
 
-export function thisMachine() {
+export function describeThisMachine() {
   const cores = cpus();
   return {
     cpu: cores[0]?.model.trim() ?? "unknown",
@@ -43,9 +43,9 @@ export async function findLocalProcesses(servers: readonly ServerAddress[]): Pro
     if (pid === undefined) return null;
     // With `zoon server --workers`, the main process or any worker may own the port.
     const parent = Number(readProcessStat(pid)[1]);
-    const isWorker = systemFile(`/proc/${parent}/cmdline`).split("\0").slice(1, 3).includes("server");
+    const isWorker = readSystemFile(`/proc/${parent}/cmdline`).split("\0").slice(1, 3).includes("server");
     const head = isWorker ? parent : pid;
-    const children = systemFile(`/proc/${head}/task/${head}/children`).match(/\d+/g) ?? [];
+    const children = readSystemFile(`/proc/${head}/task/${head}/children`).match(/\d+/g) ?? [];
     for (const each of [head, ...children]) pids.add(Number(each));
   }
   return [...pids];
@@ -59,7 +59,7 @@ export async function findLocalProcesses(servers: readonly ServerAddress[]): Pro
  */
 export function watchCpu(pids: readonly number[] | null): (startedSince?: readonly number[]) => CpuUse {
   const cores = cpus().length;
-  const before = { ms: performance.now(), idleMs: idleMs() };
+  const before = { ms: performance.now(), idleMs: readIdleMs() };
   const first = new Map(pids?.map((pid) => [pid, readCpuMs(pid)]));
   const last = new Map(first);
   return (startedSince = []) => {
@@ -72,7 +72,7 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
       sumOf([...last].map(([pid, times]) => times[name] - (first.get(pid)?.[name] ?? 0))) / elapsedMs;
     return {
       cores,
-      busy: Math.max(0, cores - (idleMs() - before.idleMs) / elapsedMs),
+      busy: Math.max(0, cores - (readIdleMs() - before.idleMs) / elapsedMs),
       // The time is NaN if one of the processes has already ended.
       servers: pids === null || Number.isNaN(used("all")) ? null : used("all"),
       serversKernel: used("kernel") || 0,
@@ -86,9 +86,9 @@ export function readCpuMs(pid: number): { readonly all: number; readonly kernel:
   return { all: user + kernel, kernel };
 }
 
-function idleMs(): number {
+function readIdleMs(): number {
   // Linux counts I/O wait separately from other idle time.
-  const [, idle, waiting] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(systemFile("/proc/stat")) ?? [];
+  const [, idle, waiting] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(readSystemFile("/proc/stat")) ?? [];
   if (idle !== undefined) return (Number(idle) + Number(waiting)) * 10;
   return cpus().reduce((sum, { times }) => sum + times.idle, 0);
 }

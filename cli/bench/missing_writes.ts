@@ -78,14 +78,14 @@ async function countMissingWrites(
         ? keyPath(root, depth, index)
         : createDirectory(root, kind === CounterKind.ephemerals ? "e" : "c", index);
       const stat = await client.exists(path);
-      missing += Math.max(0, count - (stat === null ? 0 : storedCount(kind, stat)));
+      missing += Math.max(0, count - (stat === null ? 0 : countStoredWrites(kind, stat)));
     },
   );
   return missing;
 }
 
 /** `cversion` is creates + deletes, and `numChildren` is creates − deletes. */
-function storedCount(kind: number, { version, cversion, numChildren }: Stat): number {
+function countStoredWrites(kind: number, { version, cversion, numChildren }: Stat): number {
   if (kind === CounterKind.sets) return version;
   return (cversion + (kind === CounterKind.deletes ? -numChildren : numChildren)) / 2;
 }

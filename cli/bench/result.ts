@@ -82,11 +82,11 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   );
   const remarks = [
     ...figures.problem === null ? [] : [`${notComplete}: ${figures.problem}.`],
-    ...serviceRemarks(outcome, all),
+    ...listServiceRemarks(outcome, all),
     ...idle.map(({ server, problem }) =>
       problem ? `${server} received no load: ${problem}.` : `No request succeeded at ${server}.`
     ),
-    ...disturbanceRemarks(outcome, figures.cpu),
+    ...listDisturbanceRemarks(outcome, figures.cpu),
   ];
   return { ...figures, remarks };
 }
@@ -133,7 +133,7 @@ function findProblem(outcome: Outcome, all: Tally): string | null {
   return unanswered === undefined ? null : `${formatCount(unanswered, "request")} got no reply`;
 }
 
-function serviceRemarks(outcome: Outcome, all: Tally): string[] {
+function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   const remarks: string[] = [];
   const { rate, inFlight } = outcome.load;
   const { fromMs, ms } = outcome.longestSilence();
@@ -167,7 +167,7 @@ function serviceRemarks(outcome: Outcome, all: Tally): string[] {
 }
 
 /** Says when something has disturbed the measurement. */
-function disturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof computeCpuUse>): string[] {
+function listDisturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof computeCpuUse>): string[] {
   const remarks: string[] = [];
   const stallMs = outcome.findMax((end) => end.stallMs);
   if (stallMs >= remarkableMs) {

@@ -6,7 +6,7 @@
  * so that other work on the machine hits all alike. `comparison.ts` then compares each with the first.
  */
 import { dirname } from "node:path";
-import { chooseTarget, tellEnsemble } from "../lib/kit/connect/target.ts";
+import { chooseTarget, printEnsembleNotice } from "../lib/kit/connect/target.ts";
 import { CliError } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import { isInMemory } from "../lib/server_files/emptied_directory.ts";
@@ -25,7 +25,7 @@ import { formatCsv } from "./report/formats.ts";
 import { LiveLine } from "./report/live_line.ts";
 import { nameListValues } from "./report/names.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
-import { checkPage, output } from "./report/output.ts";
+import { checkPage, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import type { Presentation } from "./report/presentation.ts";
 import { buildReport, buildSides, type Measured, type Report } from "./report/report.ts";
@@ -36,7 +36,7 @@ import { findSearchMaxMs, RunClock } from "./time_left.ts";
 /** A preset of `zoon bench`, with its own question and output formats. */
 export interface Preset {
   readonly question: Question;
-  formats(report: Report, presentation: Presentation): Parameters<typeof output>[2];
+  formats(report: Report, presentation: Presentation): Parameters<typeof writeReport>[2];
 }
 
 /**
@@ -62,7 +62,7 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
       const { report, sides } = buildReport(entries, question, { stopped, hasFailover: flags.killLeader });
       const presentation = present(sides, question, report);
       const formats = preset?.formats(report, presentation) ?? { json: report, csv: formatCsv(report) };
-      output(flags, presentation, formats);
+      writeReport(flags, presentation, formats);
       decision = presentation.decision;
     }
   } catch (error) {
@@ -194,7 +194,7 @@ class Run {
     const target = { ...await resolveTarget(servers), temporary };
     const local = { dataDir, env: own?.env ?? {}, fsyncDelayMs: ensemble?.fsyncDelayMs ?? 0 };
     const faults = new Faults(this.#question.faults, local);
-    if (faults.needsEnsemble && dataDir !== undefined && !own && !flags.dataDir) tellEnsemble(dataDir);
+    if (faults.needsEnsemble && dataDir !== undefined && !own && !flags.dataDir) printEnsembleNotice(dataDir);
     await faults.check(flags.killLeader ? "--kill-leader" : "--fault", target);
     return { bench: new Bench(target, this.#interruption, this.#live), local };
   }
@@ -226,7 +226,7 @@ class Run {
       onInterval: (interval) => this.#clock.onInterval(interval, load.ops),
     };
     const faults = new Faults(question.faults, local);
-    if (!bench.target.temporary) this.#interruption.leftover(() => faults.leftovers);
+    if (!bench.target.temporary) this.#interruption.addLeftovers(() => faults.leftovers);
     const measured = question.figure === "highestRate"
       ? await this.#search(bench, load, label, ticks)
       : await (question.figure === "pauseMs"
@@ -256,18 +256,18 @@ class Run {
       const { opsPerSecond, p50Ms, p99Ms } = step.result.all;
       const [p50, p99] = [p50Ms, p99Ms].map((ms) => milliseconds(ms).padStart(5));
       const figures = `${countText(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms`;
-      if (label.length === 0) this.#tell(`${figures}  ${passed ? "met" : "missed"}`);
+      if (label.length === 0) this.#printLine(`${figures}  ${passed ? "met" : "missed"}`);
       return { passed, reached: opsPerSecond };
     });
     const best = steps.findLast(({ outcome }) => outcome.load.rate === found.rate) ?? steps.at(-1);
     const result = best && { ...best.result, highestRate: found.rate ?? 0, stopped: bench.stopped };
     const ending = found.rate ? `${countText(found.rate)}/s` : "no rate meets the goal";
-    if (label.length > 0 && !bench.stopped) this.#tell(`${label.join(", ")}: ${ending}`);
+    if (label.length > 0 && !bench.stopped) this.#printLine(`${label.join(", ")}: ${ending}`);
     return result && { outcome: best.outcome, result, search: { found, steps } };
   }
 
   /** Prints a line above the progress line. */
-  #tell(line: string): void {
+  #printLine(line: string): void {
     this.#live.clear();
     if (!this.#flags.json) writeErr(`${line}\n`);
   }

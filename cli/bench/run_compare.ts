@@ -2,7 +2,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import { compare, type Method } from "./comparison.ts";
 import { exitCodes } from "./decision.ts";
 import { namePair } from "./report/names.ts";
-import { checkPage, output, type OutputFlags } from "./report/output.ts";
+import { checkPage, type OutputFlags, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import { averageRounds, findDifferences, readSavedRun } from "./saved_run.ts";
 
@@ -31,7 +31,7 @@ export function runCompare(
   const [found] = compare(sides, method);
   const presentation = present(sides, { ...method, files });
   const stopped = sides.some(({ stopped }) => stopped);
-  output(flags, presentation, {
+  writeReport(flags, presentation, {
     json: { event: "comparison", files, ...found, remarks: presentation.remarks, stopped, passed: true },
   });
   return exitCodes[presentation.decision ?? "pass"];

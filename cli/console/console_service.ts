@@ -78,12 +78,14 @@ export class ConsoleService {
     try {
       return await this.#route(request, `${request.method} ${url.pathname}`, url.searchParams);
     } catch (error) {
-      if (error instanceof RequestError) return problem(error.status, error.message);
-      if (error instanceof z.ZodError) return problem(400, `Not understood: ${z.prettifyError(error)}`);
-      if (error instanceof ZkError) {
-        return problem(error instanceof NoAuthError ? 403 : 409, await this.#describeError(error));
+      if (error instanceof RequestError) return problemResponse(error.status, error.message);
+      if (error instanceof z.ZodError) {
+        return problemResponse(400, `Not understood: ${z.prettifyError(error)}`);
       }
-      if (error instanceof CliError) return problem(409, error.message);
+      if (error instanceof ZkError) {
+        return problemResponse(error instanceof NoAuthError ? 403 : 409, await this.#describeError(error));
+      }
+      if (error instanceof CliError) return problemResponse(409, error.message);
       throw error;
     }
   }
@@ -96,37 +98,41 @@ export class ConsoleService {
       case "POST /api/rows": {
         const wanted = rowsRequest.parse(await readJsonBody(request));
         const { client, lists } = session.use();
-        return json(await readRows(client, lists, wanted));
+        return jsonResponse(await readRows(client, lists, wanted));
       }
       case "GET /api/paths":
-        return json(
+        return jsonResponse(
           await listPathsWithPrefix(session.use().lists, z.string().max(10_000).parse(query.get("text"))),
         );
       case "GET /api/znode":
-        return await this.#znode(path.parse(query.get("path")));
+        return await this.#serveZnode(path.parse(query.get("path")));
       case "GET /api/history":
-        return json(
-          await readHistory(session.use().client, await this.#logs(), path.parse(query.get("path"))),
+        return jsonResponse(
+          await readHistory(session.use().client, await this.#locateLogs(), path.parse(query.get("path"))),
         );
       case "GET /api/deleted":
-        return json(
-          await readDeleted(session.use().client, await this.#logs(), path.parse(query.get("path"))),
+        return jsonResponse(
+          await readDeleted(session.use().client, await this.#locateLogs(), path.parse(query.get("path"))),
         );
       case "GET /api/undelete": {
         this.#checkWrite();
         const deleted = path.parse(query.get("path"));
-        return json(await planUndelete(session.use().client, await this.#logs(), deleted, request.signal));
+        return jsonResponse(
+          await planUndelete(session.use().client, await this.#locateLogs(), deleted, request.signal),
+        );
       }
       case "GET /api/session":
-        return json(await readSession(ensemble.addresses, ask, sessionId.parse(query.get("id"))));
+        return jsonResponse(await readSession(ensemble.addresses, ask, sessionId.parse(query.get("id"))));
       case "GET /api/watchers":
-        return json(await this.#watchers(path.parse(query.get("path"))));
+        return jsonResponse(await this.#fetchWatchers(path.parse(query.get("path"))));
       case "GET /api/recipes":
-        return json(await findRecipes(session.use().client, path.parse(query.get("from")), request.signal));
+        return jsonResponse(
+          await findRecipes(session.use().client, path.parse(query.get("from")), request.signal),
+        );
       case "GET /api/search":
         return this.#search(query, request.signal);
       case "POST /api/size":
-        return json(
+        return jsonResponse(
           await measureSubtrees(session.use().client, sizeRequest.parse(await readJsonBody(request)).paths),
         );
       case "POST /api/write":
@@ -134,13 +140,13 @@ export class ConsoleService {
         await write(
           session.use().client,
           writeRequest.parse(await readJsonBody(request)),
-          () => this.#logs(),
+          () => this.#locateLogs(),
           request.signal,
         );
-        return json({ done: true });
+        return jsonResponse({ done: true });
       case "POST /api/server":
         this.#checkWrite();
-        return json({ done: await this.#control(serverRequest.parse(await readJsonBody(request))) });
+        return jsonResponse({ done: await this.#control(serverRequest.parse(await readJsonBody(request))) });
     }
     throw new RequestError(404, `There is no ${route}.`);
   }
@@ -156,20 +162,20 @@ export class ConsoleService {
     return new Response(stream, { headers: { ...safeHeaders, "content-type": "text/event-stream" } });
   }
 
-  async #znode(path: string): Promise<Response> {
+  async #serveZnode(path: string): Promise<Response> {
     const { session, streams } = this.#options;
     const { hello: { user } } = this.#options;
     const details = await readDetails(session.use().client, path, user, () => {
       streams.send("znode", () => ({ path }), `znode ${path}`);
     });
     if (details === null) throw new RequestError(404, `Node does not exist: ${path}`);
-    return json(details);
+    return jsonResponse(details);
   }
 
   /**
    * Sessions that watch a znode. The znode is read first, so that only a client that may read it gets them.
    */
-  async #watchers(path: string): Promise<WatchersReply> {
+  async #fetchWatchers(path: string): Promise<WatchersReply> {
     const { session, ensemble, ask, target } = this.#options;
     const { client } = session.use();
     await client.getData(path);
@@ -182,7 +188,7 @@ export class ConsoleService {
     );
   }
 
-  async #logs(): Promise<LogPlace> {
+  async #locateLogs(): Promise<LogPlace> {
     const { target: { chroot }, findFiles, session, client } = this.#options;
     const files = await findFiles();
     if (files !== null) return { files, chroot, mayRead: await readPastRights(session.use().client, client) };
@@ -229,8 +235,8 @@ export class ConsoleService {
   async #control({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
     const { ensembleDir, ensemble } = this.#options;
     if (ensembleDir === null) throw new RequestError(409, "These servers are not part of a local ensemble.");
-    ensemble.watchClosely();
-    ensemble.tell("You", `asked to ${action} server ${node}`, Stage.order);
+    ensemble.pollFaster();
+    ensemble.addEvent("You", `asked to ${action} server ${node}`, Stage.order);
     const reply = await askLauncher(ensembleDir, { command: action, nodes: [String(node)] });
     if (reply === undefined) throw new RequestError(409, "The local ensemble is no longer running.");
     if (reply.kind === "refused") throw new RequestError(409, reply.message);
@@ -248,11 +254,11 @@ async function readJsonBody(request: Request): Promise<unknown> {
   }
 }
 
-function json(value: unknown): Response {
+function jsonResponse(value: unknown): Response {
   return Response.json(value, { headers: safeHeaders });
 }
 
 /** An error. The page shows the message. */
-export function problem(status: number, message: string): Response {
+export function problemResponse(status: number, message: string): Response {
   return Response.json({ problem: message }, { status, headers: safeHeaders });
 }

@@ -117,7 +117,7 @@ export class ConsoleSite {
   }
 
   async close(): Promise<void> {
-    this.#stopAsking();
+    this.#stopPolling();
     this.#streams.close();
     await this.#closeSessions();
   }
@@ -128,7 +128,7 @@ export class ConsoleSite {
     this.#membersTimer ??= setInterval(() => void this.#findMembers(), membersMs);
   }
 
-  #stopAsking(): void {
+  #stopPolling(): void {
     clearTimeout(this.#idleTimer);
     clearInterval(this.#membersTimer);
     this.#membersTimer = undefined;
@@ -141,7 +141,7 @@ export class ConsoleSite {
     clearTimeout(this.#idleTimer);
     if (this.#streams.count > 0) return;
     this.#idleTimer = setTimeout(() => {
-      this.#stopAsking();
+      this.#stopPolling();
       void this.#closeSessions();
     }, idleMs);
   }
@@ -160,14 +160,14 @@ export class ConsoleSite {
   #onState(view: ConnectionView, before: ConnectionView): void {
     this.#streams.send("session", () => view);
     if (view.state === before.state) return;
-    if (view.state === "disconnected") this.#ensemble.watchClosely();
+    if (view.state === "disconnected") this.#ensemble.pollFaster();
     if (view.state === "connected") void this.#findMembers();
     // The first connection is not reported as an event.
     if (view.state === "connecting" || view.state === "connected" && !this.#wasLost) return;
     this.#wasLost = view.state !== "connected";
-    this.#ensemble.tell(
+    this.#ensemble.addEvent(
       "This console",
-      connectionText(view),
+      describeConnection(view),
       this.#wasLost ? Stage.consoleLost : Stage.consoleBack,
     );
   }
@@ -186,7 +186,7 @@ export class ConsoleSite {
 }
 
 /** Describes the state of the console's session. This shows how an election affects clients. */
-function connectionText({ state, server }: ConnectionView): string {
+function describeConnection({ state, server }: ConnectionView): string {
   switch (state) {
     case "connected":
       return `has reconnected to ${server}`;

@@ -1,5 +1,5 @@
 /** Polls all servers for their state and figures while a page is open. */
-import { electionText, readElection } from "../../src/admin/election_text.ts";
+import { describeElection, readElection } from "../../src/admin/election_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
@@ -12,7 +12,7 @@ import {
 } from "../lib/servers/server_evidence.ts";
 import { findDiskError } from "../lib/servers/server_findings.ts";
 import { countLagTxns, ratesBetween } from "../lib/servers/server_rates.ts";
-import { epochIn } from "../lib/servers/server_report.ts";
+import { parseEpoch } from "../lib/servers/server_report.ts";
 import { findServerProblem, sicknessAdvice, stateOf } from "../lib/servers/server_status.ts";
 import { waitingText } from "../lib/servers/waiting.ts";
 import type { EnsembleView, Figures, Sample, ServerView } from "./ensemble_messages.ts";
@@ -151,13 +151,13 @@ export class EnsembleWatch {
   }
 
   /** Adds a line to the list of events. */
-  tell(who: string, text: string, stage: Stage): void {
+  addEvent(who: string, text: string, stage: Stage): void {
     this.#happenings.add({ atMs: Date.now(), who, text }, stage);
     this.#onChange();
   }
 
   /** Polls more often for a while, since states are about to change. */
-  watchClosely(): void {
+  pollFaster(): void {
     this.#watchfulUntilMs = performance.now() + watchfulMs;
   }
 
@@ -209,12 +209,12 @@ export class EnsembleWatch {
     const diskError = findDiskError(now);
     const waiting = explainWaiting(now, all);
     const election = report.mode === "leader" && figures && readElection(figures);
-    if (election && server.explainedEpoch !== epochIn(report.zxid)) {
-      server.explainedEpoch = epochIn(report.zxid);
+    if (election && server.explainedEpoch !== parseEpoch(report.zxid)) {
+      server.explainedEpoch = parseEpoch(report.zxid);
       // At the first poll, the election may be long past.
       const isFirst = server.view.state === nothingKnown.state;
       const who = isFirst ? "Earlier" : `Epoch ${server.explainedEpoch}`;
-      const happening = { atMs: Date.now(), who, text: electionText(election) };
+      const happening = { atMs: Date.now(), who, text: describeElection(election) };
       this.#happenings.add(happening, isFirst ? Stage.earlier : Stage.election, lastPolledMs);
     }
     this.#recordView(server, {
@@ -254,7 +254,7 @@ export class EnsembleWatch {
     const last = server.samples.at(-1);
     // Polls at the short interval are left out of the charts, which show minutes.
     if (last === undefined || atMs - last.atMs >= quietMs * 0.9 || last.state !== view.state) {
-      const epoch = view.zxid === null ? null : epochIn(view.zxid);
+      const epoch = view.zxid === null ? null : parseEpoch(view.zxid);
       server.samples = [...server.samples.slice(1 - samplesMax), {
         atMs,
         state: view.state,
@@ -263,7 +263,7 @@ export class EnsembleWatch {
       }];
     }
     if (view.state !== before && before !== nothingKnown.state) {
-      this.watchClosely();
+      this.pollFaster();
       const happening = { atMs, who: view.server, text: `${before} → ${view.state}` };
       this.#happenings.add(happening, classifyChange(before, view.state), sinceMs);
     }

@@ -48,7 +48,7 @@ export async function findRecipes(
   const findAt = async (znode: Visited) => {
     const { path } = znode;
     const names = [...znode.children!.names()];
-    const line = recognizeRecipe(names, path) ?? await semaphoreAt(client, path, names) ??
+    const line = recognizeRecipe(names, path) ?? await readSemaphore(client, path, names) ??
       await readService(client, path, names);
     if (line === null) return;
     if (++found > recipesMax) return time.abort(`the search stopped after ${recipesMax} results`);
@@ -102,7 +102,7 @@ async function readRecipeView(
   };
 }
 
-async function semaphoreAt(
+async function readSemaphore(
   client: ZooKeeper,
   path: string,
   names: readonly string[],

@@ -11,8 +11,8 @@ import { askWord } from "../lib/kit/connect/four_letter_word.ts";
 import { writeOut } from "../lib/kit/output.ts";
 import { findPortOwner, portOwnerText } from "../lib/kit/process/port_owner.ts";
 import { distinctServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
-import { onStopAsked } from "../lib/kit/process/stop_signals.ts";
-import { problem } from "./console_service.ts";
+import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
+import { problemResponse } from "./console_service.ts";
 import { type ConsoleFlags, readAccess } from "./flags.ts";
 import { findRefusal, tokenHeader } from "./guard.ts";
 import { routeOwnWordsToSocket } from "./own_words.ts";
@@ -53,7 +53,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const guard = { hostNames: [flags.host, ...flags.hostName ?? []], token, password };
   const answer = async (request: Request) => {
     const refusal = findRefusal(request, guard);
-    if (refusal !== null && refusal.status !== 401) return problem(refusal.status, refusal.message);
+    if (refusal !== null && refusal.status !== 401) return problemResponse(refusal.status, refusal.message);
     const { pathname } = new URL(request.url);
     const acceptsGzip = request.headers.get("accept-encoding")?.includes("gzip") === true;
     const file = files.answer(pathname, acceptsGzip);
@@ -85,7 +85,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const access = flags.write === true ? "may write" : "reads only";
   const scheme = tls === undefined ? "http" : "https";
   writeOut(`${scheme}://${hostAndPort(flags.host, server.port ?? flags.port)}/  ${access}  ${hosts}\n`);
-  await new Promise<void>((done) => onStopAsked(flags.socket !== undefined, () => done()));
+  await new Promise<void>((done) => onStopRequest(flags.socket !== undefined, () => done()));
   await Promise.all([server.stop(true), sites.close()]);
   // The server that started this console removes these itself, unless it was killed.
   if (flags.socket !== undefined) {
@@ -98,7 +98,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
 /** Asks for user and password, and slows down guessing. */
 async function askForLogin(request: Request, message: string): Promise<Response> {
   if (request.headers.has("authorization")) await Bun.sleep(wrongPasswordMs);
-  const response = problem(401, message);
+  const response = problemResponse(401, message);
   // The page has a form of its own. With this header the browser would show another one.
   if (!request.headers.has(tokenHeader)) {
     response.headers.set("www-authenticate", 'Basic realm="Zoon console", charset="UTF-8"');
@@ -107,8 +107,8 @@ async function askForLogin(request: Request, message: string): Promise<Response>
 }
 
 function errorResponse(error: unknown): Response {
-  if (error instanceof ZkError) return problem(503, `No server is available: ${error.reason}.`);
-  return problem(500, `This is a bug in zoon: ${(error as Error).message}`);
+  if (error instanceof ZkError) return problemResponse(503, `No server is available: ${error.reason}.`);
+  return problemResponse(500, `This is a bug in zoon: ${(error as Error).message}`);
 }
 
 /** A browser navigation gets a refusal as plain text; the page's own requests get it as JSON. */

@@ -3,7 +3,7 @@
  */
 import { askLauncher } from "../lib/servers/control_client.ts";
 import { nodePaths } from "../lib/servers/ensemble_directory.ts";
-import { isServing, leaderOf } from "../lib/servers/node_view.ts";
+import { findLeaderId, isServing } from "../lib/servers/node_view.ts";
 import { chooseTarget } from "../lib/kit/connect/target.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { readEnsemble } from "../lib/kit/running_ensemble.ts";
@@ -40,7 +40,7 @@ export function createFileFinder(
   return async () => {
     const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
     if (reply?.kind !== "status") return null;
-    const node = leaderOf(reply.nodes) ?? reply.nodes.find(({ state }) => isServing(state))?.id;
+    const node = findLeaderId(reply.nodes) ?? reply.nodes.find(({ state }) => isServing(state))?.id;
     if (node === undefined) return null;
     const { data } = nodePaths(ensembleDir, node);
     return { logs: data, snapshots: data };

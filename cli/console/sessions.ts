@@ -31,7 +31,7 @@ export async function readSession(
     timeoutMs: place?.timeoutMs ?? null,
     expiresInMs,
     ephemerals: Math.max(...lives.map(({ ephemerals }) => ephemerals), 0),
-    problem: place === null ? missingText(connections, "cons", expiresInMs === null) : null,
+    problem: place === null ? explainMissingClient(connections, "cons", expiresInMs === null) : null,
   };
 }
 
@@ -71,12 +71,12 @@ export async function readWatchers(
   return {
     watchers: [...found.values()].slice(0, watchersMax),
     more: Math.max(0, found.size - watchersMax),
-    problem: missingWordsText({ wchp: data, wchl: children, cons: connections }),
+    problem: describeRefusedWords({ wchp: data, wchl: children, cons: connections }),
   };
 }
 
 /** @returns Null if no server refused a word. */
-function missingWordsText(answers: Readonly<Record<string, readonly Answer[]>>): string | null {
+function describeRefusedWords(answers: Readonly<Record<string, readonly Answer[]>>): string | null {
   const words = Object.keys(answers).filter((word) => answers[word].some(({ text }) => isForbidden(text)));
   return words.length === 0
     ? null
@@ -98,7 +98,7 @@ function isForbidden(text: string): boolean {
   return text.includes("is not in the whitelist");
 }
 
-function missingText(answers: readonly Answer[], word: string, isUnknown: boolean): string {
+function explainMissingClient(answers: readonly Answer[], word: string, isUnknown: boolean): string {
   if (answers.some(({ text }) => isForbidden(text))) {
     return `add ${word} to the servers' 4lw.commands.whitelist to see its address`;
   }

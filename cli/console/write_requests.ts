@@ -69,7 +69,7 @@ export async function write(
       await client.delete(change.path, change.version);
       return;
     case "setAcl":
-      await client.setAcl(change.path, change.acl.map(aclEntry), change.version);
+      await client.setAcl(change.path, change.acl.map(readAclEntry), change.version);
       return;
     case "deleteAll":
       return await deleteAll(client, change, signal);
@@ -81,7 +81,7 @@ export async function write(
   }
 }
 
-function aclEntry(text: string): Acl {
+function readAclEntry(text: string): Acl {
   const complaints: string[] = [];
   const entry = parseAclEntry(text, complaints);
   if (entry === null || complaints.length > 0) throw failure(complaints.join("; "));
@@ -103,18 +103,18 @@ async function deleteAll(
       `There are ${now.znodes} znodes now, not ${znodes}: somebody has created more. Nothing was deleted.`,
     );
   }
-  for (const path of withoutNested(paths)) await deleteSubtree(client, path, { signal });
+  for (const path of dropNestedPaths(paths)) await deleteSubtree(client, path, { signal });
 }
 
 /** @returns The number of znodes in these subtrees. Nested paths are not counted twice. */
 export async function measureSubtrees(client: ZooKeeper, paths: readonly string[]): Promise<SubtreeSize> {
-  const outer = withoutNested(paths);
+  const outer = dropNestedPaths(paths);
   const counts = await Promise.all(outer.map((path) => client.getAllChildrenNumber(path)));
   return { znodes: counts.reduce((sum, count) => sum + count, outer.length) };
 }
 
 /** @returns The paths that are not descendants of another path in the list. */
-export function withoutNested(paths: readonly string[]): string[] {
+export function dropNestedPaths(paths: readonly string[]): string[] {
   const all = new Set(paths);
   return [...all].filter((path) => {
     for (let at = path.lastIndexOf("/"); at > 0; at = path.lastIndexOf("/", at - 1)) {

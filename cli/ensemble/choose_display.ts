@@ -9,7 +9,7 @@ import { nextSteps } from "./next_steps.ts";
 import { jsonDisplay, plainDisplay } from "./line_displays.ts";
 
 /** @returns Lines of JSON with `--json`, a live table on a terminal, else lines of text. */
-export function displayFor(
+export function chooseDisplay(
   flags: EnsembleFlags,
   { layout, dataDir, isSecure, consoleUrl }: {
     readonly layout: Layout;
@@ -40,6 +40,6 @@ export function displayFor(
   };
   const banner = { zoon: selfNameAnywhere(), layout, dataDir, isSecure, consoleUrl };
   const live = new LiveDisplay(terminal, { paint: choosePaint(true), banner, wallMs: () => Date.now() });
-  process.stdout.on("resize", () => live.resized());
+  process.stdout.on("resize", () => live.onResize());
   return live;
 }

@@ -21,14 +21,14 @@ export function sizeNotices(
   const alike = (voters ?? has) === has &&
     (observers ?? layout.nodes.length - has) === layout.nodes.length - has;
   if (alike) return [];
-  const fresh = planLayout({ ...newSize(voters, observers), basePort: layout.basePort });
+  const fresh = planLayout({ ...chooseNewSize(voters, observers), basePort: layout.basePort });
   return [
     `${dataDir} holds an ensemble of ${sizeText(layout)}, which is started unchanged; ` +
     `--fresh would replace it with one of ${sizeText(fresh)}`,
   ];
 }
 
-function newSize(voters: number | undefined, observers: number | undefined) {
+function chooseNewSize(voters: number | undefined, observers: number | undefined) {
   return { voters: voters ?? defaultVoters, observers: observers ?? 0 };
 }
 
@@ -40,7 +40,7 @@ export async function chooseLayout(
   dataDir: string,
 ): Promise<Layout> {
   const size = before === undefined
-    ? newSize(voters, flags.observers)
+    ? chooseNewSize(voters, flags.observers)
     : { voters: votersOf(before), observers: before.nodes.length - votersOf(before) };
   const withBase = (basePort: number) =>
     before === undefined ? planLayout({ ...size, basePort }) : movedLayout(before, basePort);

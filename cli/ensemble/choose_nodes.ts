@@ -1,4 +1,4 @@
-import { leaderOf, type NodeView } from "../lib/servers/node_view.ts";
+import { findLeaderId, type NodeView } from "../lib/servers/node_view.ts";
 
 /**
  * Finds the nodes for words on the command line: ids, or `leader`.
@@ -12,7 +12,7 @@ export function chooseNodes(
   const chosen = new Set<number>();
   for (const word of words) {
     if (word === "leader") {
-      const leader = leaderOf(nodes);
+      const leader = findLeaderId(nodes);
       if (leader === undefined) return "there is no leader at the moment";
       chosen.add(leader);
       continue;

@@ -1,5 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { nearest } from "../../src/base/nearest.ts";
+import { findClosestWord } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { failure, wrongUsage } from "../lib/kit/errors.ts";
 import { collect, milliseconds, wholeNumberParser } from "../lib/kit/flags.ts";
@@ -60,7 +60,7 @@ class EnsembleCommandLine extends Command {
     }
     const unknown = parsed.operands.find((each) => !/^[0-9]/.test(each));
     if (unknown !== undefined && !names.includes(unknown)) {
-      const near = nearest(unknown, names);
+      const near = findClosestWord(unknown, names);
       const hint = near === null ? "To run it with an ensemble, put -- before it" : `Did you mean ${near}?`;
       this.error(`error: unknown command '${unknown}'\n(${hint})`);
     }
@@ -82,7 +82,7 @@ export function defineEnsembleCommand() {
       "servers that follow without a vote (default: 0)",
       wholeNumberParser(0, observersMax),
     )
-    .option("--base-port <port>", "first port for clients; 0 picks free ports (default: 2181)", basePort)
+    .option("--base-port <port>", "first port for clients; 0 picks free ports (default: 2181)", parseBasePort)
     .option("--data-dir <dir>", `directory of the ensemble (default: ${defaultDataDir})`)
     .option("--fresh", "delete the ensemble in the directory, with its data, and make a new one")
     .option(
@@ -131,7 +131,10 @@ function defineNodeCommand(action: NodeAction) {
   );
   if (action === "slow") command.option("--delay <time>", delayHelp, milliseconds(fsyncDelayMs.max));
   return command.action((nodes, flags: OrderFlags) =>
-    runOrder(flags, ({ orderNodes }, dataDir) => orderNodes(dataDir, action, nodes, flags.delay))
+    runOrder(
+      flags,
+      ({ runNodeAction: orderNodes }, dataDir) => orderNodes(dataDir, action, nodes, flags.delay),
+    )
   );
 }
 
@@ -173,6 +176,6 @@ function parseVoterCount(text: string): number {
   }
 }
 
-function basePort(text: string): number {
+function parseBasePort(text: string): number {
   return text === "0" ? 0 : wholeNumberParser(1, basePortMax)(text);
 }

@@ -1,4 +1,4 @@
-import { electionText } from "../../src/admin/election_text.ts";
+import { describeElection } from "../../src/admin/election_text.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import { type Paint, plain } from "../lib/kit/text/style.ts";
 import type { LauncherEvent } from "./launcher_event.ts";
@@ -30,7 +30,7 @@ export function eventLines(event: LauncherEvent, options: EventTextOptions): str
     case "node":
       return [`${time} ${nodeText(event.node, paint)}`];
     case "election":
-      return [`${time} ${electionText(event)}`];
+      return [`${time} ${describeElection(event)}`];
     case "ready": {
       const { connectionString: hosts, leader, dataDir, startMs } = event;
       return [`ready ${hosts} leader ${leader} data ${dataDir} in ${startMs} ms`, ...hints?.(leader) ?? []];

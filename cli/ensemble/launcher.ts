@@ -11,8 +11,8 @@ import { within } from "../lib/kit/within.ts";
 import { Monitor } from "./monitor.ts";
 import { Node } from "./node.ts";
 import { busyPorts, busyPortText } from "./ports.ts";
-import { isServing, leaderOf, type NodeView } from "../lib/servers/node_view.ts";
-import { epochIn, parseMntrFigures } from "../lib/servers/server_report.ts";
+import { findLeaderId, isServing, type NodeView } from "../lib/servers/node_view.ts";
+import { parseEpoch, parseMntrFigures } from "../lib/servers/server_report.ts";
 import { chooseNodes } from "./choose_nodes.ts";
 
 /**
@@ -76,7 +76,7 @@ export class Launcher {
     const { display, layout, dataDir } = this.#options;
     display.tell({ event: "ensemble", layout, dataDir });
     for (const node of this.#ensemble.members) this.#start(node);
-    setTimeout(() => this.#tellLeaderless(), noLeaderNoticeMs).unref();
+    setTimeout(() => this.#reportNoLeader(), noLeaderNoticeMs).unref();
   }
 
   /** Stops all nodes. Later commands are refused. */
@@ -110,7 +110,9 @@ export class Launcher {
         }
         return {
           kind: "results",
-          results: await Promise.all(chosen.map((id) => this.#act(request.command, id, request.delayMs))),
+          results: await Promise.all(
+            chosen.map((id) => this.#runAction(request.command, id, request.delayMs)),
+          ),
         };
       }
     }
@@ -126,7 +128,7 @@ export class Launcher {
     return ids.length > 0 ? ids : `no node is ${state}`;
   }
 
-  async #act(action: NodeAction, id: number, delayMs = fsyncDelayMs.default): Promise<NodeResult> {
+  async #runAction(action: NodeAction, id: number, delayMs = fsyncDelayMs.default): Promise<NodeResult> {
     const node = this.#ensemble.member(id);
     const refusal = findRefusal(action, node, this.#viewOf(id));
     if (refusal !== undefined) return { node: id, done: false, message: refusal };
@@ -210,13 +212,13 @@ export class Launcher {
   #onChange(node: NodeView, before: NodeView): void {
     const { display } = this.#options;
     if (node.state !== before.state) display.tell({ event: "node", node });
-    if (node.state === "leader") void this.#tellElection(node.id, epochIn(node.zxid!));
+    if (node.state === "leader") void this.#reportElection(node.id, parseEpoch(node.zxid!));
     display.show?.(this.#monitor.views);
     for (const check of this.#waiting) if (check()) this.#waiting.delete(check);
-    if (!this.#ready && this.#stopping === undefined) this.#maybeReady();
+    if (!this.#ready && this.#stopping === undefined) this.#reportIfReady();
   }
 
-  async #tellElection(leader: number, epoch: number): Promise<void> {
+  async #reportElection(leader: number, epoch: number): Promise<void> {
     if (epoch <= this.#explainedEpoch) return;
     this.#explainedEpoch = epoch;
     const election = readElection(parseMntrFigures(await this.#ensemble.member(leader).word("mntr")));
@@ -224,7 +226,7 @@ export class Launcher {
     this.#options.display.tell({ event: "election", epoch, ...election });
   }
 
-  #maybeReady(): void {
+  #reportIfReady(): void {
     const views = this.#monitor.views;
     // No command stopped them, so all of them failed.
     if (!this.#ordered && views.every(({ state }) => state === "down")) {
@@ -235,14 +237,14 @@ export class Launcher {
       this.#done.resolve("failed");
       return;
     }
-    const leader = leaderOf(views);
+    const leader = findLeaderId(views);
     if (leader === undefined) {
       this.#leaderSeenAt = undefined;
       return;
     }
     if (this.#leaderSeenAt === undefined) {
       this.#leaderSeenAt = performance.now();
-      setTimeout(() => this.#ready || this.#stopping || this.#maybeReady(), stragglersMs).unref();
+      setTimeout(() => this.#ready || this.#stopping || this.#reportIfReady(), stragglersMs).unref();
     }
     const all = views.every(({ state }) => isServing(state) || state === "down" || state === "paused");
     if (!all && performance.now() - this.#leaderSeenAt < stragglersMs) return;
@@ -256,7 +258,7 @@ export class Launcher {
     });
   }
 
-  #tellLeaderless(): void {
+  #reportNoLeader(): void {
     if (this.#ready || this.#stopping !== undefined) return;
     const states = this.#monitor.views.map(({ id, state }) => `node ${id} ${state}`).join(", ");
     const message = `no leader yet: ${states}. Their logs are ${this.#options.dataDir}/<node>/zoon.log`;

@@ -60,7 +60,7 @@ export class LiveDisplay implements Display {
   }
 
   /** The size of the terminal has changed. */
-  resized(): void {
+  onResize(): void {
     this.#redraw([]);
   }
 

@@ -1,6 +1,6 @@
 import { askServer, type ServerFinding } from "../lib/servers/server_report.ts";
 import type { Node } from "./node.ts";
-import { isServing, type NodeView, stateOfFinding } from "../lib/servers/node_view.ts";
+import { isServing, type NodeView, toNodeState } from "../lib/servers/node_view.ts";
 import { readRssBytes } from "./process_table.ts";
 
 /** A node that does not answer in this time counts as silent, in ms. */
@@ -68,7 +68,7 @@ export class Monitor {
     this.#changedAt = host.now();
     this.#nodes = nodes.map((server) => ({
       server,
-      view: firstView(server),
+      view: createInitialView(server),
       asking: undefined,
       missedPoll: false,
       askAgainAt: 0,
@@ -91,22 +91,23 @@ export class Monitor {
     const { pid, isPaused, isCut, fsyncDelayMs } = node.server;
     const { state } = node.view;
     if (isCut !== node.view.isCut || fsyncDelayMs !== node.view.fsyncDelayMs) {
-      this.#set(node, { isCut, fsyncDelayMs });
+      this.#updateView(node, { isCut, fsyncDelayMs });
     }
-    if (pid === undefined) this.#set(node, { state: "down", pid: null, rssBytes: null, connections: null });
-    else if (isPaused) this.#set(node, { state: "paused", pid });
-    else if (state === "down") this.#set(node, { state: "starting", reason: null, pid, zxid: null });
+    if (pid === undefined) {
+      this.#updateView(node, { state: "down", pid: null, rssBytes: null, connections: null });
+    } else if (isPaused) this.#updateView(node, { state: "paused", pid });
+    else if (state === "down") this.#updateView(node, { state: "starting", reason: null, pid, zxid: null });
     // After a pause the next poll tells the state.
     node.askAgainAt = 0;
     this.#changedAt = this.#host.now();
-    this.#step();
+    this.#pollDueNodes();
   }
 
   /** The process of a node has ended. */
   onProcessEnd(id: number, reason: string): void {
     const node = this.#find(id);
     if (node === undefined) return;
-    this.#set(node, {
+    this.#updateView(node, {
       state: "down",
       reason,
       pid: null,
@@ -118,7 +119,7 @@ export class Monitor {
     // The other nodes may begin an election.
     for (const each of this.#nodes) each.askAgainAt = 0;
     this.#changedAt = this.#host.now();
-    this.#step();
+    this.#pollDueNodes();
   }
 
   /** Polls all running nodes. Resolves once each has answered or timed out. */
@@ -137,17 +138,17 @@ export class Monitor {
   }
 
   /** Polls every node that is due, and sets the timer for the next one. */
-  #step(): void {
+  #pollDueNodes(): void {
     if (this.#ended) return;
     this.#cancelTimer?.();
     const now = this.#host.now();
     let next = now + quietMs;
     for (const node of this.#nodes) {
       if (!shouldPoll(node) || node.asking !== undefined) continue;
-      if (node.askAgainAt <= now) void this.#ask(node).then(() => this.#step());
+      if (node.askAgainAt <= now) void this.#ask(node).then(() => this.#pollDueNodes());
       else next = Math.min(next, node.askAgainAt);
     }
-    this.#cancelTimer = this.#host.later(next - now, () => this.#step());
+    this.#cancelTimer = this.#host.later(next - now, () => this.#pollDueNodes());
   }
 
   /** Polls a node, or waits for the poll in progress. */
@@ -166,7 +167,7 @@ export class Monitor {
 
   #applyFinding(node: Watched, pid: number, finding: ServerFinding): void {
     const before = node.view.state;
-    const found = stateOfFinding(finding);
+    const found = toNodeState(finding);
     // A node that has already listened on its port is silent now, not starting.
     const state = found === "starting" && before !== "starting" ? "silent" : found;
     // Only the second failure counts: a process that has just ended does not answer either, and
@@ -175,10 +176,10 @@ export class Monitor {
     node.missedPoll = missedPoll;
     if (missedPoll) return;
     const rssBytes = this.#host.rssBytes(pid);
-    if (finding.kind !== "serving") this.#set(node, { state, rssBytes, connections: null });
+    if (finding.kind !== "serving") this.#updateView(node, { state, rssBytes, connections: null });
     else {
       const { zxid, connections } = finding.report;
-      this.#set(node, { state, rssBytes, zxid, connections });
+      this.#updateView(node, { state, rssBytes, zxid, connections });
     }
   }
 
@@ -187,7 +188,7 @@ export class Monitor {
     return this.#nodes.every((node) => !shouldPoll(node) || (isServing(node.view.state) && !node.missedPoll));
   }
 
-  #set(node: Watched, change: Partial<NodeView>): void {
+  #updateView(node: Watched, change: Partial<NodeView>): void {
     const before = node.view;
     node.view = { ...before, ...change };
     if (node.view.state !== before.state) this.#changedAt = this.#host.now();
@@ -199,7 +200,7 @@ function shouldPoll({ server }: Watched): boolean {
   return server.pid !== undefined && !server.isPaused;
 }
 
-function firstView({ id, isObserver, address, ports, logFile }: Node): NodeView {
+function createInitialView({ id, isObserver, address, ports, logFile }: Node): NodeView {
   return {
     id,
     role: isObserver ? "observer" : "participant",

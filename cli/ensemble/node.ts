@@ -4,7 +4,7 @@ import { type EndSignal, LocalServer } from "../../local_ensemble/local_server.t
 import { WindowsJob } from "../../src/io/process/windows_processes.ts";
 import type { NodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { NodePlan } from "../lib/servers/layout.ts";
-import { lastReason } from "./log_reason.ts";
+import { findExitReason } from "./log_reason.ts";
 
 /** Number of bytes at the end of the log that are searched for the reason of an exit. */
 const tailBytes = 64 * 1024;
@@ -101,7 +101,7 @@ export class Node extends LocalServer {
   #explainExit(how: string, sent: EndSignal | undefined): string {
     if (sent !== undefined) return sent === "SIGKILL" ? "killed" : "stopped";
     if (how === "ended with code 0") return "stopped, but not by this launcher";
-    const logged = how.startsWith("ended with") ? lastReason(this.log(tailBytes)) : undefined;
+    const logged = how.startsWith("ended with") ? findExitReason(this.log(tailBytes)) : undefined;
     return logged === undefined ? how : `${how}: ${logged}`;
   }
 }

@@ -13,7 +13,7 @@ export interface NodePort {
 }
 
 /** @returns All ports of an ensemble, those for clients first. */
-export function portsOf({ nodes }: Layout): NodePort[] {
+export function listNodePorts({ nodes }: Layout): NodePort[] {
   return [
     ...nodes.map(({ id, clientPort }): NodePort => ({ port: clientPort, id, use: "clients" })),
     ...nodes.map(({ id, quorumPort }): NodePort => ({ port: quorumPort, id, use: "quorum" })),
@@ -23,7 +23,7 @@ export function portsOf({ nodes }: Layout): NodePort[] {
 
 /** @returns The ports of an ensemble that other processes use, or that this user may not open. */
 export async function busyPorts(layout: Layout): Promise<NodePort[]> {
-  const all = portsOf(layout);
+  const all = listNodePorts(layout);
   const free = await Promise.all(all.map(({ port }) => isPortFree(port)));
   return all.filter((_, index) => !free[index]);
 }

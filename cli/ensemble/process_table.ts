@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { systemFile } from "../../src/io/process/system_file.ts";
+import { readSystemFile } from "../../src/io/process/system_file.ts";
 import { readWorkingSet } from "../../src/io/process/windows_processes.ts";
 import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
 
@@ -11,7 +11,7 @@ import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
  *   does not tell.
  */
 function readCommandLine(pid: number): string {
-  if (existsSync("/proc/self/cmdline")) return systemFile(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
+  if (existsSync("/proc/self/cmdline")) return readSystemFile(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
   return askPs(pid, "command").replace("\n", " ");
 }
 
@@ -34,7 +34,7 @@ export function findNodeByPid(pid: number): { readonly directory: string; readon
 export function readRssBytes(pid: number): number | null {
   if (process.platform === "win32") return readWorkingSet(pid);
   const kilobytes = process.platform === "linux"
-    ? /^VmRSS:\s+([0-9]+) kB$/m.exec(systemFile(`/proc/${pid}/status`))?.[1]
+    ? /^VmRSS:\s+([0-9]+) kB$/m.exec(readSystemFile(`/proc/${pid}/status`))?.[1]
     : askPsForRss(pid);
   return Number(kilobytes) * 1024 || null;
 }

@@ -1,4 +1,4 @@
-import { onStopAsked } from "../lib/kit/process/stop_signals.ts";
+import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
 import { rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { DiskError } from "../../src/base/disk.ts";
@@ -14,7 +14,7 @@ import { selfCommand, selfName } from "../lib/kit/self.ts";
 import { announceDefaultEnsemble } from "../lib/kit/default_ensemble.ts";
 import { dataDirFlag, defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { readPid } from "../lib/kit/running_ensemble.ts";
-import { displayFor } from "./choose_display.ts";
+import { chooseDisplay } from "./choose_display.ts";
 import { chooseLayout, sizeNotices } from "./choose_layout.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import { serveControl } from "./control_server.ts";
@@ -83,7 +83,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     consolePortOf(layout),
     (reason) => display.tell({ event: "notice", message: `the console has ended: ${reason}` }),
   );
-  const display = displayFor(
+  const display = chooseDisplay(
     flags,
     { layout, dataDir, isSecure, consoleUrl },
     (text) => output.writeLine(text),
@@ -96,7 +96,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     writeMissingFiles: (node) => writeMissingFiles(dataDir, layout, node, settings),
   });
   let interrupted = false;
-  onStopAsked(flags.exitWithParent === true, (reason) => {
+  onStopRequest(flags.exitWithParent === true, (reason) => {
     // A second Ctrl-C: the user does not want to wait.
     if (reason === "SIGINT" && interrupted) {
       launcher.killAll();

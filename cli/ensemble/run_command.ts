@@ -3,10 +3,10 @@ import { onParentEnd } from "../../src/io/process/parent_process.ts";
 import { CliError, ExitCode } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import {
-  asksToEnd,
   ChildCommand,
   type CommandSignal,
   exitCodeOf,
+  isTerminationSignal,
   SignalListener,
 } from "../lib/kit/process/child_command.ts";
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
@@ -30,7 +30,7 @@ export async function runWithEnsemble(
   let command: ChildCommand | undefined;
   const onSignal = (name: CommandSignal) => {
     command?.forward(name);
-    if (asksToEnd(name)) stop.abort(name);
+    if (isTerminationSignal(name)) stop.abort(name);
   };
   using _signals = new SignalListener(onSignal);
   if (flags.exitWithParent) onParentEnd(() => onSignal("SIGTERM"));

@@ -18,7 +18,7 @@ export interface BatchHost extends ShellHost {
   readonly output: Output;
 }
 
-export function batchHost(source: ShellHost["source"], json: boolean): BatchHost {
+export function createBatchHost(source: ShellHost["source"], json: boolean): BatchHost {
   return { source, json, output: new Output(), screen: currentScreen(), showsProgress: isatty(2) };
 }
 

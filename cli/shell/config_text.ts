@@ -44,7 +44,7 @@ export function extractMemberLines(text: string): string {
  * @param config The text in /zookeeper/config.
  * @returns undefined if the reason cannot be seen from the configuration.
  */
-export function reconfigProblem(request: ReconfigRequest, config: string): string | undefined {
+export function explainBadReconfig(request: ReconfigRequest, config: string): string | undefined {
   let current: Membership;
   try {
     current = parseMembershipText(config);

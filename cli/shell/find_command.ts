@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { nearest } from "../../src/base/nearest.ts";
+import { findClosestWord } from "../../src/base/nearest.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
 import { nodeActions } from "../lib/servers/node_actions.ts";
 import type { ShellCommand } from "./shell_command.ts";
@@ -50,7 +50,7 @@ export function withoutSecret(commands: readonly ShellCommand[], line: string): 
     .trimEnd();
 }
 
-export function unknownCommand(commands: readonly ShellCommand[], name: string): string {
+export function describeUnknownCommand(commands: readonly ShellCommand[], name: string): string {
   const advice = suggestCorrection(commands, name);
   return `Command not found ${name}${advice}${advice.startsWith(":") ? "" : " (help lists the commands)"}`;
 }
@@ -85,6 +85,6 @@ function suggestCorrection(commands: readonly ShellCommand[], name: string): str
   }
   const same = elsewhere.get(name.toLowerCase());
   if (same !== undefined) return `: the equivalent here is ${same}`;
-  const near = nearest(name, commands.flatMap((command) => [command.name, ...command.aliases ?? []]));
+  const near = findClosestWord(name, commands.flatMap((command) => [command.name, ...command.aliases ?? []]));
   return near === null ? "" : `; did you mean ${near}?`;
 }

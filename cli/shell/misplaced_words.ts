@@ -15,7 +15,7 @@ const servers = /^dns-srv:\/\/|^(?!\d+:)(?:[\w.-]+|\[[0-9a-f:.]+\]):\d{1,5}(?:,[
  * @returns A note to print before the command runs; null if there is nothing to say.
  * @throws {CliError} The command must not run.
  */
-export function misplacedWords(
+export function findMisplacedWords(
   command: ShellCommand,
   words: readonly string[],
   { serverSource, hasTimeoutFlag, timeoutMs }: ShellOptions,
@@ -23,8 +23,8 @@ export function misplacedWords(
   if (hasTimeoutFlag && command.name === "wait" && !words.some((word) => /^--?timeout(?:=|$)/.test(word))) {
     return `${notWaitsTimeout}: ${words.map(shellWord).join(" ")} --timeout ${suggestTimeout(timeoutMs)}`;
   }
-  return (serverSource === "flag" ? null : serverAfterCommand(command, words, serverSource)) ??
-    flagForData(command, words);
+  return (serverSource === "flag" ? null : findServerAfterCommand(command, words, serverSource)) ??
+    findDataReadAsFlag(command, words);
 }
 
 /** People expect the shell's `--timeout` to end a `wait`. */
@@ -40,7 +40,7 @@ function suggestTimeout(ms: number): string {
  * Every other command of `zoon` takes `-s HOST` anywhere. Here `-s` after the command is one of zkCli's
  * flags, mostly `--stat`.
  */
-function serverAfterCommand(
+function findServerAfterCommand(
   command: ShellCommand,
   words: readonly string[],
   source: ShellOptions["serverSource"],
@@ -65,7 +65,7 @@ function serverAfterCommand(
 }
 
 /** If V is `-p`, then `create /a "$V"` is a valid call that stores no data. */
-function flagForData(command: ShellCommand, words: readonly string[]): string | null {
+function findDataReadAsFlag(command: ShellCommand, words: readonly string[]): string | null {
   const last = words.at(-1)!;
   const mayLackData = command.operands[1]?.kind === "data" && command.operands[1].optional === true;
   if (!mayLackData || words.length < 3 || !last.startsWith("-") || words.at(-2)!.startsWith("-")) return null;

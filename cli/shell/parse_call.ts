@@ -1,4 +1,4 @@
-import { nearest } from "../../src/base/nearest.ts";
+import { findClosestWord } from "../../src/base/nearest.ts";
 import { type CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { decodeBase64 } from "./operands.ts";
 import { pathWarnings, refuseEmptyPart, resolvePath } from "./place.ts";
@@ -52,10 +52,10 @@ export function parseCall(
   for (const { source } of words) if (source.problem !== null) throw wrongUsage(source.problem);
   const json = context.json === true || given.has("json");
   if (given.has("help")) {
-    if (operands.length > 0) throw helpWithOperands(command, words);
+    if (operands.length > 0) throw helpWithOperandsError(command, words);
     return { call: new Arguments({}, [], null, json, []), help: true, words, warnings: [] };
   }
-  const flags = flagValues(command, given);
+  const flags = parseFlagValues(command, given);
   const place = context.place ?? null;
   const placed = placeOperands(command, words, operands, flags, place);
   const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, place));
@@ -113,9 +113,9 @@ export function usageLine(command: ShellCommand): string {
   return `${command.name} ${formatUsage(command)}`.trimEnd();
 }
 
-/** @returns The command's `usage`, followed by each flag that it leaves out. */
+/** @returns The command's `usageError`, followed by each flag that it leaves out. */
 export function formatUsage({ usage, flags }: ShellCommand): string {
-  const named = flagsIn(usage).map((word) => findFlagName(flags, word));
+  const named = findFlagsInUsage(usage).map((word) => findFlagName(flags, word));
   const others = Object.entries(flags).filter(([long]) => !named.includes(long))
     .map(([long, { short, value }]) =>
       `[${short === undefined ? `--${long}` : `-${short}`}${value === undefined ? "" : ` ${value}`}]`
@@ -124,7 +124,7 @@ export function formatUsage({ usage, flags }: ShellCommand): string {
 }
 
 /** @returns The flags that a usage line names, as typed. */
-export function flagsIn(usage: string): string[] {
+export function findFlagsInUsage(usage: string): string[] {
   return usage.match(/(?<![\w-])--?\w[\w-]*/g) ?? [];
 }
 
@@ -171,9 +171,11 @@ function sortWords(command: ShellCommand, words: readonly Word[], isLine: boolea
     } else {
       for (const { name, spec, valueAt } of readFlagWord(command, word)) {
         const value = spec.value === undefined ? null : valueAt === null ? words[++at] : word.from(valueAt);
-        if (value === undefined) throw usage(command, `${word.text} needs a value: <${spec.value}>`);
+        if (value === undefined) throw usageError(command, `${word.text} needs a value: <${spec.value}>`);
         const earlier = given.get(name) ?? null;
-        if (earlier !== null && spec.repeats !== true) throw usage(command, `${word.text} is given twice`);
+        if (earlier !== null && spec.repeats !== true) {
+          throw usageError(command, `${word.text} is given twice`);
+        }
         given.set(name, earlier === null ? value : new Word(`${earlier.text},${value?.text}`));
       }
     }
@@ -213,9 +215,9 @@ function readFlagWord(command: ShellCommand, { text }: Word): FlagUse[] {
   // `ls -?` prints help in Apache's shell.
   const name = text === "-?" ? "help" : findFlagName(flags, typed);
   if (name === null) {
-    return (text.startsWith("--") ? null : readCluster(flags, text)) ?? unknownFlag(command, text);
+    return (text.startsWith("--") ? null : readCluster(flags, text)) ?? throwUnknownFlag(command, text);
   }
-  if (equals >= 0 && flags[name].value === undefined) throw usage(command, `${typed} takes no value`);
+  if (equals >= 0 && flags[name].value === undefined) throw usageError(command, `${typed} takes no value`);
   return [{ name, spec: flags[name], valueAt: equals < 0 ? null : equals + 1 }];
 }
 
@@ -245,7 +247,7 @@ function findFlagName(flags: FlagTable, word: string): string | null {
 const absent = new WeakMap<ShellCommand, Call["flags"]>();
 
 /** @returns The values that a command's flags have when no flag is given. */
-function absentFlags(command: ShellCommand): Call["flags"] {
+function defaultFlagValues(command: ShellCommand): Call["flags"] {
   if (!absent.has(command)) {
     const values = Object.entries(command.flags).map((
       [name, { value }],
@@ -255,9 +257,9 @@ function absentFlags(command: ShellCommand): Call["flags"] {
   return absent.get(command)!;
 }
 
-function flagValues(command: ShellCommand, given: ReadonlyMap<string, Word | null>): Call["flags"] {
-  if (given.size === 0) return absentFlags(command);
-  const values: Record<string, unknown> = { ...absentFlags(command) };
+function parseFlagValues(command: ShellCommand, given: ReadonlyMap<string, Word | null>): Call["flags"] {
+  if (given.size === 0) return defaultFlagValues(command);
+  const values: Record<string, unknown> = { ...defaultFlagValues(command) };
   for (const [name, word] of given) {
     if (Object.hasOwn(commonFlags, name)) continue;
     const read = command.flags[name].read;
@@ -284,16 +286,16 @@ function placeOperands(
   else if (next !== undefined && next.optional !== true) throw wrongUsage(usageLine(command));
   const excess = operands.find((_, at) => operandAt(command, at) === undefined);
   if (excess === undefined) return operands;
-  const parts = dataParts(command, words, operands, flags);
+  const parts = guessDataWords(command, words, operands, flags);
   const advice = parts.length < 2 ? "" : `; ${quotesAdvice(command.name, words, parts)}`;
-  throw usage(
+  throw usageError(
     command,
     `${command.name} does not take ${excess.quoted}${advice}`,
   );
 }
 
 /** @returns For a line with too many operands: the words that were probably meant as the data. */
-function dataParts(
+function guessDataWords(
   command: ShellCommand,
   words: readonly Word[],
   operands: readonly Word[],
@@ -323,7 +325,7 @@ export function quotesAdvice(name: string, words: readonly Word[], parts: readon
   const line = words.flatMap((word) =>
     word === parts[0] ? quoted : parts.includes(word) ? [] : typeWord(word.text)
   );
-  return `${advice}: ${name} ${line.join(" ")}${hashHint(parts[0])}`;
+  return `${advice}: ${name} ${line.join(" ")}${commentHint(parts[0])}`;
 }
 
 /** @returns The operand; a path as an absolute one. */
@@ -358,14 +360,14 @@ function operandWarnings(
 }
 
 /** @returns A hint to add to the error, if the user seems to have meant the data as a comment. */
-function hashHint(data: Word): string {
+function commentHint(data: Word): string {
   return data.bare.startsWith("#")
     ? "\n# is data here: put the comment after the data, or on a line of its own"
     : "";
 }
 
 /** If V is `-h`, then `set /a "$V"` in a script must not exit with 0, as if it had written. */
-function helpWithOperands({ name, operands }: ShellCommand, words: readonly Word[]): CliError {
+function helpWithOperandsError({ name, operands }: ShellCommand, words: readonly Word[]): CliError {
   const asData = operands.some(({ kind }) => kind === "data") ? `; for -h as data: ${name} -- PATH -h` : "";
   const hasValue = words.slice(0, -1).some(({ text }) => text === "-h");
   const asHost = hasValue ? `\nTo name a server: zoon shell -s HOST ${name} …` : "";
@@ -374,17 +376,17 @@ function helpWithOperands({ name, operands }: ShellCommand, words: readonly Word
   );
 }
 
-function unknownFlag(command: ShellCommand, text: string): never {
-  const near = text.length > 2 ? nearest(text, flagNames(command)) : null;
+function throwUnknownFlag(command: ShellCommand, text: string): never {
+  const near = text.length > 2 ? findClosestWord(text, flagNames(command)) : null;
   let advice = near === null ? "" : `; did you mean ${near}?`;
   if (shellFlags.test(text)) {
     advice = `; flags of the shell come first: zoon shell ${text.split("=")[0]} … ${command.name} …`;
   } else if (near === null && command.operands.some(({ kind }) => kind === "data")) {
     advice = `; data that begins with - comes after --`;
   }
-  throw usage(command, `${command.name} has no flag ${text}${advice}`);
+  throw usageError(command, `${command.name} has no flag ${text}${advice}`);
 }
 
-function usage(command: ShellCommand, problem: string): CliError {
+function usageError(command: ShellCommand, problem: string): CliError {
   return wrongUsage(`${problem}\n${usageLine(command)}`);
 }

@@ -43,13 +43,13 @@ export function pathWarnings({ text, source: { uses, unquoted } }: Word, place: 
     ? ["* in a path is part of the name, not a pattern; if that is meant, put the path in single quotes"]
     : [];
   for (const use of uses) {
-    const problem = use.value.isPath === true ? null : valueProblem(use, text, place);
+    const problem = use.value.isPath === true ? null : findValueProblem(use, text, place);
     if (problem !== null) warnings.push(`$${use.name} ${problem}`);
   }
   return warnings;
 }
 
-function valueProblem({ text, isFirst }: Use, path: string, place: string | null): string | null {
+function findValueProblem({ text, isFirst }: Use, path: string, place: string | null): string | null {
   if (text.trim() !== text) return "begins or ends with whitespace, which becomes part of the path";
   // In `$base/x` and `/backup$path` the value begins with a slash, and is meant to be a path.
   if (text.indexOf("/") > 0) return "has a slash, so it adds more than one level to the path";

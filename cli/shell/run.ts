@@ -4,11 +4,11 @@ import { describeFailure } from "../lib/kit/error_text.ts";
 import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
 import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
-import { type BatchHost, batchHost, runBatch } from "./batch.ts";
+import { type BatchHost, createBatchHost, runBatch } from "./batch.ts";
 import { commandTable } from "./command_table.ts";
 import { findCommand } from "./find_command.ts";
 import type { Line } from "./line_runner.ts";
-import { misplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
+import { findMisplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
 import type { Finding } from "./script/check_script.ts";
 import { Interpreter } from "./script/interpreter.ts";
 import { ParentsAhead } from "./script/parents_ahead.ts";
@@ -57,7 +57,7 @@ function chooseScriptSource({ files }: ShellOptions): "file" | "stdin" {
 
 async function runOneCommand(options: ShellOptions, words: readonly string[]): Promise<number> {
   const command = findCommand(commandTable, words[0]);
-  const note = command === null ? null : misplacedWords(command, words, options);
+  const note = command === null ? null : findMisplacedWords(command, words, options);
   if (note !== null && options.isStrict) {
     throw wrongUsage(`${note}\n--strict refuses a command with a warning`);
   }
@@ -65,7 +65,7 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
   const failureCode = command?.isQuestion === true ? ExitCode.unknown : ExitCode.failed;
   return await withShell(
     options,
-    batchHost("words", options.json),
+    createBatchHost("words", options.json),
     failureCode,
     (shell) => new Interpreter(shell, options).runWords(words),
   );
@@ -75,13 +75,13 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
 function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<number> {
   return withShell(
     options,
-    batchHost(chooseScriptSource(options), options.json),
+    createBatchHost(chooseScriptSource(options), options.json),
     ExitCode.failed,
     async (shell) => {
       if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
       let script: Script;
       const onWarning = (message: string, line: number | null) => {
-        const text = findingText(script.name, { line, message, isMistake: false });
+        const text = formatFinding(script.name, { line, message, isMistake: false });
         // The check of the script may have printed this warning already.
         if (!printedWarnings.has(text)) shell.warn(text);
       };
@@ -143,7 +143,7 @@ async function passesCheck(options: ShellOptions, scripts: readonly Script<strin
   const findings = scripts.flatMap(({ name }, at) => found[at].map((finding) => ({ name, ...finding })));
   for (const finding of findings) {
     const { name, line, message, isMistake } = finding;
-    const text = findingText(name, finding);
+    const text = formatFinding(name, finding);
     printedWarnings.add(text);
     writeErr(`${text}\n`);
     if (json && (isMistake || isStrict)) {
@@ -158,7 +158,7 @@ async function passesCheck(options: ShellOptions, scripts: readonly Script<strin
   return false;
 }
 
-function findingText(name: string, { line, message, isMistake }: Finding): string {
+function formatFinding(name: string, { line, message, isMistake }: Finding): string {
   const where = line === null ? name : `${name}, line ${line}`;
   return `${where}: ${isMistake ? "" : "warning: "}${message.replaceAll("\n", "\n  ")}`;
 }

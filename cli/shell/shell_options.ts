@@ -1,5 +1,5 @@
 import type { ClientOptions, Credentials } from "../../mod.ts";
-import { nearest } from "../../src/base/nearest.ts";
+import { findClosestWord } from "../../src/base/nearest.ts";
 import { parseProperties } from "../../src/quorum/properties.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
 
@@ -104,7 +104,7 @@ export function fromApacheFlags(
     if (!arg.startsWith("-")) return [...out, ...withServerFirst(args.slice(at))];
     const apache = apacheFlags[arg];
     if (apache === undefined && /^-[a-z]{3,}$/.test(arg)) {
-      const near = nearest(arg, Object.keys(apacheFlags));
+      const near = findClosestWord(arg, Object.keys(apacheFlags));
       if (near !== null) onUnknown(arg, `Did you mean ${near}?`);
     }
     if (/^(?:-c|-e|--?cmd|--command|--execute|--eval)$/.test(arg)) {

@@ -107,7 +107,7 @@ export class ShellSession {
    */
   async start(waitMs: number): Promise<void> {
     const client = this.#open();
-    await client.connected(waitMs).catch(() => this.#tellWhyNot(client));
+    await client.connected(waitMs).catch(() => this.#reportConnectFailure(client));
   }
 
   /**
@@ -236,7 +236,7 @@ export class ShellSession {
   }
 
   /** Says why there is no connection while the prompt shows CONNECTING. */
-  async #tellWhyNot(client: ZooKeeper): Promise<void> {
+  async #reportConnectFailure(client: ZooKeeper): Promise<void> {
     const findings = await diagnose(this.#servers);
     if (this.#client === client && this.ready === null && !this.#closed) {
       this.#host.onNotice(`${noSessionText(findings)}\nStill trying.`);

@@ -19,7 +19,7 @@ import { withRepeatedReads } from "./repeat_reads.ts";
 import type { ParentsAhead } from "./script/parents_ahead.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
-import { watchEndsText, watchJson, watchLine, watchText } from "./watch_text.ts";
+import { formatWatchEndNotice, watchJson, watchLine, watchText } from "./watch_text.ts";
 import { checkDataSize, isLarge } from "../lib/kit/connect/large_requests.ts";
 
 /** A long result is written in pieces of this number of characters. */
@@ -216,7 +216,7 @@ export class ShellState implements Shell {
 
   watcher(path: string): WatchListener {
     this.hasWatched = true;
-    if (this.host.source === "words" && this.host.isZkCli !== true) this.warn(watchEndsText(path));
+    if (this.host.source === "words" && this.host.isZkCli !== true) this.warn(formatWatchEndNotice(path));
     return this.#onEvent;
   }
 

@@ -33,7 +33,7 @@ export function watchLine({ type, path }: WatchEvent, now: Date, paint: Paint): 
 }
 
 /** @returns What a single command prints after it has set a watch. */
-export function watchEndsText(path: string): string {
+export function formatWatchEndNotice(path: string): string {
   return `The watch on ${path} ends with this command; to wait for changes: zoon watch ${shellWord(path)}`;
 }
 

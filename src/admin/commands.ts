@@ -5,9 +5,9 @@ import { dump, dumpFields } from "./words/dump.ts";
 import { lastSnapshot, leader, votingView, zabState } from "./words/ensemble.ts";
 import { apiv, ftfl, lgif, rqld, ydld } from "./words/keeper.ts";
 import { mntr, monitor } from "./words/mntr.ts";
-import { digests, dirs, envi, hash, isro, setTraceMask, traceMaskFrom } from "./words/small.ts";
+import { digests, dirs, envi, hash, isro, setTraceMask, setTraceMaskFromBytes } from "./words/small.ts";
 import { serverStats, srvr, stat } from "./words/stat.ts";
-import { byPath, watches, watchesByPath, watchSummary, wchc, wchs } from "./words/watches.ts";
+import { listWatchesByPath, watches, watchesByPath, watchSummary, wchc, wchs } from "./words/watches.ts";
 
 /**
  * All four-letter words (Apache's FourLetterCommands) and HTTP commands (Commands.java). To add one, write
@@ -76,7 +76,7 @@ export const adminCommands = [
   { word: "srvr", text: srvr, name: "server_stats", fields: ({ view }) => serverStats(view) },
   {
     word: "stmk",
-    text: (_view, settings, rest) => traceMaskFrom(rest, settings),
+    text: (_view, settings, rest) => setTraceMaskFromBytes(rest, settings),
     name: "set_trace_mask",
     answersUnserved: "both",
     changes: true,
@@ -107,10 +107,15 @@ export const adminCommands = [
   { name: "voting_view", fields: votingView },
   { word: "wchs", text: wchs, name: "watch_summary", fields: watchSummary },
   { word: "wchc", text: wchc, name: "watches", fields: watches },
-  { word: "wchp", text: (view) => byPath(view, "data"), name: "watches_by_path", fields: watchesByPath },
+  {
+    word: "wchp",
+    text: (view) => listWatchesByPath(view, "data"),
+    name: "watches_by_path",
+    fields: watchesByPath,
+  },
   { name: "zabstate", answersUnserved: "http", fields: zabState },
   // Apache has no such words.
-  { word: "wchl", text: (view) => byPath(view, "child") },
+  { word: "wchl", text: (view) => listWatchesByPath(view, "child") },
   { word: "apiv", text: apiv },
   { word: "ftfl", text: ftfl },
   { word: "lgif", text: lgif },

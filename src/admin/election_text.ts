@@ -11,7 +11,7 @@ const reasons: Readonly<Record<ElectionStatus["decidedBy"], string>> = {
 /**
  * @returns A sentence such as `Server 3 won the election with the votes of 2 and 3: it had the latest epoch`.
  */
-export function electionText({ winner, voters, decidedBy }: ElectionStatus): string {
+export function describeElection({ winner, voters, decidedBy }: ElectionStatus): string {
   const votes = voters.length === 1
     ? "its own vote"
     : `the votes of ${voters.slice(0, -1).join(", ")} and ${voters.at(-1)}`;
@@ -19,7 +19,7 @@ export function electionText({ winner, voters, decidedBy }: ElectionStatus): str
 }
 
 /** @returns Metrics for `mntr`. Each has the winner's id as value, as some collectors accept only numbers. */
-export function electionFigures({ winner, voters, decidedBy }: ElectionStatus): [string, number][] {
+export function makeElectionMetrics({ winner, voters, decidedBy }: ElectionStatus): [string, number][] {
   return [`elected_by_${decidedBy}`, ...voters.map((id) => `vote_of_${id}`)].map((name) => [name, winner]);
 }
 

@@ -1,9 +1,9 @@
 import { adminCommands } from "./commands.ts";
 import type { AdminCommand, FourLetterSettings } from "./command.ts";
 import type { StatusView } from "./status_view.ts";
-import { unservedLines } from "./words/mntr.ts";
-import { commaList } from "../base/text.ts";
-import { faultLines } from "./words/stat.ts";
+import { formatNotServingLines } from "./words/mntr.ts";
+import { splitCommaList } from "../base/text.ts";
+import { formatFaultLines } from "./words/stat.ts";
 
 export { FourLetterSettings } from "./command.ts";
 
@@ -31,7 +31,7 @@ function encodeWord(word: string): number {
  *
  * @param firstFourBytes The first bytes of the connection, as a big-endian int32.
  */
-export function fourLetterCommand(firstFourBytes: number): FourLetterWord | undefined {
+export function findFourLetterCommand(firstFourBytes: number): FourLetterWord | undefined {
   return firstFourBytes < lowestWordCode ? undefined : wordsByCode.get(firstFourBytes);
 }
 
@@ -45,7 +45,7 @@ const lowestWordCode = encodeWord(fourLetterWords[0]);
  * @returns The enabled words, always including `srvr` (FourLetterCommands.isEnabled).
  */
 export function enabledFourLetterWords(whitelist: string, readOnlyMode: boolean): Set<string> {
-  const listed = commaList(whitelist);
+  const listed = splitCommaList(whitelist);
   const enabled = new Set<string>(listed.includes("*") ? fourLetterWords : listed);
   if (readOnlyMode) enabled.add("isro");
   enabled.add("srvr");
@@ -76,7 +76,11 @@ export function fourLetterReply(
   const { text, answersUnserved } = commandsByWord.get(word)!;
   if (!view.serving && answersUnserved !== "word" && answersUnserved !== "both") {
     const newline = word === "hash" ? "" : "\n";
-    const more = word === "mntr" ? unservedLines(view) : word === "srvr" ? faultLines(view) : "";
+    const more = word === "mntr"
+      ? formatNotServingLines(view)
+      : word === "srvr"
+      ? formatFaultLines(view)
+      : "";
     return `This ZooKeeper instance is not currently serving requests${newline}${more}`;
   }
   return text!(view, settings, extraBytes);

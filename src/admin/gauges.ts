@@ -1,5 +1,5 @@
 import { KeyedCounter } from "../metrics/counter.ts";
-import { javaDouble } from "./java_text.ts";
+import { formatJavaDouble } from "./java_text.ts";
 import type { QuotaStatus, StatusView } from "./status_view.ts";
 import { nodeCount } from "./words/stat.ts";
 
@@ -21,7 +21,7 @@ export interface KeyedFigures {
 export function readGauges(view: StatusView): Gauge[] {
   const { metrics } = view;
   return [
-    ["avg_latency", javaDouble(metrics.requestLatency.average)],
+    ["avg_latency", formatJavaDouble(metrics.requestLatency.average)],
     ["max_latency", metrics.requestLatency.maximum],
     ["min_latency", metrics.requestLatency.minimum],
     ["packets_received", metrics.packetsReceived.value],
@@ -43,12 +43,12 @@ export function readGauges(view: StatusView): Gauge[] {
     ["auth_failed_count", metrics.authFailed.value],
     ["outstanding_tls_handshake", metrics.pendingHandshakes.value],
     // Apache can refuse a share of new connections (connectionMaxTokens). Zoon does not.
-    ["connection_drop_probability", javaDouble(0)],
-    ...ensembleGauges(view),
+    ["connection_drop_probability", formatJavaDouble(0)],
+    ...readEnsembleGauges(view),
   ];
 }
 
-function ensembleGauges({ ensemble, metrics }: StatusView): Gauge[] {
+function readEnsembleGauges({ ensemble, metrics }: StatusView): Gauge[] {
   if (ensemble === undefined) return [];
   const { leader, quorumSize } = ensemble;
   const gauges: Gauge[] = [["quorum_size", quorumSize]];
@@ -71,7 +71,7 @@ function ensembleGauges({ ensemble, metrics }: StatusView): Gauge[] {
  * @returns The values by namespace, which is the first part of a path. Quotas of the same namespace are added
  *   (QuotaMetricsUtils).
  */
-export function namespaceFigures(view: StatusView): KeyedFigures[] {
+export function readNamespaceMetrics(view: StatusView): KeyedFigures[] {
   const quotas = [...view.quotas()];
   const sums = (field: Exclude<keyof QuotaStatus, "namespace">) => {
     const counter = new KeyedCounter();

@@ -70,6 +70,6 @@ export interface LimitUse {
 }
 
 /** @returns The usage at which a limit begins to be reported. */
-export function warningLevelOf({ name, max }: LimitUse): number {
+export function computeWarningLevel({ name, max }: LimitUse): number {
   return Math.ceil(max * limitTable[name].warningPart);
 }

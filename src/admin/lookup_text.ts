@@ -13,13 +13,13 @@ export const lookupRemedy =
   "In a container cluster a name may have no address while its server is down";
 
 /** @returns The lines for `srvr`, the only four-letter word that is always enabled. */
-export function lookupLines(lookups: readonly FailedLookup[] = []): string {
+export function formatLookupFailures(lookups: readonly FailedLookup[] = []): string {
   return lookups.map(({ host, reason, lastAddress }) =>
     `Failed lookup: ${host}; ${reason}${lastAddress === undefined ? "" : `; last address ${lastAddress}`}\n`
   ).join("");
 }
 
-/** Finds the {@link lookupLines} in a reply to `srvr`. @returns Undefined if there are none. */
+/** Finds the {@link formatLookupFailures} in a reply to `srvr`. @returns Undefined if there are none. */
 export function readLookupLines(srvr: string): FailedLookup[] | undefined {
   const lines = [...srvr.matchAll(/^Failed lookup: (\S+); (.*?)(?:; last address (\S+))?$/gm)];
   return lines.length === 0

@@ -27,7 +27,7 @@ export function hasFallenBehind(
 }
 
 /** @returns One sentence about the server, without the remedy. */
-export function sicknessText(sickness: SicknessStatus): string {
+export function describeSickness(sickness: SicknessStatus): string {
   const { cause, reason } = sickness;
   if (cause === "standstill") return reason;
   if (cause === "port") return `it cannot lead: ${reason}`;
@@ -37,7 +37,7 @@ export function sicknessText(sickness: SicknessStatus): string {
 }
 
 /** @returns The line for `srvr`, the only word that is always enabled. Empty for a healthy server. */
-export function sicknessLine(sickness: SicknessStatus | undefined): string {
+export function formatSicknessLine(sickness: SicknessStatus | undefined): string {
   if (sickness === undefined) return "";
   const { cause, reason, isBehind } = sickness;
   return `Sickness: ${cause}${isBehind ? ", behind" : ""}; ${reason.replace(/\s+/g, " ")}\n`;
@@ -53,7 +53,7 @@ export function sicknessFields(sickness: SicknessStatus | undefined): Record<str
   };
 }
 
-/** Finds the {@link sicknessLine} in a reply to `srvr`. */
+/** Finds the {@link formatSicknessLine} in a reply to `srvr`. */
 export function readSicknessLine(srvr: string): SicknessStatus | undefined {
   const [, name, behind, reason] = /^Sickness: (\w+)(, behind)?; (.*)$/m.exec(srvr) ?? [];
   const cause = sicknessCauses.find((each) => each === name);

@@ -13,7 +13,7 @@ export class IpAuth extends AuthProvider {
 
   override matches(id: string, aclId: string): boolean {
     const network = parseNetwork(aclId);
-    const address = addressBytes(id);
+    const address = parseIpAddress(id);
     if (network === null || address === null || network.bytes.length !== address.length) return false;
     const { bytes, bits } = network;
     for (let bit = 0; bit < bits; bit += 8) {
@@ -31,14 +31,14 @@ export class IpAuth extends AuthProvider {
 /** Reads `address` or `address/bits`. @returns Null for anything else. */
 function parseNetwork(aclId: string): { readonly bytes: readonly number[]; readonly bits: number } | null {
   const [, address = "", prefix] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(aclId) ?? [];
-  const bytes = addressBytes(address);
+  const bytes = parseIpAddress(address);
   if (bytes === null) return null;
   const bits = prefix === undefined ? bytes.length * 8 : Number(prefix);
   return bits <= bytes.length * 8 ? { bytes, bits } : null;
 }
 
 /** @returns The 4 or 16 bytes of a numeric address; null for anything else. */
-function addressBytes(text: string): number[] | null {
+function parseIpAddress(text: string): number[] | null {
   if (text.includes(":")) return ipv6Groups(text)?.flatMap((group) => [group >> 8, group & 0xff]) ?? null;
   if (!/^\d{1,3}(?:\.\d{1,3}){3}$/.test(text)) return null;
   const bytes = text.split(".").map(Number);

@@ -1,5 +1,5 @@
 /** Helpers for bytes that work in all runtimes. They are not made for the hot path. */
-import { latin1 } from "./text.ts";
+import { decodeLatin1 } from "./text.ts";
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
@@ -17,7 +17,7 @@ export function encodeHex(bytes: Uint8Array): string {
 
 /** @returns `bytes` in base64 with padding (RFC 4648). */
 export function encodeBase64(bytes: Uint8Array): string {
-  return btoa(latin1(bytes));
+  return btoa(decodeLatin1(bytes));
 }
 
 /** @returns No bytes if the text is not base64. */

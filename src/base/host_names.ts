@@ -82,7 +82,7 @@ export class HostNames {
    */
   async resolve(host: string): Promise<readonly string[]> {
     const name = this.#lookUp(host);
-    await this.#answer(name, Infinity);
+    await this.#waitForLookup(name, Infinity);
     if (name.addresses.length === 0) throw name.error;
     return name.addresses;
   }
@@ -90,7 +90,7 @@ export class HostNames {
   /** As {@link resolve}, but never rejects. A name that DNS has dropped has no addresses here. */
   async current(host: string): Promise<readonly string[]> {
     const name = this.#lookUp(host);
-    await this.#answer(name, Infinity);
+    await this.#waitForLookup(name, Infinity);
     return name.error?.code === noAddress ? [] : name.addresses;
   }
 
@@ -120,7 +120,7 @@ export class HostNames {
     const untried = () => name.addresses.filter((address) => !tried.has(address));
     const failures: Error[] = [];
     do {
-      if (untried().length === 0) await this.#answer(name, leftMs());
+      if (untried().length === 0) await this.#waitForLookup(name, leftMs());
       const addresses = untried();
       if (addresses.length === 0) break;
       tried.add(addresses[0]);
@@ -189,7 +189,7 @@ export class HostNames {
   }
 
   /** Waits for the pending lookup, within `limitMs` and {@link answerMs}. */
-  #answer(name: Name, limitMs: number): Promise<void> {
+  #waitForLookup(name: Name, limitMs: number): Promise<void> {
     const { pending, addresses } = name;
     const waitMs = addresses.length === 0 ? limitMs : Math.min(limitMs, answerMs - this.#pendingMs(name));
     if (pending === null || waitMs <= 0) return Promise.resolve();

@@ -2,7 +2,7 @@
  * Finds a suggestion for a mistyped word.
  * @returns The most similar candidate; null if none is similar enough.
  */
-export function nearest(word: string, candidates: Iterable<string>): string | null {
+export function findClosestWord(word: string, candidates: Iterable<string>): string | null {
   const lower = word.toLowerCase();
   let best: string | null = null;
   // At most one typing error for every three letters. With more, the suggestion would be random.
@@ -14,10 +14,10 @@ export function nearest(word: string, candidates: Iterable<string>): string | nu
       bestDistance = distance;
     }
   }
-  return best ?? firstWithPrefix(lower, candidates);
+  return best ?? findFirstWithPrefix(lower, candidates);
 }
 
-function firstWithPrefix(lower: string, candidates: Iterable<string>): string | null {
+function findFirstWithPrefix(lower: string, candidates: Iterable<string>): string | null {
   if (lower.length < 3) return null;
   for (const candidate of candidates) {
     if (candidate.toLowerCase().startsWith(lower)) return candidate;

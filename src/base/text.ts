@@ -11,12 +11,12 @@ export function plainText(source: Uint8Array | string): string {
 }
 
 /** Reads a file that holds one password. Line ends after it are not part of it; blanks are. */
-export function secretText(source: Uint8Array | string): string {
+export function decodePasswordFile(source: Uint8Array | string): string {
   return plainText(source).replace(/\n+$/, "");
 }
 
 /** Splits a list at its commas. Blanks around the items, and empty items, are dropped. */
-export function commaList(text: string): string[] {
+export function splitCommaList(text: string): string[] {
   return text.split(",").map((item) => item.trim()).filter((item) => item !== "");
 }
 
@@ -29,7 +29,7 @@ export function decodeText(bytes: Uint8Array): string {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(plain);
   } catch {
-    return latin1(plain);
+    return decodeLatin1(plain);
   }
 }
 
@@ -52,7 +52,7 @@ export function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le
 }
 
 /** Decodes ISO-8859-1. (TextDecoder would use windows-1252, which differs from 0x80 to 0x9f.) */
-export function latin1(bytes: Uint8Array): string {
+export function decodeLatin1(bytes: Uint8Array): string {
   let text = "";
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;

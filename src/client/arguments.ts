@@ -5,7 +5,7 @@
  *
  * Each function returns what is wrong and what to write instead, or null.
  */
-import { nearest } from "../base/nearest.ts";
+import { findClosestWord } from "../base/nearest.ts";
 import { pathProblem } from "../protocol/path.ts";
 
 /**
@@ -68,18 +68,18 @@ export function warnOfUnknownOptions(print: (message: string) => void): void {
   warn = print;
 }
 
-export function optionsProblem(
+export function findOptionsProblem(
   options: unknown,
   { known, ofCaller, foreign, meaning }: OptionNames,
 ): string | null {
   if (options === undefined) return null;
   if (typeof options !== "object" || options === null) {
-    return `options must be an object with ${known.join(", ")}, not ${kindOf(options)}`;
+    return `options must be an object with ${known.join(", ")}, not ${describeValue(options)}`;
   }
   for (const name in options) {
     if (known.includes(name) || ofCaller?.includes(name) === true) continue;
     const meant = meaning?.(name, (options as Record<string, unknown>)[name]) ??
-      (Object.hasOwn(foreign, name) ? foreign[name] : nearest(name, known));
+      (Object.hasOwn(foreign, name) ? foreign[name] : findClosestWord(name, known));
     if (meant !== null) return `there is no option "${name}": write ${meant}`;
     const warning = `The option "${name}" is unknown and ignored; known options: ${
       known.join(", ") || "none"
@@ -93,15 +93,15 @@ export function optionsProblem(
 /** Says what is wrong with the value of an option, or returns null. */
 export type Check = (value: unknown, name: string) => string | null;
 
-/** Like {@link optionsProblem}, but also checks the values. @param checks A check for each option name. */
-export function valuesProblem(
+/** Like {@link findOptionsProblem}, but also checks the values. @param checks A check for each option name. */
+export function findOptionValueProblem(
   options: unknown,
   checks: Readonly<Record<string, Check>>,
   foreign: Readonly<Record<string, string>> = {},
   ofCaller: readonly string[] = [],
 ): string | null {
   const known = Object.keys(checks);
-  const problem = optionsProblem(options, { known, ofCaller, foreign });
+  const problem = findOptionsProblem(options, { known, ofCaller, foreign });
   if (problem !== null || options === undefined) return problem;
   for (const name of known) {
     const value = (options as Record<string, unknown>)[name];
@@ -112,22 +112,24 @@ export function valuesProblem(
 }
 
 export const isNumber: Check = (value, name) =>
-  typeof value === "number" && !Number.isNaN(value) ? null : `${name} must be a number, not ${kindOf(value)}`;
+  typeof value === "number" && !Number.isNaN(value)
+    ? null
+    : `${name} must be a number, not ${describeValue(value)}`;
 
 export const isFlag: Check = (value, name) =>
-  typeof value === "boolean" ? null : `${name} must be true or false, not ${kindOf(value)}`;
+  typeof value === "boolean" ? null : `${name} must be true or false, not ${describeValue(value)}`;
 
 export const isText: Check = (value, name) =>
-  typeof value === "string" ? null : `${name} must be a string, not ${kindOf(value)}`;
+  typeof value === "string" ? null : `${name} must be a string, not ${describeValue(value)}`;
 
 export const isFunction: Check = (value, name) =>
-  typeof value === "function" ? null : `${name} must be a function, not ${kindOf(value)}`;
+  typeof value === "function" ? null : `${name} must be a function, not ${describeValue(value)}`;
 
 export const isOneOf = (...choices: readonly string[]): Check => (value, name) =>
-  choiceProblem(name, value, choices);
+  findChoiceProblem(name, value, choices);
 
 export const isList: Check = (value, name) =>
-  Array.isArray(value) ? null : `${name} must be an array, not ${kindOf(value)}`;
+  Array.isArray(value) ? null : `${name} must be an array, not ${describeValue(value)}`;
 
 /** Checks for PEM text of certificates and keys. Programs often pass a file name by mistake. */
 const isPem: Check = (value, name) => {
@@ -137,7 +139,7 @@ const isPem: Check = (value, name) => {
 };
 
 const isTls: Check = (value) =>
-  valuesProblem(value, {
+  findOptionValueProblem(value, {
     ca: isPem,
     cert: isPem,
     key: isPem,
@@ -172,8 +174,8 @@ const connectChecks: Readonly<Record<string, Check>> = {
   requestsMax: isNumber,
 };
 
-export function connectProblem(options: unknown): string | null {
-  return valuesProblem(options, connectChecks, {
+export function findConnectOptionsProblem(options: unknown): string | null {
+  return findOptionValueProblem(options, connectChecks, {
     timeout: "sessionTimeoutMs",
     sessionTimeout: "sessionTimeoutMs",
     connectTimeout: "connectTimeoutMs",
@@ -198,10 +200,10 @@ export function reconfigProblem(request: unknown): string | null {
   const isMembers: Check = (value, name) =>
     typeof value === "string" || Array.isArray(value)
       ? null
-      : `${name} must be a string or an array, not ${kindOf(value)}`;
+      : `${name} must be a string or an array, not ${describeValue(value)}`;
   const checks = { joining: isMembers, leaving: isMembers, newMembers: isMembers, fromConfig: isNumber };
   const foreign = { add: "joining", remove: "leaving", members: "newMembers" };
-  const problem = valuesProblem(request ?? null, checks, foreign);
+  const problem = findOptionValueProblem(request ?? null, checks, foreign);
   if (problem !== null) return problem;
   const { joining, leaving, newMembers } = request as Record<string, unknown>;
   const isMixed = newMembers !== undefined && (joining !== undefined || leaving !== undefined);
@@ -209,7 +211,9 @@ export function reconfigProblem(request: unknown): string | null {
 }
 
 export function pathTypeProblem(path: unknown): string | null {
-  return typeof path === "string" ? null : `a path must be a string such as "/a/b", not ${kindOf(path)}`;
+  return typeof path === "string"
+    ? null
+    : `a path must be a string such as "/a/b", not ${describeValue(path)}`;
 }
 
 export function pathArgumentProblem(path: unknown): string | null {
@@ -222,23 +226,23 @@ export function dataProblem(data: unknown): string | null {
   if (data === undefined) remedy = "pass null for no data";
   else if (data instanceof ArrayBuffer || ArrayBuffer.isView(data)) remedy = "use new Uint8Array()";
   else if (typeof data === "object") remedy = "use JSON.stringify()";
-  return `data must be a string, a Uint8Array or null, not ${kindOf(data)}: ${remedy}`;
+  return `data must be a string, a Uint8Array or null, not ${describeValue(data)}: ${remedy}`;
 }
 
 export function versionProblem(version: unknown): string | null {
   if (Number.isInteger(version)) return null;
-  return `a version must be a whole number such as stat.version, not ${kindOf(version)}`;
+  return `a version must be a whole number such as stat.version, not ${describeValue(version)}`;
 }
 
 export function listenerProblem(listener: unknown): string | null {
   if (listener === undefined || typeof listener === "function") return null;
-  return `a watch must be a function that takes the event, not ${kindOf(listener)}`;
+  return `a watch must be a function that takes the event, not ${describeValue(listener)}`;
 }
 
 /** @param options Options of a read, which may set a watch. */
 export function watchProblem(options: { readonly watch?: unknown } | undefined): string | null {
   if (options === undefined) return null;
-  return optionsProblem(options, watchOptionNames) ?? listenerProblem(options.watch);
+  return findOptionsProblem(options, watchOptionNames) ?? listenerProblem(options.watch);
 }
 
 export function aclProblem(acl: unknown): string | null {
@@ -250,22 +254,22 @@ export function aclProblem(acl: unknown): string | null {
 }
 
 /** @param options Limits of a wait, and perhaps options of the call itself. */
-export function waitProblem(options: unknown): string | null {
-  const problem = optionsProblem(options, waitOptionNames);
+export function findWaitOptionsProblem(options: unknown): string | null {
+  const problem = findOptionsProblem(options, waitOptionNames);
   if (problem !== null || options === undefined) return problem;
   const { signal, timeoutMs } = options as { readonly signal?: unknown; readonly timeoutMs?: unknown };
   if (signal !== undefined && typeof (signal as AbortSignal | null)?.addEventListener !== "function") {
-    return `signal must be an AbortSignal, not ${kindOf(signal)}: pass the controller's signal`;
+    return `signal must be an AbortSignal, not ${describeValue(signal)}: pass the controller's signal`;
   }
   if (timeoutMs === undefined || (typeof timeoutMs === "number" && !Number.isNaN(timeoutMs))) return null;
-  return `timeoutMs must be a number of ms, not ${kindOf(timeoutMs)}`;
+  return `timeoutMs must be a number of ms, not ${describeValue(timeoutMs)}`;
 }
 
 /** @param what Name of the argument in the message, such as "a mode". */
-export function choiceProblem(what: string, value: unknown, choices: readonly string[]): string | null {
+export function findChoiceProblem(what: string, value: unknown, choices: readonly string[]): string | null {
   return choices.includes(value as string)
     ? null
-    : `${what} must be one of ${choices.join(", ")}, not ${kindOf(value)}`;
+    : `${what} must be one of ${choices.join(", ")}, not ${describeValue(value)}`;
 }
 
 /** @param auth What a scheme needs, such as `user:password`. It may be secret, so no message shows it. */
@@ -275,7 +279,7 @@ export function credentialsProblem(scheme: unknown, auth: unknown): string | nul
 }
 
 /** @returns A short description of a value. An object's content is omitted: it may be long or secret. */
-export function kindOf(value: unknown): string {
+export function describeValue(value: unknown): string {
   if (value === null || value === undefined) return String(value);
   if (typeof value === "object") {
     return Array.isArray(value) ? "a list" : `an object (${value.constructor?.name ?? "Object"})`;

@@ -6,8 +6,9 @@ import { OpCode } from "../protocol/op_code.ts";
 import type { Stat } from "../protocol/stat.ts";
 import { AddWatchMode as AddWatchModeCode, WatcherType as WatcherTypeCode } from "../protocol/watch_event.ts";
 import {
-  choiceProblem,
   dataProblem,
+  findChoiceProblem,
+  findOptionValueProblem,
   isFlag,
   isFunction,
   isList,
@@ -15,7 +16,6 @@ import {
   pathArgumentProblem,
   pathTypeProblem,
   reconfigProblem,
-  valuesProblem,
   versionProblem,
   watchProblem,
 } from "./arguments.ts";
@@ -24,10 +24,10 @@ import { withChroot } from "./connection_string.ts";
 import {
   argumentError,
   createOpCode,
-  createProblem,
   encodeCreate,
   encodeData,
-  newAclProblem,
+  findCreateProblem,
+  findNewAclProblem,
 } from "./create_request.ts";
 import { environmentKey } from "./environment.ts";
 import {
@@ -64,7 +64,7 @@ export class Client extends ClientSession implements ZooKeeper {
 
   create(path: string, data: types.DataInput = null, options?: types.CreateOptions): Promise<types.Created> {
     const kind = kinds.create(createOpCode(options));
-    const created = this.request(kind, path, createProblem(path, data, options), (writer) => {
+    const created = this.request(kind, path, findCreateProblem(path, data, options), (writer) => {
       this.#checkIds(options?.acl);
       encodeCreate(writer, data, options);
     });
@@ -73,13 +73,13 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   delete(path: string, version: number | types.DeleteOptions = -1): Promise<void> {
-    if (isDeleteOptions(version)) return this.#deleteBy(path, version);
+    if (isDeleteOptions(version)) return this.#deleteWithOptions(path, version);
     const problem = pathArgumentProblem(path) ?? versionProblem(version);
     return this.request(kinds.remove, path, problem, (writer) => writer.int(version));
   }
 
-  #deleteBy(path: string, options: types.DeleteOptions): Promise<void> {
-    const problem = pathArgumentProblem(path) ?? valuesProblem(options, { recursive: isFlag });
+  #deleteWithOptions(path: string, options: types.DeleteOptions): Promise<void> {
+    const problem = pathArgumentProblem(path) ?? findOptionValueProblem(options, { recursive: isFlag });
     if (problem !== null) return Promise.reject(badArguments("delete", path, problem));
     return options.recursive === true ? deleteRecursively(this, path) : this.delete(path);
   }
@@ -105,7 +105,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   setAcl(path: string, acl: readonly Acl[], version = -1): Promise<Stat> {
-    const problem = pathArgumentProblem(path) ?? newAclProblem("setAcl", path, acl) ??
+    const problem = pathArgumentProblem(path) ?? findNewAclProblem("setAcl", path, acl) ??
       versionProblem(version);
     return this.request(kinds.setAcl, path, problem, (writer) => {
       this.#checkIds(acl);
@@ -199,7 +199,7 @@ export class Client extends ClientSession implements ZooKeeper {
 
   multiRead(reads: readonly types.ReadOp[]): Promise<types.ReadResult[]> {
     const problem = isList(reads, "reads") ?? firstError(reads, readError);
-    if (problem === null && reads.length === 0) return this.#noResults("multiRead");
+    if (problem === null && reads.length === 0) return this.#answerEmptyRequest("multiRead");
     return this.request(kinds.multiRead(reads), null, problem, (writer) => {
       for (const { op, path } of reads) {
         writeMultiHeader(writer, OpCode[op]);
@@ -212,14 +212,14 @@ export class Client extends ClientSession implements ZooKeeper {
 
   addWatch(path: string, mode: types.AddWatchMode, listener: types.WatchListener): Promise<void> {
     const problem = pathArgumentProblem(path) ??
-      choiceProblem("a mode", mode, Object.keys(AddWatchModeCode)) ??
+      findChoiceProblem("a mode", mode, Object.keys(AddWatchModeCode)) ??
       listenerProblem(listener ?? null);
     const kind = kinds.addWatch(mode === "persistentRecursive" ? "recursive" : "persistent");
     return this.request(kind, path, problem, (writer) => writer.int(AddWatchModeCode[mode]), listener);
   }
 
   async watch(path: string, options?: { readonly recursive?: boolean }): Promise<WatchStream> {
-    const problem = valuesProblem(options, { recursive: isFlag });
+    const problem = findOptionValueProblem(options, { recursive: isFlag });
     if (problem !== null) throw badArguments("watch", null, problem);
     const mode = options?.recursive === true ? "persistentRecursive" : "persistent";
     const stream: EventStream = new EventStream(path, () => this.#dropWatch(path, mode, stream.listener));
@@ -233,8 +233,8 @@ export class Client extends ClientSession implements ZooKeeper {
     options: types.RemoveWatchesOptions = {},
   ): Promise<void> {
     const problem = pathArgumentProblem(path) ??
-      choiceProblem("a type", type, Object.keys(WatcherTypeCode)) ??
-      valuesProblem(options, { listener: isFunction, local: isFlag });
+      findChoiceProblem("a type", type, Object.keys(WatcherTypeCode)) ??
+      findOptionValueProblem(options, { listener: isFunction, local: isFlag });
     const refusal = this.refusal("removeWatches", path, problem);
     if (refusal !== null) return Promise.reject(refusal);
     const { listener, local = false } = options;
@@ -267,7 +267,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   #commit(steps: readonly Step[]): Promise<types.TransactionResult[]> {
-    if (steps.length === 0) return this.#noResults("multi");
+    if (steps.length === 0) return this.#answerEmptyRequest("multi");
     return this.request(kinds.multi(steps), null, firstError(steps, stepError), (writer) => {
       for (const { options } of steps) this.#checkIds(options?.acl);
       encodeSteps(writer, steps, this.chroot);
@@ -275,7 +275,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   /** Answers a request without operations, which is not sent. */
-  #noResults(op: string): Promise<never[]> {
+  #answerEmptyRequest(op: string): Promise<never[]> {
     const refusal = this.refusal(op, null, null);
     return refusal === null ? Promise.resolve([]) : Promise.reject(refusal);
   }
@@ -309,7 +309,7 @@ function listText(list: string | readonly (string | number)[] | undefined): stri
 
 function readError({ op, path }: types.ReadOp): ZkError | null {
   return argumentError(op, path, pathArgumentProblem(path)) ??
-    argumentError("multiRead", path, choiceProblem("op", op, ["getData", "getChildren"]));
+    argumentError("multiRead", path, findChoiceProblem("op", op, ["getData", "getChildren"]));
 }
 
 function firstError<T>(operations: readonly T[], errorOf: (operation: T) => ZkError | null): ZkError | null {

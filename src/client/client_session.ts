@@ -1,7 +1,7 @@
 import type { JuteWriter } from "../jute/writer.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { connectProblem, credentialsProblem, isFunction, isNumber } from "./arguments.ts";
+import { credentialsProblem, findConnectOptionsProblem, isFunction, isNumber } from "./arguments.ts";
 import { formatServer, parseConnectionString } from "./connection_string.ts";
 import { argumentError, type Problem } from "./create_request.ts";
 import { type ClientEnvironment, closingKey, environmentKey, openedKey } from "./environment.ts";
@@ -35,7 +35,7 @@ export class ClientSession {
    * @throws {BadArgumentsError} The connection string or an option is invalid.
    */
   constructor(environment: ClientEnvironment, connectionString: string, options: types.ClientOptions = {}) {
-    const wrongOption = connectProblem(options);
+    const wrongOption = findConnectOptionsProblem(options);
     if (wrongOption !== null) throw badArguments("connect", null, wrongOption);
     const { servers, chroot } = parseConnectionString(connectionString);
     this.chroot = chroot;
@@ -180,7 +180,7 @@ export class ClientSession {
     const answer = link.pipe.submit(request, link.machine.established ? 0 : link.nowMs());
     link.requestAdded();
     if (listener !== undefined) {
-      this.watches.onAsked(serverPath);
+      this.watches.onWatchRequested(serverPath);
       const onAnswered = () => this.watches.onAnswered(serverPath);
       answer.then(onAnswered, onAnswered);
     }
@@ -189,7 +189,7 @@ export class ClientSession {
 
   /** @returns The error for a request that is invalid or cannot be made now; otherwise null. */
   protected refusal(op: string, path: string | null, problem: Problem): ZkError | null {
-    return this.#findEndError(op, path) ?? this.#link.pipe.overload(op, path) ??
+    return this.#findEndError(op, path) ?? this.#link.pipe.findOverloadError(op, path) ??
       argumentError(op, path, problem);
   }
 
@@ -204,7 +204,7 @@ export class ClientSession {
     switch (change.state) {
       case "connected":
       case "connectedReadOnly":
-        if (change.previous !== "connecting") this.#delivery.tellWatches(persistentKinds, change.state);
+        if (change.previous !== "connecting") this.#delivery.notifyWatches(persistentKinds, change.state);
         return this.#connectionWaiters.forEach((settle) => settle(null));
       case "expired":
       case "authFailed":
@@ -215,7 +215,7 @@ export class ClientSession {
 
   #onDeath({ state, reason }: types.StateChange): void {
     this.#deathReason = reason;
-    this.#delivery.tellWatches(watchKinds, state);
+    this.#delivery.notifyWatches(watchKinds, state);
     this.watches.clear();
     for (const settle of this.#connectionWaiters) settle(this.#findEndError("connect", null));
     this.#onClosed?.();

@@ -8,8 +8,8 @@ import {
   aclProblem,
   createOptionNames,
   dataProblem,
-  kindOf,
-  optionsProblem,
+  describeValue,
+  findOptionsProblem,
   pathTypeProblem,
 } from "./arguments.ts";
 import { badArguments, InvalidAclError, type ZkError } from "./errors.ts";
@@ -29,7 +29,7 @@ export function argumentError(op: string, path: string | null, problem: Problem)
 }
 
 /** @returns What is wrong with a new ACL. The server checks its entries. */
-export function newAclProblem(op: string, path: string, acl: readonly Acl[]): Problem {
+export function findNewAclProblem(op: string, path: string, acl: readonly Acl[]): Problem {
   const problem = aclProblem(acl);
   if (problem !== null || acl.length > 0) return problem;
   const reason = "an ACL needs at least one entry, such as openAcl";
@@ -37,8 +37,13 @@ export function newAclProblem(op: string, path: string, acl: readonly Acl[]): Pr
 }
 
 /** @see Apache's ZooKeeper.create, EphemeralType.validateTTL */
-export function createProblem(path: string, data: DataInput, options: CreateOptions = noOptions): Problem {
-  const wrongType = pathTypeProblem(path) ?? dataProblem(data) ?? optionsProblem(options, createOptionNames);
+export function findCreateProblem(
+  path: string,
+  data: DataInput,
+  options: CreateOptions = noOptions,
+): Problem {
+  const wrongType = pathTypeProblem(path) ?? dataProblem(data) ??
+    findOptionsProblem(options, createOptionNames);
   if (wrongType !== null) return wrongType;
   const { mode = "persistent", sequential = false, parents = false, ttlMs, acl } = options;
   if (typeof sequential !== "boolean") return "sequential must be true or false";
@@ -54,11 +59,11 @@ export function createProblem(path: string, data: DataInput, options: CreateOpti
   if (ttlMs !== undefined) {
     if (mode !== "persistent") return `only persistent znodes take a time to live, not ${mode} ones`;
     if (!Number.isInteger(ttlMs) || ttlMs < 1 || ttlMs > ttlMsMax) {
-      return `a time to live must be 1 to ${ttlMsMax} ms, not ${kindOf(ttlMs)}`;
+      return `a time to live must be 1 to ${ttlMsMax} ms, not ${describeValue(ttlMs)}`;
     }
   }
   if (mode === "container" && sequential) return "containers cannot be sequential";
-  return acl === undefined ? null : newAclProblem("create", path, acl);
+  return acl === undefined ? null : findNewAclProblem("create", path, acl);
 }
 
 /** @returns The opcode that creates such a znode and returns its Stat. */

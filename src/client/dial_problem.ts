@@ -1,4 +1,4 @@
-import { tlsErrorText } from "../tls/library_error.ts";
+import { describeTlsError } from "../tls/library_error.ts";
 
 /** Texts for the codes of errno. */
 const problems: Readonly<Record<string, string>> = {
@@ -21,14 +21,14 @@ const problems: Readonly<Record<string, string>> = {
 };
 
 /** @returns Why a server could not be reached, in a few words that follow its name. */
-export function dialProblem(error: unknown): string {
+export function describeDialError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  if (error instanceof AggregateError) return describeEachAddress(error, dialProblem);
+  if (error instanceof AggregateError) return describeEachAddress(error, describeDialError);
   // Node and Bun name the TLS alert in the message, Deno only in the error code.
-  if (/alert[ _](?:bad_certificate|certificate|handshake)/i.test(`${codeOf(error)} ${error.message}`)) {
+  if (/alert[ _](?:bad_certificate|certificate|handshake)/i.test(`${getErrorCode(error)} ${error.message}`)) {
     return "does not accept this client's certificate, or needs one";
   }
-  return problems[codeOf(error)] ?? tlsErrorText(error);
+  return problems[getErrorCode(error)] ?? describeTlsError(error);
 }
 
 /** @returns The problem that all addresses of a name have, or else each address with its own. */
@@ -41,14 +41,14 @@ export function describeEachAddress(error: Error, describe: (error: Error) => st
 
 /** @returns True if this machine can use at least one address, and all usable ones refuse the connection. */
 export function isRefused(error: Error): boolean {
-  const codes = splitByAddress(error).map(codeOf);
+  const codes = splitByAddress(error).map(getErrorCode);
   return codes.includes("ECONNREFUSED") &&
     codes.every((code) => code === "ECONNREFUSED" || code === "ENETUNREACH");
 }
 
 /** @returns True if a server took the connection, and reset it. */
 export function isReset(error: Error): boolean {
-  return splitByAddress(error).some((each) => codeOf(each) === "ECONNRESET");
+  return splitByAddress(error).some((each) => getErrorCode(each) === "ECONNRESET");
 }
 
 /**
@@ -57,20 +57,21 @@ export function isReset(error: Error): boolean {
  */
 function splitByAddress(error: Error): readonly (Error & { readonly address?: string })[] {
   const all: Error[] = error instanceof AggregateError ? error.errors : [error];
-  const usable = all.filter((each) => !/^E(?:ADDRNOTAVAIL|AFNOSUPPORT)$/.test(codeOf(each)));
+  const usable = all.filter((each) => !/^E(?:ADDRNOTAVAIL|AFNOSUPPORT)$/.test(getErrorCode(each)));
   return usable.length > 0 ? usable : all;
 }
 
 /** @returns True if one side refused the other by TLS, so that the next attempt would end the same way. */
 export function isTlsRefusal(error: Error): boolean {
-  return /^ERR_(?:SSL|TLS)_|CERT|SIGNATURE/.test(codeOf(error));
+  return /^ERR_(?:SSL|TLS)_|CERT|SIGNATURE/.test(getErrorCode(error));
 }
 
 /** @returns True if nothing came back from the server's machine. */
 export function isUnreachable(error: unknown): boolean {
-  return error instanceof Error && /^E(?:TIMEDOUT|HOSTUNREACH|HOSTDOWN|NETUNREACH)$/.test(codeOf(error));
+  return error instanceof Error &&
+    /^E(?:TIMEDOUT|HOSTUNREACH|HOSTDOWN|NETUNREACH)$/.test(getErrorCode(error));
 }
 
-function codeOf(error: Error): string {
+function getErrorCode(error: Error): string {
   return (error as { code?: string }).code ?? "";
 }

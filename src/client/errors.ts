@@ -35,7 +35,10 @@ export class ZkError extends Error {
   readonly reason: string;
 
   constructor(code: number, details: ZkErrorDetails) {
-    super(sentence(code, details), details.cause === undefined ? undefined : { cause: details.cause });
+    super(
+      formatErrorMessage(code, details),
+      details.cause === undefined ? undefined : { cause: details.cause },
+    );
     this.code = code;
     this.op = details.op;
     this.path = details.path;
@@ -323,7 +326,7 @@ function explainCode(code: number, op: string | null): string {
   return kinds.get(code)?.[1] ?? "the server refused";
 }
 
-function sentence(code: number, { op, path, reason }: ZkErrorDetails): string {
+function formatErrorMessage(code: number, { op, path, reason }: ZkErrorDetails): string {
   const what = op === null ? "ZooKeeper" : path === null ? op : `${op} ${JSON.stringify(path)}`;
   return `${what}: ${reason ?? explainCode(code, op)} (${formatCodeName(code)})`;
 }

@@ -67,7 +67,7 @@ export class EventDelivery {
   }
 
   /** Sends an event of type `None` with the session's new state to the watches of these kinds. */
-  tellWatches(kinds: readonly WatchKind[], state: ClientState): void {
+  notifyWatches(kinds: readonly WatchKind[], state: ClientState): void {
     this.watches.forEach(kinds, (listener, serverPath) => {
       const path = withoutChroot(this.#chroot, serverPath);
       this.deliver([listener], { type: "None", path, state, zxid: -1 });

@@ -3,7 +3,13 @@ import { writeMultiEnd, writeMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { dataProblem, pathArgumentProblem, versionProblem } from "./arguments.ts";
 import { withChroot } from "./connection_string.ts";
-import { argumentError, createOpCode, createProblem, encodeCreate, encodeData } from "./create_request.ts";
+import {
+  argumentError,
+  createOpCode,
+  encodeCreate,
+  encodeData,
+  findCreateProblem,
+} from "./create_request.ts";
 import { badArguments, type ZkError } from "./errors.ts";
 import type { TransactionStep } from "./request_kinds.ts";
 import type { CreateOptions, DataInput, TransactionResult } from "./types.ts";
@@ -59,7 +65,7 @@ export class MultiTransaction implements Transaction {
 export function stepError({ op, path, version, data, options }: Step): ZkError | null {
   if (options?.parents === true) return badArguments(op, path, "a transaction cannot create missing parents");
   const problem = op === "create"
-    ? createProblem(path, data, options)
+    ? findCreateProblem(path, data, options)
     : pathArgumentProblem(path) ?? versionProblem(version) ?? dataProblem(data);
   return argumentError(op, path, problem);
 }

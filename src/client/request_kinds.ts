@@ -69,7 +69,7 @@ export const getChildren: RequestKind<NodeChildren> = {
 export const getChildrenPart: RequestKind<NodeChildren> = { ...getChildren, code: OpCode.getChildrenPart };
 
 export const getEphemerals: RequestKind<string[]> = {
-  ...read("getEphemerals", OpCode.getEphemerals, texts),
+  ...read("getEphemerals", OpCode.getEphemerals, readStrings),
   ignoresChroot: true,
 };
 
@@ -111,7 +111,7 @@ export function multiRead(reads: readonly ReadOp[]): RequestKind<ReadResult[]> {
           const code = reader.int();
           return { op: "error", path, error: createZkError(code, describeRefusal(code, op, path, chroot)) };
         }
-        if (type !== OpCode.getData) return { op: "getChildren", path, children: texts(reader) };
+        if (type !== OpCode.getData) return { op: "getChildren", path, children: readStrings(reader) };
         return Object.assign(decodeContent(reader, { path }), { op: "getData" as const, path });
       }),
   );
@@ -140,7 +140,7 @@ function stepResult(
 ): TransactionResult {
   switch (type) {
     case OpCode.create:
-      return { op: "create", path: withoutChroot(chroot, text(reader)), stat: null };
+      return { op: "create", path: withoutChroot(chroot, readString(reader)), stat: null };
     case OpCode.create2:
       return { op: "create", ...decodeCreated(reader, { chroot }) };
     case OpCode.setData:
@@ -151,7 +151,7 @@ function stepResult(
 }
 
 function decodeCreated(reader: JuteReader, { chroot }: { readonly chroot: string }): Created {
-  return { path: withoutChroot(chroot, text(reader)), stat: decodeStat(reader) };
+  return { path: withoutChroot(chroot, readString(reader)), stat: decodeStat(reader) };
 }
 
 function decodeNodeAcl(reader: JuteReader): NodeAcl {
@@ -159,7 +159,7 @@ function decodeNodeAcl(reader: JuteReader): NodeAcl {
 }
 
 function decodeChildren(reader: JuteReader): NodeChildren {
-  return { children: decodeNamesAtOnce(reader, statBytes) ?? texts(reader), stat: decodeStat(reader) };
+  return { children: decodeNamesAtOnce(reader, statBytes) ?? readStrings(reader), stat: decodeStat(reader) };
 }
 
 function decodeRaw(reader: JuteReader, { zxid }: { readonly zxid: number }): RawReply {
@@ -176,10 +176,10 @@ function decodeContent(reader: JuteReader, { path }: { readonly path: string | n
 }
 
 function decodeIdentity(reader: JuteReader): Identity {
-  return { scheme: text(reader), user: text(reader) };
+  return { scheme: readString(reader), user: readString(reader) };
 }
 
-function text(reader: JuteReader): string {
+function readString(reader: JuteReader): string {
   return reader.string() ?? "";
 }
 
@@ -215,15 +215,15 @@ function decodeNamesAtOnce(reader: JuteReader, rest: number): string[] | null {
   return names;
 }
 
-function texts(reader: JuteReader): string[] {
-  return reader.vector(reader.remaining > namesBytesMax ? compactText : text) ?? [];
+function readStrings(reader: JuteReader): string[] {
+  return reader.vector(reader.remaining > namesBytesMax ? readCompactString : readString) ?? [];
 }
 
 /**
  * `reader.string()` concatenates a short text character by character. Until the text is first used, that
  * takes about 30 bytes of memory per character.
  */
-function compactText(reader: JuteReader): string {
+function readCompactString(reader: JuteReader): string {
   const length = Math.max(0, reader.fieldLength());
   const start = reader.position;
   reader.skip(length);

@@ -100,7 +100,7 @@ export class RequestPipe {
   }
 
   /** @returns The error for one more request if a bound is reached, or null. */
-  overload(op: string, path: string | null): ZkError | null {
+  findOverloadError(op: string, path: string | null): ZkError | null {
     const count = this.#inFlight.length + this.#waiting.length;
     if (count >= this.#requestsMax) {
       const reason = `${count} requests have no reply yet, which is the limit (requestsMax); it was not sent`;
@@ -133,7 +133,7 @@ export class RequestPipe {
     if (bytes > this.#requestBytesMax) {
       this.#out.rewind(this.#frameAt);
       this.#frameAt = -1;
-      return Promise.reject(tooLarge(request, bytes, this.#requestBytesMax));
+      return Promise.reject(makeTooLargeError(request, bytes, this.#requestBytesMax));
     }
     request.bytes = bytes;
     if (this.#connected) {
@@ -348,7 +348,7 @@ export class RequestPipe {
 /** Size of a reply header: xid, zxid, error code. */
 const headerBytes = 16;
 
-function tooLarge(request: PendingRequest, bytes: number, bytesMax: number): ZkError {
+function makeTooLargeError(request: PendingRequest, bytes: number, bytesMax: number): ZkError {
   const reason = `the request takes ${bytes} bytes, and servers drop connections that send more than ` +
     `${bytesMax} (jute.maxbuffer; requestBytesMax here); it was not sent`;
   return badArguments(request.kind.op, request.path, reason);

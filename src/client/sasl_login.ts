@@ -56,9 +56,9 @@ export class SaslLogin {
 
   /** @param host Name of the server. */
   begin(mechanism: SaslMechanism, host: string): void {
-    this.#await(() => mechanism(host), (exchange) => {
+    this.#continueAfter(() => mechanism(host), (exchange) => {
       this.#exchange = exchange;
-      this.#await(() => exchange.first(), (token) => this.#send(token));
+      this.#continueAfter(() => exchange.first(), (token) => this.#send(token));
     });
   }
 
@@ -86,7 +86,7 @@ export class SaslLogin {
       if (!(error instanceof JuteError)) throw error;
       return this.#host.onBrokenLogin(`the reply to the login cannot be decoded: ${error.message}`);
     }
-    this.#await(() => exchange.next(token), (step) => {
+    this.#continueAfter(() => exchange.next(token), (step) => {
       if (step.kind === "send") this.#send(step.token);
       else if (step.kind === "done") this.#host.onLoggedIn();
       else this.#host.onLoginRefused(`${step.reason} (${exchange.description})`);
@@ -94,7 +94,7 @@ export class SaslLogin {
   }
 
   /** Continues with the result of `work`, synchronously unless it is a promise. */
-  #await<T extends object>(work: () => T | Promise<T>, goOn: (value: T) => void): void {
+  #continueAfter<T extends object>(work: () => T | Promise<T>, goOn: (value: T) => void): void {
     const fail = (error: unknown) =>
       this.#host.onNoToken(`needs a login: ${error instanceof Error ? error.message : error}`);
     let value: T | Promise<T>;

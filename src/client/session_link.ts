@@ -11,7 +11,7 @@ import type { ConnectRequest } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { AddressChoice } from "./address_choice.ts";
 import { formatServer, type ServerAddress, shuffled } from "./connection_string.ts";
-import { dialProblem, isUnreachable } from "./dial_problem.ts";
+import { describeDialError, isUnreachable } from "./dial_problem.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import { badArguments, clientClosedCode, createZkError } from "./errors.ts";
 import type { EventDelivery } from "./event_delivery.ts";
@@ -141,7 +141,7 @@ export class SessionLink implements SessionEffects {
   /** Passes an input to the session machine, which may change its next deadline. */
   drive(step: (machine: SessionMachine, nowMs: number) => void): void {
     step(this.machine, this.nowMs());
-    this.#arm();
+    this.#armTimer();
   }
 
   nowMs(): number {
@@ -170,7 +170,7 @@ export class SessionLink implements SessionEffects {
   requestAdded(): void {
     if (this.#connection === null || !this.machine.established) {
       // The oldest waiting request is the first that can time out.
-      if (this.pipe.waitingEndMs < this.#timerAtMs) this.#arm();
+      if (this.pipe.waitingEndMs < this.#timerAtMs) this.#armTimer();
       return;
     }
     if (this.pipe.outBytes >= flushBytes) return this.flush();
@@ -191,7 +191,7 @@ export class SessionLink implements SessionEffects {
       return this.machine.attemptTimeoutMs;
     };
     this.#reach(server, timeoutMs, (socket) => connection.open(socket), onResolved, connection.dialSignal)
-      .catch((error: unknown) => connection.end(dialProblem(error)));
+      .catch((error: unknown) => connection.end(describeDialError(error)));
   }
 
   hangUp(attempt: Attempt): void {
@@ -222,7 +222,7 @@ export class SessionLink implements SessionEffects {
 
   probe(server: ServerAddress, timeoutMs: number): void {
     this.#probe?.drop();
-    this.#probe = this.#ask(server, questions.takesWrites, timeoutMs, (address) => {
+    this.#probe = this.#probeServer(server, questions.takesWrites, timeoutMs, (address) => {
       this.#addresses.prefer(server.host, address);
       this.drive((machine, nowMs) => machine.onProbed(true, nowMs));
     });
@@ -241,7 +241,7 @@ export class SessionLink implements SessionEffects {
     });
     this.#srv?.setServed(true);
     this.pipe.connect(this.#credentials);
-    this.#change(readOnly ? "connectedReadOnly" : "connected", null);
+    this.#changeState(readOnly ? "connectedReadOnly" : "connected", null);
     this.flush();
   }
 
@@ -249,7 +249,7 @@ export class SessionLink implements SessionEffects {
     this.#dropProbes();
     this.#srv?.setServed(false);
     this.pipe.disconnect(reason);
-    this.#change("disconnected", reason);
+    this.#changeState("disconnected", reason);
   }
 
   died(state: "expired" | "authFailed" | "closed", reason: string | null): void {
@@ -266,8 +266,8 @@ export class SessionLink implements SessionEffects {
         }),
       );
     }
-    this.#change(state, reason);
-    this.#arm();
+    this.#changeState(state, reason);
+    this.#armTimer();
   }
 
   /**
@@ -284,7 +284,7 @@ export class SessionLink implements SessionEffects {
     signal?: AbortSignal,
   ): Promise<void> {
     const { network, random } = this.environment;
-    const tls = this.#tlsFor(host);
+    const tls = this.#makeTlsOptions(host);
     const names = this.#names;
     if (names === undefined) {
       await network.dial(host, port, timeoutMs, open, tls, signal);
@@ -305,7 +305,7 @@ export class SessionLink implements SessionEffects {
   }
 
   /** @param onYes Gets the address that has answered. */
-  #ask(
+  #probeServer(
     server: ServerAddress,
     question: Question,
     timeoutMs: number,
@@ -336,7 +336,7 @@ export class SessionLink implements SessionEffects {
           port,
           machine.timeoutMs,
           (socket) => probe.open(socket),
-          this.#tlsFor(host),
+          this.#makeTlsOptions(host),
           probe.signal,
         )
           .catch((error: unknown) => isUnreachable(error) || probe.answer(false));
@@ -344,7 +344,7 @@ export class SessionLink implements SessionEffects {
       },
       askOther: (onServing) => {
         const server = machine.nextOtherServer();
-        return this.#ask(
+        return this.#probeServer(
           server,
           questions.servesClients,
           machine.timeoutMs,
@@ -361,7 +361,7 @@ export class SessionLink implements SessionEffects {
     }, machine.timeoutMs);
   }
 
-  #tlsFor(host: string) {
+  #makeTlsOptions(host: string) {
     return this.#options.tls && { serverName: host, ...this.#options.tls };
   }
 
@@ -388,7 +388,7 @@ export class SessionLink implements SessionEffects {
     this.machine.onSent(nowMs);
   }
 
-  #change(state: ClientState, reason: string | null): void {
+  #changeState(state: ClientState, reason: string | null): void {
     if (state === this.#state) return;
     const previous = this.#state;
     this.#state = state;
@@ -397,7 +397,7 @@ export class SessionLink implements SessionEffects {
   }
 
   /** Sets the timer for the next deadline: the machine's, or that of the oldest waiting request. */
-  #arm(): void {
+  #armTimer(): void {
     const deadlineMs = Math.min(this.machine.nextDeadlineMs(), this.pipe.waitingEndMs);
     // A timer that fires early is harmless, and cheaper than resetting it for each request.
     if (this.#timer !== null && this.#timerAtMs <= deadlineMs && deadlineMs !== Infinity) return;

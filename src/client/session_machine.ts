@@ -284,7 +284,7 @@ export class SessionMachine {
 
   /** The server's name has `count` addresses, and this one is dialled. */
   onResolved(address: string, count: number, nowMs: number, attempt: Attempt): void {
-    if (!this.#isAt(attempt, "dialing")) return;
+    if (!this.#isAtStep(attempt, "dialing")) return;
     this.#servers.onResolved(attempt, address, count);
     attempt.endMs = nowMs + this.attemptTimeoutMs;
     // There may be more addresses to try than were known.
@@ -293,7 +293,7 @@ export class SessionMachine {
 
   /** The connection is open. */
   onDialed(nowMs: number, attempt: Attempt): void {
-    if (!this.#isAt(attempt, "dialing")) return;
+    if (!this.#isAtStep(attempt, "dialing")) return;
     attempt.step = "handshaking";
     this.#sentAtMs = attempt.askedAtMs = nowMs;
     const known = this.#seenReadWrite;
@@ -310,7 +310,7 @@ export class SessionMachine {
 
   /** The answer to `sendConnectRequest`. */
   onConnectResponse(response: ConnectResponse, nowMs: number, attempt: Attempt): void {
-    if (!this.#isAt(attempt, "handshaking")) return;
+    if (!this.#isAtStep(attempt, "handshaking")) return;
     const asked = this.#seenReadWrite ? this.#sessionId : noSession;
     const refused = response.timeoutMs <= 0 || response.sessionId === noSession;
     if (asked !== noSession && (refused || response.sessionId !== asked)) {
@@ -342,7 +342,7 @@ export class SessionMachine {
 
   /** The server has accepted the login. */
   onLoggedIn(nowMs: number): void {
-    if (this.#isAt(this.#last, "loggingIn")) this.#serve(this.#last, nowMs);
+    if (this.#isAtStep(this.#last, "loggingIn")) this.#serve(this.#last, nowMs);
   }
 
   #serve(attempt: Attempt, nowMs: number): void {
@@ -371,7 +371,7 @@ export class SessionMachine {
   /** Bytes were received. */
   onHeard(nowMs: number): void {
     // During the handshake, bytes do not prove that the session lives.
-    if (this.#phase !== "searching" || this.#isAt(this.#last, "loggingIn")) {
+    if (this.#phase !== "searching" || this.#isAtStep(this.#last, "loggingIn")) {
       this.#heardAtMs = nowMs;
     }
   }
@@ -461,7 +461,7 @@ export class SessionMachine {
     return nowMs + (this.#config.overlapAfterMs ?? Infinity);
   }
 
-  #isAt(attempt: Attempt | undefined, step: Attempt["step"]): attempt is Attempt {
+  #isAtStep(attempt: Attempt | undefined, step: Attempt["step"]): attempt is Attempt {
     return this.#phase === "searching" && attempt?.step === step && this.#attempts.includes(attempt);
   }
 

@@ -64,7 +64,7 @@ export class WatchRegistry {
   readonly #awaited = new Map<string, number>();
 
   /** A request that sets a watch at this path was sent. */
-  onAsked(path: string): void {
+  onWatchRequested(path: string): void {
     this.#awaited.set(path, (this.#awaited.get(path) ?? 0) + 1);
   }
 

@@ -1,6 +1,6 @@
 import { digestBytes } from "../base/digest_algorithms.ts";
 import { isSubject } from "../base/subject.ts";
-import { commaList } from "../base/text.ts";
+import { splitCommaList } from "../base/text.ts";
 import { type ConfigInput, findEntry, notice } from "./config_input.ts";
 import type { SaslConfig } from "./sasl.ts";
 import type { TlsConfig } from "./tls_config.ts";
@@ -49,7 +49,7 @@ const schemeRemedies: Readonly<Record<string, string | undefined>> = {
 };
 
 function enforcedSchemes(input: ConfigInput, available: readonly string[]): readonly string[] {
-  const schemes = commaList(input.values["enforce.auth.schemes"] ?? "");
+  const schemes = splitCommaList(input.values["enforce.auth.schemes"] ?? "");
   const missing = schemes.find((scheme) => !available.includes(scheme));
   if (missing !== undefined || schemes.length === 0) {
     const rule = missing === undefined

@@ -1,6 +1,6 @@
 import { type ClientAddress, comparableHost, type Membership } from "../quorum/membership.ts";
 import { type ConfigInput, refuse } from "./config_input.ts";
-import { ownMember } from "./ensemble_config.ts";
+import { findOwnMember } from "./ensemble_config.ts";
 
 /**
  * @param kind The port without TLS, or the one with it.
@@ -19,7 +19,7 @@ export function clientAddress(
   // A single server.N line must describe this server, even without a myid.
   const own = serverId === undefined && membership.servers.length === 1
     ? membership.servers[0]
-    : ownMember(input, membership);
+    : findOwnMember(input, membership);
   const fromList = own?.[kind];
   if (fromList === undefined || fromKeys === undefined) return fromList ?? fromKeys;
   if (input.whereOf.get(keys.port)?.override) return fromKeys;

@@ -16,7 +16,7 @@ export class ConfigError extends Error {
   readonly problems: readonly ConfigProblem[];
 
   constructor(problems: readonly ConfigProblem[]) {
-    super(problems.map(problemText).join("\n"));
+    super(problems.map(formatConfigProblem).join("\n"));
     this.problems = problems;
   }
 }
@@ -29,12 +29,12 @@ export function isSecret(key: string): boolean {
 /**
  * @returns A value as it may be printed: `***` for a secret, or if the value contains another key with one.
  */
-export function shownValue(key: string, value: string): string {
+export function maskIfSecret(key: string, value: string): string {
   return value !== "" && (isSecret(key) || /(?:passw\w*|superdigest) *[=:]/i.test(value)) ? "***" : value;
 }
 
-function problemText({ where, key, value: written, rule }: ConfigProblem): string {
+function formatConfigProblem({ where, key, value: written, rule }: ConfigProblem): string {
   if (key === undefined) return `${where}: ${rule}`;
-  const value = written && shownValue(key, written);
+  const value = written && maskIfSecret(key, written);
   return value === undefined ? `${where}: ${key} ${rule}` : `${where}: ${key}=${value} ${rule}`;
 }

@@ -54,7 +54,11 @@ export function refuse(input: ConfigInput, key: KnownKey, rule: string): undefin
  * @returns The problem of a missing key. It says how to set the key, or names a line in which it is probably
  *   misspelt.
  */
-export function missing({ file, misspelt }: ConfigInput, key: KnownKey, example: string): ConfigProblem {
+export function makeMissingKeyProblem(
+  { file, misspelt }: ConfigInput,
+  key: KnownKey,
+  example: string,
+): ConfigProblem {
   const line = misspelt.get(key);
   const remedy = line === undefined
     ? `add a line such as ${key}=${example}`

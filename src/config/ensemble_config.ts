@@ -1,6 +1,6 @@
 import { timeouts } from "../base/timeouts.ts";
 import { type EnsembleMember, type Membership, votersOf } from "../quorum/membership.ts";
-import { type ConfigInput, missing, notice, refuse } from "./config_input.ts";
+import { type ConfigInput, makeMissingKeyProblem, notice, refuse } from "./config_input.ts";
 import { readQuorumSasl } from "./quorum_sasl.ts";
 import { buildQuorumTls } from "./tls_config.ts";
 
@@ -46,8 +46,8 @@ export function buildEnsemble(
   else if (voters > 2 && voters % 2 === 0) {
     notices.push(notice("An even number of servers tolerates no more failures than one server fewer"));
   }
-  if ((values.initLimit ?? 0) === 0) problems.push(missing(input, "initLimit", "10"));
-  if ((values.syncLimit ?? 0) === 0) problems.push(missing(input, "syncLimit", "5"));
+  if ((values.initLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "initLimit", "10"));
+  if ((values.syncLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "syncLimit", "5"));
   checkServerId(input, membership);
 
   const { preferredLeaders = [], silentLeaderMs } = values;
@@ -75,7 +75,7 @@ function memberSettings(input: ConfigInput, membership: Membership, tickMs: numb
      * undefined if there is none. Until the server knows whether it was committed, quorums of both are
      * needed.
      */
-    lastSeen: newerLastSeen(input, membership),
+    lastSeen: findNewerProposedMembership(input, membership),
     /** Dynamic file that holds the membership. */
     dynamicFile: values.dynamicConfigFile,
     /**
@@ -149,7 +149,10 @@ function memberSettings(input: ConfigInput, membership: Membership, tickMs: numb
 }
 
 /** @returns The proposed membership, if it is newer and reconfigurations are enabled. */
-function newerLastSeen({ lastSeen, values }: ConfigInput, membership: Membership): Membership | undefined {
+function findNewerProposedMembership(
+  { lastSeen, values }: ConfigInput,
+  membership: Membership,
+): Membership | undefined {
   if (lastSeen === undefined || values.reconfigEnabled !== true) return undefined;
   return lastSeen.version > membership.version ? lastSeen : undefined;
 }
@@ -158,9 +161,10 @@ function newerLastSeen({ lastSeen, values }: ConfigInput, membership: Membership
  * @returns This server, as the server list describes it. A server that is being added may be in the proposed
  *   membership only; the quorum that commits the change may need it.
  */
-export function ownMember(input: ConfigInput, membership: Membership): EnsembleMember | undefined {
+export function findOwnMember(input: ConfigInput, membership: Membership): EnsembleMember | undefined {
   const lists = (server: EnsembleMember) => server.id === input.serverId;
-  return membership.servers.find(lists) ?? newerLastSeen(input, membership)?.servers.find(lists);
+  return membership.servers.find(lists) ??
+    findNewerProposedMembership(input, membership)?.servers.find(lists);
 }
 
 function checkServerId(input: ConfigInput, membership: Membership): void {
@@ -171,7 +175,7 @@ function checkServerId(input: ConfigInput, membership: Membership): void {
     input.problems.push({ where: `${values.dataDir}/myid`, rule });
     return;
   }
-  const own = ownMember(input, membership);
+  const own = findOwnMember(input, membership);
   if (own === undefined) {
     const wrong = `my id ${serverId} is not among the servers ${ids}`;
     const right = membership.version > 0

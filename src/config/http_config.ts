@@ -1,6 +1,6 @@
 import { type ConfigInput, notice, refuse } from "./config_input.ts";
 import { prometheusProvider } from "./key_rows/monitoring.ts";
-import { anyAddress, buildHttpTls, type HttpTlsConfig } from "./tls_config.ts";
+import { buildHttpTls, type HttpTlsConfig, normalizeWildcardHost } from "./tls_config.ts";
 
 export type HttpConfig = Readonly<ReturnType<typeof buildHttp>>;
 
@@ -98,5 +98,5 @@ function metricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: HttpPort
 
 /** Without a zoo.cfg, clients on other machines are served only if a flag says so. */
 function chooseHost(configured: string | undefined, { file, values }: ConfigInput): string {
-  return anyAddress(configured ?? (file === undefined ? values.clientPortAddress : undefined));
+  return normalizeWildcardHost(configured ?? (file === undefined ? values.clientPortAddress : undefined));
 }

@@ -10,7 +10,7 @@ export const jaasKey = "java.security.auth.login.config";
 /** Options of a section that carry a user's password: `user_bob="secret"`. */
 const userPrefix = "user_";
 
-export function keyError(input: ConfigInput, key: KnownKey, rule: string): ConfigError {
+export function makeKeyError(input: ConfigInput, key: KnownKey, rule: string): ConfigError {
   return new ConfigError([{ ...findEntry(input, key), rule }]);
 }
 
@@ -22,7 +22,7 @@ export function readJaasFile(input: ConfigInput): JaasConfig | undefined {
   const file = input.values[jaasKey];
   if (file === undefined) return undefined;
   const text = input.readText(file);
-  if (text === undefined) throw keyError(input, jaasKey, "does not exist");
+  if (text === undefined) throw makeKeyError(input, jaasKey, "does not exist");
   try {
     return parseJaas(text, input.propertyOf);
   } catch (error) {
@@ -32,12 +32,12 @@ export function readJaasFile(input: ConfigInput): JaasConfig | undefined {
 }
 
 /** @returns The error for a key that needs a section, if there is no JAAS file or it lacks the section. */
-export function noSection(input: ConfigInput, key: KnownKey, section: string): ConfigError {
+export function makeMissingSectionError(input: ConfigInput, key: KnownKey, section: string): ConfigError {
   const file = input.values[jaasKey];
   const rule = file === undefined
     ? `needs users and passwords: set ${jaasKey} to the path of a JAAS file`
     : `needs a section ${section} in ${file}, which has none`;
-  return keyError(input, key, rule);
+  return makeKeyError(input, key, rule);
 }
 
 /**
@@ -50,7 +50,7 @@ export function refuseUnderFips(input: ConfigInput): void {
   if (input.values["fips-mode"] !== true) return;
   const rule =
     "forbids logins by SASL with passwords, which use MD5: remove one of them, or use certificates";
-  throw keyError(input, "fips-mode", rule);
+  throw makeKeyError(input, "fips-mode", rule);
 }
 
 /** @returns The passwords of a section that lists users who may log in, by user. */

@@ -1,4 +1,4 @@
-import { nearest } from "../base/nearest.ts";
+import { findClosestWord } from "../base/nearest.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { ConfigProblem } from "./config_error.ts";
 import { type ConfigNotice, notice } from "./config_input.ts";
@@ -155,7 +155,7 @@ function guessIntendedKey(name: string): string | undefined {
   const keys = Object.keys(knownKeys) as KnownKey[];
   const words = sortWords(key);
   const longer = keys.filter((known) => known.toLowerCase().endsWith(`.${key.toLowerCase()}`));
-  return keys.find((known) => sortWords(known) === words) ?? nearest(key, keys) ??
+  return keys.find((known) => sortWords(known) === words) ?? findClosestWord(key, keys) ??
     (longer.length === 1 ? longer[0] : undefined);
 }
 

@@ -50,7 +50,7 @@ export function setting<T>(type: KeyRow<T>, facts: Partial<KeyRow<T>>): KeyRow<T
 }
 
 /** Keys without effect, and what they do in Apache ZooKeeper. */
-export function inApache<Rows extends Record<string, object>>(about: string, rows: Rows): Rows {
+export function describeApacheOnlyKeys<Rows extends Record<string, object>>(about: string, rows: Rows): Rows {
   return Object.fromEntries(
     Object.entries(rows).map(([key, row]) => [key, { ...row, about, isOnlyInApache: true }]),
   ) as Rows;
@@ -62,17 +62,17 @@ export function noEffect<T>(type: ValueType<T>, asksNothing?: T): KeyRow<T> {
 }
 
 /** A key that asks for something that Zoon always does. */
-export function always<T>(type: ValueType<T>): KeyRow<T> {
+export function alwaysOnKey<T>(type: ValueType<T>): KeyRow<T> {
   return { ...type, isMissed: () => false };
 }
 
 /** A key that asks for protection which Zoon does not have. */
-export function refused<T>(type: ValueType<T>, refusal: Refusal, asksNothing?: T): KeyRow<T> {
-  return { ...protects(noEffect(type, asksNothing), asksNothing), refusal };
+export function refusedKey<T>(type: ValueType<T>, refusal: Refusal, asksNothing?: T): KeyRow<T> {
+  return { ...protectiveKey(noEffect(type, asksNothing), asksNothing), refusal };
 }
 
 /** A key that protects the server unless its value is `off`. */
-export function protects<T>(type: KeyRow<T>, off?: T): KeyRow<T> {
+export function protectiveKey<T>(type: KeyRow<T>, off?: T): KeyRow<T> {
   return { ...type, demands: (value) => value !== off };
 }
 

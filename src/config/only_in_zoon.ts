@@ -3,7 +3,7 @@
  * takes only some of these forms. So a line that Apache has ignored for years may take effect when Zoon
  * replaces it. This file finds such lines.
  */
-import { shownValue } from "./config_error.ts";
+import { maskIfSecret } from "./config_error.ts";
 import { type ConfigNotice, notice } from "./config_input.ts";
 import { type ConfigEntry, isReadByApache } from "./entries.ts";
 import type { KeyRow } from "./key_row.ts";
@@ -29,7 +29,7 @@ export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[
     else {
       const form = isJavaOnly(name) ? `-D${name}=… in SERVER_JVMFLAGS` : `${name}=… in zoo.cfg`;
       notices.push(notice(onlyInZoon, {
-        setting: `${isJavaFlag ? "-D" : ""}${key}=${shownValue(key, value)}`,
+        setting: `${isJavaFlag ? "-D" : ""}${key}=${maskIfSecret(key, value)}`,
         line: where,
         remedy: `remove it, or write it as ${form}, which both read`,
       }));

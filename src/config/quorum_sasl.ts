@@ -2,7 +2,14 @@
 import { ConfigError } from "./config_error.ts";
 import type { ConfigInput } from "./config_input.ts";
 import { findKerberosSection, findLoginUser, type KerberosSection, type LoginModule } from "./jaas.ts";
-import { jaasKey, keyError, noSection, readJaasFile, readPasswords, refuseUnderFips } from "./jaas_file.ts";
+import {
+  jaasKey,
+  makeKeyError,
+  makeMissingSectionError,
+  readJaasFile,
+  readPasswords,
+  refuseUnderFips,
+} from "./jaas_file.ts";
 import type { KnownKey } from "./keys.ts";
 
 /** A server that logs in to others by Kerberos. */
@@ -39,7 +46,9 @@ const serverKey = "quorum.auth.serverRequireSasl";
 export function readQuorumSasl(input: ConfigInput): QuorumSaslConfig | undefined {
   const { values } = input;
   const expectKey = (key: KnownKey, needed: KnownKey) => {
-    if (values[key] === true && values[needed] !== true) throw keyError(input, key, `needs ${needed}=true`);
+    if (values[key] === true && values[needed] !== true) {
+      throw makeKeyError(input, key, `needs ${needed}=true`);
+    }
   };
   expectKey(learnerKey, enableKey);
   // A server that requires logins must also log in, or it could not join servers with the same setting.
@@ -52,7 +61,11 @@ export function readQuorumSasl(input: ConfigInput): QuorumSaslConfig | undefined
     const name = values[key];
     const modules = sections?.get(name);
     if (modules !== undefined) return { name, modules };
-    throw noSection(input, sections !== undefined && input.whereOf.has(key) ? key : enableKey, name);
+    throw makeMissingSectionError(
+      input,
+      sections !== undefined && input.whereOf.has(key) ? key : enableKey,
+      name,
+    );
   };
   const learner = sectionOf("learner");
   const server = sectionOf("server");

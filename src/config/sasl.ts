@@ -1,7 +1,14 @@
 import type { PrincipalRule } from "./auth_to_local.ts";
 import type { ConfigInput } from "./config_input.ts";
 import { findKerberosSection } from "./jaas.ts";
-import { jaasKey, keyError, noSection, readJaasFile, readPasswords, refuseUnderFips } from "./jaas_file.ts";
+import {
+  jaasKey,
+  makeKeyError,
+  makeMissingSectionError,
+  readJaasFile,
+  readPasswords,
+  refuseUnderFips,
+} from "./jaas_file.ts";
 
 /** Clients log in by Kerberos (a `Server` section with Krb5LoginModule). */
 export interface KerberosConfig {
@@ -51,8 +58,12 @@ export function readSasl(input: ConfigInput): SaslConfig | undefined {
   const section = values["sasl.serverconfig"];
   const modules = readJaasFile(input)?.get(section);
   if (modules === undefined) {
-    if (values.sessionRequireClientSASLAuth) throw noSection(input, "sessionRequireClientSASLAuth", section);
-    if (input.whereOf.has("sasl.serverconfig")) throw noSection(input, "sasl.serverconfig", section);
+    if (values.sessionRequireClientSASLAuth) {
+      throw makeMissingSectionError(input, "sessionRequireClientSASLAuth", section);
+    }
+    if (input.whereOf.has("sasl.serverconfig")) {
+      throw makeMissingSectionError(input, "sasl.serverconfig", section);
+    }
     return undefined;
   }
   const shared = {
@@ -63,7 +74,9 @@ export function readSasl(input: ConfigInput): SaslConfig | undefined {
   const kerberos = findKerberosSection(modules);
   if (kerberos !== undefined) {
     const { principal, keyTab } = kerberos;
-    if (principal === undefined) throw keyError(input, jaasKey, `has no principal="…" in section ${section}`);
+    if (principal === undefined) {
+      throw makeKeyError(input, jaasKey, `has no principal="…" in section ${section}`);
+    }
     const removesHost = values["kerberos.removeHostFromPrincipal"];
     const removesRealm = values["kerberos.removeRealmFromPrincipal"];
     const rules = values["security.auth_to_local"];
@@ -73,7 +86,11 @@ export function readSasl(input: ConfigInput): SaslConfig | undefined {
   const superPassword = values["SASLAuthenticationProvider.superPassword"];
   if (superPassword !== undefined) passwords.super = superPassword;
   if (Object.keys(passwords).length === 0) {
-    throw keyError(input, jaasKey, `has no user in section ${section}: write one as user_NAME="password"`);
+    throw makeKeyError(
+      input,
+      jaasKey,
+      `has no user in section ${section}: write one as user_NAME="password"`,
+    );
   }
   refuseUnderFips(input);
   return { ...shared, passwords, kerberos: undefined };

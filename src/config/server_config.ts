@@ -5,8 +5,15 @@
 import { findPlaintextMembers, plainPortWarning } from "../quorum/membership.ts";
 import { buildAuth } from "./auth_config.ts";
 import { clientAddress } from "./client_address.ts";
-import { ConfigError, shownValue } from "./config_error.ts";
-import { type ConfigInput, findEntry, missing, noteUnused, notice, refuse } from "./config_input.ts";
+import { ConfigError, maskIfSecret } from "./config_error.ts";
+import {
+  type ConfigInput,
+  findEntry,
+  makeMissingKeyProblem,
+  noteUnused,
+  notice,
+  refuse,
+} from "./config_input.ts";
 import { buildEnsemble } from "./ensemble_config.ts";
 import { isReadByApache } from "./entries.ts";
 import { buildHttp } from "./http_config.ts";
@@ -63,7 +70,7 @@ export function buildServerConfig(input: ConfigInput) {
     }
   }
   if (client === undefined && tls?.port === undefined) {
-    const { where, key, rule } = missing(input, "clientPort", "2181");
+    const { where, key, rule } = makeMissingKeyProblem(input, "clientPort", "2181");
     notices.push(notice(noClients, { cause: `${where}: ${key} ${rule}` }));
   }
   const minSessionTimeoutMs = timeoutOrDefault(values.minSessionTimeout, 2 * tickMs);
@@ -146,7 +153,9 @@ function makeConfigError({ problems, misspelt }: ConfigInput): ConfigError {
 
 function checkNeededKeys(input: ConfigInput): void {
   const { values, problems } = input;
-  if (values.dataDir === undefined) problems.push(missing(input, "dataDir", "/var/lib/zookeeper"));
+  if (values.dataDir === undefined) {
+    problems.push(makeMissingKeyProblem(input, "dataDir", "/var/lib/zookeeper"));
+  }
   for (const port of ["clientPort", "secureClientPort"] as const) {
     if (values[`${port}Address`] !== undefined && values[port] === undefined) {
       refuse(input, `${port}Address`, `is set but ${port} is not set`);
@@ -171,7 +180,7 @@ function shownSettings({ entries }: ConfigInput): Readonly<Record<string, string
   // An unknown key may be a misspelt one with a secret; without a value it may be the rest of a secret.
   return Object.fromEntries(
     entries.filter(({ key, value }) => value !== "" || isKnown(key))
-      .map(({ key, value }) => [key, isKnown(key) ? shownValue(key, value) : "***"]),
+      .map(({ key, value }) => [key, isKnown(key) ? maskIfSecret(key, value) : "***"]),
   );
 }
 

@@ -10,7 +10,7 @@ export function readServerList(
 ): Membership {
   const read = parseMemberLines(entries, { version, multiAddress: values["multiAddress.enabled"] });
   for (const { line, rule } of read.problems) problems.push({ ...line, rule });
-  problems.push(...sharedAddresses(read.membership, entries));
+  problems.push(...findDuplicateAddresses(read.membership, entries));
   return read.membership;
 }
 
@@ -18,7 +18,7 @@ export function readServerList(
  * Finds servers with the same address. That happens if a line is copied and not changed, and then a server is
  * missing.
  */
-function sharedAddresses({ servers }: Membership, lines: readonly ConfigEntry[]): ConfigProblem[] {
+function findDuplicateAddresses({ servers }: Membership, lines: readonly ConfigEntry[]): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   const owners = new Map<string, ConfigEntry>();
   for (const { id, addresses } of servers) {

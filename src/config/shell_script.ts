@@ -87,7 +87,7 @@ export class ShellScript {
     } catch (error) {
       if (!(error instanceof LineError)) throw error;
       this.#where = `${path}:${error.line}`;
-      this.unread.push(this.#piece(`a script with ${error.message}`, "unknown"));
+      this.unread.push(this.#makePiece(`a script with ${error.message}`, "unknown"));
     }
     return true;
   }
@@ -97,13 +97,13 @@ export class ShellScript {
     if (!this.#values.has(name)) {
       const text = this.#host.variable(name);
       if (text !== undefined) this.#values.set(name, [{ text, where: name }]);
-      else if (presetVariable.test(name)) return [this.#piece(`$${name}`, "unknown")];
+      else if (presetVariable.test(name)) return [this.#makePiece(`$${name}`, "unknown")];
     }
     return this.#values.get(name);
   }
 
   #enter(body: Statement, path: string, isCertain: boolean): void {
-    if (this.#calls++ >= callsMax) return void this.unread.push(this.#piece("a recursion", "unknown"));
+    if (this.#calls++ >= callsMax) return void this.unread.push(this.#makePiece("a recursion", "unknown"));
     const caller = this.#call;
     this.#call = { path, continues: true };
     this.#read(body, isCertain || undefined);
@@ -118,7 +118,7 @@ export class ShellScript {
       case "command":
         this.#where = `${this.#call.path}:${statement.line}`;
         this.#isCertain = runs === true;
-        return this.#command(statement.words);
+        return this.#runCommand(statement.words);
       case "list":
         return statement.body.map((each) => this.#read(each, runs)).at(-1);
       case "&&": {
@@ -143,12 +143,12 @@ export class ShellScript {
     }
   }
 
-  #command(written: readonly string[]): Truth {
+  #runCommand(written: readonly string[]): Truth {
     const start = written.findIndex((word) => !assignment.test(word));
-    if (start < 0) return written.map((word) => this.#assignment(word)()).reduce(and);
+    if (start < 0) return written.map((word) => this.#expandAssignment(word)()).reduce(and);
     // Whether A stays set after `A=1 command` depends on the command and on the shell.
     if (start > 0) this.#isCertain = false;
-    for (const word of written.slice(0, start)) this.#assignment(word)();
+    for (const word of written.slice(0, start)) this.#expandAssignment(word)();
     const words = written.slice(start), line = words.join(" ");
     if (/^(?:export|readonly|declare|typeset|local|unset) /.test(line)) return this.#declare(words);
     const values = words.map((word) => this.#expand(word));
@@ -164,13 +164,13 @@ export class ShellScript {
     else if (name === "exit" && !this.#isCertain) return undefined;
     else if (name === "cd" || name === "pushd") {
       this.#hasChangedDirectory = true;
-      this.#assign("PWD", [this.#piece("$PWD", "unknown")]);
+      this.#assign("PWD", [this.#makePiece("$PWD", "unknown")]);
     } else if (setsNamed.test(line)) {
       for (const [each] of line.matchAll(/(?<![\w${-])[A-Za-z_]\w*/g)) {
-        this.#assign(each, [this.#piece(`$${each}`, "unknown")]);
+        this.#assign(each, [this.#makePiece(`$${each}`, "unknown")]);
       }
     } else if (setsAny.test(line) || (name !== words[0] && !(name ?? words[0]).includes("/"))) {
-      this.unread.push(this.#piece(words[0], "unknown"));
+      this.unread.push(this.#makePiece(words[0], "unknown"));
     }
     return undefined;
   }
@@ -179,8 +179,8 @@ export class ShellScript {
   #declare([command, ...words]: readonly string[]): Truth {
     const steps = words.filter((word) => !/^-[xrgva-]+$/.test(word)).map((word) => {
       const [name] = /^[A-Za-z_]\w*(?=\+?=|$)/.exec(word) ?? [];
-      if (name === undefined) return () => this.unread.push(this.#piece(`this "${command}"`, "unknown"));
-      const assign = name === word ? undefined : this.#assignment(word);
+      if (name === undefined) return () => this.unread.push(this.#makePiece(`this "${command}"`, "unknown"));
+      const assign = name === word ? undefined : this.#expandAssignment(word);
       return () => {
         assign?.();
         if (command === "unset") this.#assign(name, undefined);
@@ -193,7 +193,7 @@ export class ShellScript {
   }
 
   /** Expands `NAME=word`. @returns A function that assigns it. */
-  #assignment(written: string): () => Truth {
+  #expandAssignment(written: string): () => Truth {
     const [, name, plus, word] = assignment.exec(written)!;
     const value = [...(plus && this.valueOf(name)) || [], ...this.#expand(word)];
     return () => {
@@ -215,22 +215,23 @@ export class ShellScript {
    * @returns A value that stands for one of two. If the second only adds to the first, the first is certain.
    */
   #mergeAlternatives(first: Value, second: Value): Value {
-    const conditional = (piece: Piece) => piece.uncertainty ? piece : this.#piece(piece.text, "conditional");
+    const conditional = (piece: Piece) =>
+      piece.uncertainty ? piece : this.#makePiece(piece.text, "conditional");
     // Even if both values are empty, it is uncertain whether the variable is set.
-    const mark = this.#piece("", "conditional");
+    const mark = this.#makePiece("", "conditional");
     if (first.every((piece) => second.includes(piece))) {
       return [...second.map((piece) => first.includes(piece) ? piece : conditional(piece)), mark];
     }
     // Separate alternative flags by a space, but keep two sizes for `-Xmx$SIZE` in one word.
     const hasFlags = [...first, ...second].some(({ text }) => /^\s*[-@]/.test(text));
-    return [...first, hasFlags ? this.#piece(" ") : mark, ...second].map(conditional);
+    return [...first, hasFlags ? this.#makePiece(" ") : mark, ...second].map(conditional);
   }
 
   #include(value: Value, written: string): void {
     const path = this.#resolvePath(resolveText(value));
-    if (path === undefined) this.unread.push(this.#piece(written, "unknown"));
+    if (path === undefined) this.unread.push(this.#makePiece(written, "unknown"));
     else if (!this.source(path, this.#isCertain)) {
-      this.unread.push(this.#piece(`${written} (no such file)`, "missing"));
+      this.unread.push(this.#makePiece(`${written} (no such file)`, "missing"));
     }
   }
 
@@ -267,18 +268,20 @@ export class ShellScript {
 
   /** Removes the quotes of a word, and replaces its variables. */
   #expand(word: string, isQuoted = false): Value {
-    if (!isQuoted && /^[~(]/.test(word)) return [this.#piece(word[0] === "~" ? word : "an array", "unknown")];
+    if (!isQuoted && /^[~(]/.test(word)) {
+      return [this.#makePiece(word[0] === "~" ? word : "an array", "unknown")];
+    }
     const value: Piece[] = [];
     for (let rest = word, part; rest !== ""; rest = rest.slice(part.length)) {
       const [opening] = (isQuoted ? /^(?:\$[({]|["`])/ : /^(?:\$[({'"]|["'`])/).exec(rest) ?? [];
       part = opening === undefined
         ? /^(?:\\.|\$[A-Za-z_]\w*|\$[\d@*#?$![-]|.[^\\$"'`]*)/s.exec(rest)![0]
         : rest.slice(0, skipEnclosed(rest, opening.length - 1));
-      if (opening === "'") value.push(this.#piece(part.slice(1, -1)));
+      if (opening === "'") value.push(this.#makePiece(part.slice(1, -1)));
       else if (opening === '"') value.push(...this.#expand(part.slice(1, -1), true));
       else if (opening !== undefined || /^\$[\w@*#?$![-]/.test(part)) {
         value.push(...this.#substitute(part, isQuoted));
-      } else value.push(this.#piece(part.replace(isQuoted ? /^\\(?:\n|(?=["\\$`]))/ : /^\\\n?/, "")));
+      } else value.push(this.#makePiece(part.replace(isQuoted ? /^\\(?:\n|(?=["\\$`]))/ : /^\\\n?/, "")));
     }
     return value;
   }
@@ -286,9 +289,9 @@ export class ShellScript {
   #substitute(written: string, isQuoted: boolean): Value {
     const [, name, colon, operator, word] = /^\$([A-Za-z_]\w*)$/.exec(written) ??
       /^\$\{([A-Za-z_]\w*)(?:(:?)([-=+])(.*))?\}$/s.exec(written) ?? [];
-    if (name === undefined) return [this.#piece(written, "unknown")];
+    if (name === undefined) return [this.#makePiece(written, "unknown")];
     const value = this.valueOf(name);
-    if (operator === undefined) return value ?? [this.#piece(written, "missing")];
+    if (operator === undefined) return value ?? [this.#makePiece(written, "missing")];
     const hasText = value?.some(({ text, uncertainty }) => text !== "" && !uncertainty);
     const isKnown = hasText || resolveText(value ?? []) !== undefined;
     const isSet = !isKnown ? undefined : colon === "" ? value !== undefined : hasText === true;
@@ -300,7 +303,7 @@ export class ShellScript {
     return result;
   }
 
-  #piece(text: string, uncertainty?: Piece["uncertainty"]): Piece {
+  #makePiece(text: string, uncertainty?: Piece["uncertainty"]): Piece {
     return { text, where: this.#where, uncertainty };
   }
 }

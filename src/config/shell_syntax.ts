@@ -11,7 +11,7 @@ export type Statement =
 
 /** @throws {LineError} If the syntax is wrong, or unknown here. */
 export function parseShell(text: string): Statement {
-  return new Parser(tokenize(text)).listUpTo(endOfFile);
+  return new Parser(tokenize(text)).parseListUpTo(endOfFile);
 }
 
 const closers: Readonly<Record<string, string>> = { "'": "'", '"': '"', "`": "`", "(": ")", "{": "}" };
@@ -92,43 +92,45 @@ class Parser {
   }
 
   /** Reads statements, and the token of `ends` that follows them. */
-  listUpTo(...ends: string[]): Statement {
+  parseListUpTo(...ends: string[]): Statement {
     const body: Statement[] = [];
     while (!this.#take(...ends)) {
       if (this.#take("\n")) continue;
-      const statement = this.#andOr();
+      const statement = this.#parseAndOr();
       body.push(this.#take("&") ? { kind: "other", body: [statement] } : statement);
       this.#take(";");
     }
     return { kind: "list", body };
   }
 
-  #andOr(): Statement {
-    let left = this.#pipeline();
-    while (this.#take("&&", "||")) left = { kind: this.#taken as "&&" | "||", left, right: this.#pipeline() };
+  #parseAndOr(): Statement {
+    let left = this.#parsePipeline();
+    while (this.#take("&&", "||")) {
+      left = { kind: this.#taken as "&&" | "||", left, right: this.#parsePipeline() };
+    }
     return left;
   }
 
-  #pipeline(): Statement {
-    if (this.#take("!", "time")) return { kind: "other", body: [this.#pipeline()] };
-    const first = this.#statement();
-    return this.#take("|", "|&") ? { kind: "other", body: [first, this.#pipeline()] } : first;
+  #parsePipeline(): Statement {
+    if (this.#take("!", "time")) return { kind: "other", body: [this.#parsePipeline()] };
+    const first = this.#parseStatement();
+    return this.#take("|", "|&") ? { kind: "other", body: [first, this.#parsePipeline()] } : first;
   }
 
-  #statement(): Statement {
+  #parseStatement(): Statement {
     while (this.#take("\n"));
     const { text, line } = this.#tokens[this.#at];
-    if (this.#take("if")) return this.#if();
-    if (this.#take("case")) return this.#case();
-    if (this.#take("{")) return this.listUpTo("}");
-    if (this.#take("(")) return { kind: "other", body: [this.listUpTo(")")] };
-    if (this.#take("while", "until")) return this.#loop(this.listUpTo("do"));
-    if (text === "for") return this.#loop({ kind: "command", words: this.#wordsUpTo("do"), line });
-    if (text === "[[") return { kind: "command", words: this.#wordsUpTo("]]"), line };
+    if (this.#take("if")) return this.#parseIf();
+    if (this.#take("case")) return this.#parseCase();
+    if (this.#take("{")) return this.parseListUpTo("}");
+    if (this.#take("(")) return { kind: "other", body: [this.parseListUpTo(")")] };
+    if (this.#take("while", "until")) return this.#parseLoop(this.parseListUpTo("do"));
+    if (text === "for") return this.#parseLoop({ kind: "command", words: this.#readWordsUpTo("do"), line });
+    if (text === "[[") return { kind: "command", words: this.#readWordsUpTo("]]"), line };
     if (this.#take("function") || this.#tokens[this.#at + 1]?.text === "(") {
       const name = this.#next();
-      if (this.#take("(")) this.#wordsUpTo(")");
-      return { kind: "function", name, body: this.#statement() };
+      if (this.#take("(")) this.#readWordsUpTo(")");
+      return { kind: "function", name, body: this.#parseStatement() };
     }
     const words: string[] = [];
     while (this.#at < this.#tokens.length - 1 && !operator.test(this.#tokens[this.#at].text)) {
@@ -140,27 +142,27 @@ class Parser {
     return { kind: "command", words, line };
   }
 
-  #if(): Statement {
-    const [test, yes] = [this.listUpTo("then"), this.listUpTo("elif", "else", "fi")];
+  #parseIf(): Statement {
+    const [test, yes] = [this.parseListUpTo("then"), this.parseListUpTo("elif", "else", "fi")];
     if (this.#taken === "fi") return { kind: "if", test, yes, no: { kind: "list", body: [] } };
-    return { kind: "if", test, yes, no: this.#taken === "else" ? this.listUpTo("fi") : this.#if() };
+    return { kind: "if", test, yes, no: this.#taken === "else" ? this.parseListUpTo("fi") : this.#parseIf() };
   }
 
-  #case(): Statement {
+  #parseCase(): Statement {
     const body: Statement[] = [];
-    while (this.#taken !== "esac" && this.#wordsUpTo(")", "esac").at(-1) === ")") {
-      body.push(this.listUpTo(";;", ";&", ";;&", "esac"));
+    while (this.#taken !== "esac" && this.#readWordsUpTo(")", "esac").at(-1) === ")") {
+      body.push(this.parseListUpTo(";;", ";&", ";;&", "esac"));
     }
     return { kind: "other", body };
   }
 
   /** The body is read twice, since an iteration may use what the previous one assigned. */
-  #loop(head: Statement): Statement {
-    const round = this.listUpTo("done");
+  #parseLoop(head: Statement): Statement {
+    const round = this.parseListUpTo("done");
     return { kind: "other", body: [head, round, round] };
   }
 
-  #wordsUpTo(...ends: string[]): string[] {
+  #readWordsUpTo(...ends: string[]): string[] {
     const words = [this.#next()];
     while (!ends.includes(this.#taken)) words.push(this.#next());
     return words;

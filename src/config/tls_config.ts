@@ -122,7 +122,7 @@ export function buildTls(input: ConfigInput, address: ClientAddress | undefined)
     );
   }
   return {
-    port: address && { ...address, host: anyAddress(address.host) },
+    port: address && { ...address, host: normalizeWildcardHost(address.host) },
     onClientPort,
     ...settings,
     clientAuth,
@@ -182,7 +182,7 @@ export function buildHttpTls(
 }
 
 /** @returns The host, or "" if it means every address. */
-export function anyAddress(host: string | undefined): string {
+export function normalizeWildcardHost(host: string | undefined): string {
   return host === undefined || host === "0.0.0.0" ? "" : host;
 }
 

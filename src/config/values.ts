@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { commaList } from "../base/text.ts";
+import { splitCommaList } from "../base/text.ts";
 
 /**
  * What the value of a key may be. The schema is built when a value is checked, since a start needs only a few
@@ -23,7 +23,7 @@ export interface ValueType<T> {
 export type ValueOf<V> = V extends ValueType<infer T> ? T : never;
 
 /** A text that matches `pattern`, converted to a value by `read`. */
-function matching<T>(pattern: RegExp, read: (text: string) => T) {
+function patternSchema<T>(pattern: RegExp, read: (text: string) => T) {
   return z.pipe(z.string().check(z.regex(pattern)), z.transform(read));
 }
 
@@ -67,7 +67,7 @@ function wholeNumber(
     ? (min === -0x80000000 ? "" : `, at least ${min}`)
     : `, from ${min} to ${max}`;
   return {
-    schema: () => z.pipe(matching(pattern, read), z.number().check(z.gte(min), z.lte(max))),
+    schema: () => z.pipe(patternSchema(pattern, read), z.number().check(z.gte(min), z.lte(max))),
     expected: `a whole number${unit === undefined ? "" : ` of ${unit}`}${bounds}`,
   };
 }
@@ -86,7 +86,7 @@ function decode(text: string): number {
 
 /** `true` or `false`, in any case. */
 export const flag: ValueType<boolean> = {
-  schema: () => matching(/^(?:true|false)$/i, (text) => text.toLowerCase() === "true"),
+  schema: () => patternSchema(/^(?:true|false)$/i, (text) => text.toLowerCase() === "true"),
   expected: "true or false",
 };
 
@@ -111,7 +111,7 @@ export const port: ValueType<number> = decimalInteger({ min: 0, max: 65535 });
 export const text: ValueType<string> = { schema: () => z.string(), expected: "text" };
 
 /** A text that is not empty. @param what Describes it in messages. */
-export function named(what: string): ValueType<string> {
+export function nonEmptyText(what: string): ValueType<string> {
   return { schema: () => z.string().check(z.minLength(1)), expected: what };
 }
 
@@ -119,13 +119,13 @@ export function named(what: string): ValueType<string> {
 export function list(what: string): ValueType<string[]> {
   return {
     schema: () =>
-      z.pipe(z.pipe(z.string(), z.transform(commaList)), z.array(z.string()).check(z.minLength(1))),
+      z.pipe(z.pipe(z.string(), z.transform(splitCommaList)), z.array(z.string()).check(z.minLength(1))),
     expected: what,
   };
 }
 
 export const serverIds: ValueType<number[]> = {
-  schema: () => matching(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/, (text) => commaList(text).map(Number)),
+  schema: () => patternSchema(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/, (text) => splitCommaList(text).map(Number)),
   expected: "server ids separated by commas, such as 1,2",
 };
 
@@ -134,7 +134,7 @@ export function someOf<Word extends string>(words: readonly Word[]): ValueType<W
   return {
     schema: () =>
       z.pipe(
-        z.pipe(z.string(), z.transform((text) => commaList(text.toLowerCase()))),
+        z.pipe(z.string(), z.transform((text) => splitCommaList(text.toLowerCase()))),
         z.array(z.enum(words)),
       ),
     expected: `any of these, separated by commas: ${words.join(", ")}`,
@@ -143,7 +143,7 @@ export function someOf<Word extends string>(words: readonly Word[]): ValueType<W
 
 /** The name of a file or directory. */
 export function path(what: string): ValueType<string> {
-  return { ...named(what), isPath: true };
+  return { ...nonEmptyText(what), isPath: true };
 }
 
 /** One of the given words, in upper or lower case. `words` maps each to its meaning. */
@@ -163,7 +163,7 @@ export function oneOf<T>(words: Readonly<Record<string, T>>): ValueType<T> {
 export function fraction(min: number, max: number): ValueType<number> {
   const pattern = /^[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)$/;
   return {
-    schema: () => z.pipe(matching(pattern, Number), z.number().check(z.gte(min), z.lte(max))),
+    schema: () => z.pipe(patternSchema(pattern, Number), z.number().check(z.gte(min), z.lte(max))),
     expected: `a number from ${min} to ${max}`,
   };
 }
@@ -171,7 +171,7 @@ export function fraction(min: number, max: number): ValueType<number> {
 /** A number of bytes, with an optional suffix k, m, g or t (powers of 1024), as in Java's `-Xmx512m`. */
 export const size: ValueType<number> = {
   schema: () =>
-    matching(/^[0-9]{1,15} ?(?:[kmgt]i?)?b?$/i, (value) => {
+    patternSchema(/^[0-9]{1,15} ?(?:[kmgt]i?)?b?$/i, (value) => {
       const [unit = " "] = /[kmgt]/.exec(value.toLowerCase()) ?? [];
       return parseInt(value, 10) * 1024 ** " kmgt".indexOf(unit);
     }),
@@ -186,7 +186,7 @@ const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h:
  */
 export const hours: ValueType<number> = {
   schema: () =>
-    matching(/^[+-]?[0-9]{1,9}(?:ms|[smhd])?$/i, (value) => {
+    patternSchema(/^[+-]?[0-9]{1,9}(?:ms|[smhd])?$/i, (value) => {
       const unit = value.replace(/^[+-]?[0-9]+/, "").toLowerCase();
       return parseInt(value, 10) * unitMs[unit === "" ? "h" : unit];
     }),

@@ -3,12 +3,12 @@
  * all that Apache refuses, and also invalid values for which Apache silently takes the default. Messages name
  * file, line, key, value and the remedy.
  */
-import { latin1 } from "../base/text.ts";
+import { decodeLatin1 } from "../base/text.ts";
 import { nextConfigPath, versionOfDynamicConfigPath } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { Membership } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
-import { lenientProperties } from "../quorum/properties.ts";
+import { parsePropertiesLeniently } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem, isSecret } from "./config_error.ts";
 import type { ConfigInput, ConfigNotice } from "./config_input.ts";
 import { type ConfigFiles, readEntries, readText } from "./config_file.ts";
@@ -126,11 +126,11 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
  *
  * @throws {ConfigError} If the zoo.cfg cannot be read.
  */
-export function lenientValues(sources: ConfigSources): KnownValues {
+export function readValuesLeniently(sources: ConfigSources): KnownValues {
   const where = sources.file!;
   const text = readText(where, sources);
   if (text === undefined) throw new ConfigError([{ where, rule: "there is no such file" }]);
-  const lines = Array.from(lenientProperties(text), ([key, value]) => ({ key, value, where }));
+  const lines = Array.from(parsePropertiesLeniently(text), ([key, value]) => ({ key, value, where }));
   const flags = readJavaFlags(undefined, sources.environment ?? {}, { readFile: () => undefined }).entries;
   return checkEntries([...flags, ...lines.toSorted(compareByPrefix)], sources).values;
 }
@@ -152,7 +152,7 @@ function checkEntries(
     whereOf.set(key, entry);
     const row: KeyRow<unknown> = knownKeys[key] as KeyRow<unknown>;
     const isPath = row.isPath === true;
-    const value = isPath ? existingName(entry.value, sources) : entry.value;
+    const value = isPath ? findExistingPath(entry.value, sources) : entry.value;
     // A password may have any characters.
     const odd = entry.override || isSecret(key)
       ? undefined
@@ -178,9 +178,9 @@ function isInUse(path: string, sources: ConfigSources): boolean {
  *
  * @returns The directory that has the data.
  */
-function existingName(path: string, { isDirectory }: ConfigSources): string {
+function findExistingPath(path: string, { isDirectory }: ConfigSources): string {
   if (isDirectory === undefined || isDirectory(path)) return path;
-  const asInJava = latin1(new TextEncoder().encode(path));
+  const asInJava = decodeLatin1(new TextEncoder().encode(path));
   return asInJava !== path && isDirectory(asInJava) ? asInJava : path;
 }
 

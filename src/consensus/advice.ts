@@ -7,7 +7,7 @@ import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { chooseBestData } from "./data_order.ts";
-import { hasAllTxns, lacksCommitted, lacksDecision, newestTxnOf } from "./history.ts";
+import { findNewestTxn, hasAllTxns, lacksCommitted, lacksDecision } from "./history.ts";
 import { type ElectionInput, hasQuorum, isLeftBehind, otherVoters } from "./election_input.ts";
 
 export interface Step {
@@ -160,7 +160,7 @@ function decide(voters: readonly Voter[], isQuorum: boolean): Step {
     );
   if (rivals.length > 0) return on("move away", rivals);
   const damaged = chooseBestData(candidates.filter(({ state }) => state === "damaged"));
-  if (damaged && whole.every((one) => newestTxnOf(one) < newestTxnOf(damaged))) {
+  if (damaged && whole.every((one) => findNewestTxn(one) < findNewestTxn(damaged))) {
     return on("repair", [damaged]);
   }
   const weak = voters.filter(({ state, isAcceptedKnown }) => state !== "whole" || !isAcceptedKnown);

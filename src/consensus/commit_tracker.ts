@@ -120,10 +120,10 @@ export class CommitTracker {
       return;
     }
     // A commit may replace the old quorum.
-    while (this.#lastCommitted < this.#reached()) effects.commit(++this.#lastCommitted);
+    while (this.#lastCommitted < this.#findQuorumZxid()) effects.commit(++this.#lastCommitted);
   }
 
-  #reached(): Zxid {
+  #findQuorumZxid(): Zxid {
     const reached = this.#tally.reached();
     if (this.#next === null || reached < this.#nextFrom) return reached;
     return Math.min(reached, Math.max(this.#nextFrom - 1, this.#next.reached()));
@@ -137,7 +137,7 @@ export class CommitTracker {
   onRefused(firstZxid: Zxid): void {
     assert(firstZxid > this.#lastCommitted, "a committed txn cannot be refused");
     assert(firstZxid <= this.#lastProposed, "a refused txn was proposed");
-    assert(this.#tally.furthest() < firstZxid, "an acked txn cannot be refused");
+    assert(this.#tally.highestAckedZxid() < firstZxid, "an acked txn cannot be refused");
     this.#lastProposed = firstZxid - 1;
   }
 }
@@ -180,7 +180,7 @@ class Tally {
     return this.#quorum.reachedByQuorum(this.#acked);
   }
 
-  furthest(): Zxid {
+  highestAckedZxid(): Zxid {
     return Math.max(...this.#acked);
   }
 }

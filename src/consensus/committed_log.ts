@@ -58,15 +58,15 @@ export class CommittedLog {
     return this.#entries.at(index)!;
   }
 
-  /** Takes a copy of the entry of txn `zxid`; see {@link appendKept}. */
+  /** Takes a copy of the entry of txn `zxid`; see {@link appendWithoutCopy}. */
   append(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (!this.#isNew(zxid)) return;
     if (this.#countMax === 0) this.#base = this.#newest = zxid;
-    else this.appendKept({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
+    else this.appendWithoutCopy({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
   }
 
   /** Appends an entry without a copy, so its bytes must not change. Ignored unless it is the newest. */
-  appendKept(entry: LoggedEntry): void {
+  appendWithoutCopy(entry: LoggedEntry): void {
     if (!this.#isNew(entry.zxid)) return;
     this.#bytes += entry.end - entry.start;
     this.#entries.push(entry);

@@ -9,7 +9,7 @@
  */
 import type { DataSummary } from "../protocol/data_summary.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";
-import { hasAllTxns, lacksCommitted, newestTxnOf } from "./history.ts";
+import { findNewestTxn, hasAllTxns, lacksCommitted } from "./history.ts";
 
 /** The rank of a server's data in the election order. Every vote is a rank, too. */
 export interface Rank {
@@ -51,15 +51,15 @@ export function chooseBestData<Data extends DataSummary>(all: readonly Data[]): 
 
 /** Ranks data with txns first, then intact data: damage may have destroyed any part of the tree. */
 function scoreData(data: DataSummary): number {
-  return (newestTxnOf(data) > 0 ? 3 : 0) + ["empty", "damaged", "whole"].indexOf(data.state);
+  return (findNewestTxn(data) > 0 ? 3 : 0) + ["empty", "damaged", "whole"].indexOf(data.state);
 }
 
 /** The epoch of damaged or repaired data says nothing about the txns that are left in it. */
 function rankBeforeRepair(data: DataSummary): Rank {
-  const zxid = newestTxnOf(data);
+  const zxid = findNewestTxn(data);
   return data.state === "whole" && !isRepaired(data) ? rankOf(data) : { peerEpoch: epochOf(zxid), zxid };
 }
 
 function isRepaired(data: DataSummary): boolean {
-  return newestTxnOf(data) !== data.zxid;
+  return findNewestTxn(data) !== data.zxid;
 }

@@ -330,7 +330,7 @@ export class Election {
     // that the others know of may have given it a vote, which they then need.
     if (this.#observes) return;
     if (notification.zxid === untrustedZxid) return this.#onAbstention(from, notification, nowMs);
-    const vote = asLooking(copyVote(notification));
+    const vote = toLookingVote(copyVote(notification));
     if (!this.#initial!.isCandidate) return this.#onVoteWhileNoCandidate(from, vote, nowMs);
     const isLater = isLaterRound(vote.electionEpoch, this.#round);
     if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLooking(from, nowMs);
@@ -477,7 +477,7 @@ export class Election {
     const state = leader === self ? "LEADING" : this.#observes ? "OBSERVING" : "FOLLOWING";
     const { isCandidate } = this.#initial!;
     assert(leader !== self || isCandidate, "only a candidate leads");
-    const result = asLooking(vote);
+    const result = toLookingVote(vote);
     // Voters that agree decide by themselves. The others are told, or they would have to ask again.
     for (const sid of this.#untrusted) this.#looking.add(sid);
     for (const [sid, heard] of this.#received) {
@@ -587,7 +587,7 @@ export class Election {
   }
 
   #proposalAsHeardVote(): HeardVote {
-    return asLooking(this.#proposal);
+    return toLookingVote(this.#proposal);
   }
 
   /** The voters except this server. */
@@ -597,7 +597,7 @@ export class Election {
 }
 
 /** @returns The vote as if it came from a LOOKING server in the same round. */
-function asLooking(vote: Vote): HeardVote {
+function toLookingVote(vote: Vote): HeardVote {
   return { ...vote, state: "LOOKING", version: 0 };
 }
 

@@ -105,7 +105,7 @@ export function decideEligibility(input: ElectionInput, last: Progress): Eligibi
   // The advice is computed on demand, since most inputs of an election need none.
   const advice = () =>
     advise(input, {
-      refuses: (vote) => refuses(input, candidacy, vote),
+      refuses: (vote) => refusesVote(input, candidacy, vote),
       isBootstrapping: own.isCandidate && input.data.state === "empty" && highestZxidSeen(input) === 0,
       areAllNew: (present) => candidacy === "lacks data" && areAllNew(input, countBallots(input, present)),
     });
@@ -168,7 +168,7 @@ function decideCandidacy(input: ElectionInput): Candidacy {
   if (isLeftBehind(input, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "left behind";
   if (data.state !== "whole") return "lacks data";
   if (state !== "LEADING" && isDiverged(input)) return "diverged";
-  if (hasBetterVoter(input) || (state !== "LEADING" && wouldHelpToErase(input))) return "forfeits";
+  if (hasBetterVoter(input) || (state !== "LEADING" && wouldHelpEraseData(input))) return "forfeits";
   return input.ineligibleReason === null ? "candidate" : "ineligible";
 }
 
@@ -189,7 +189,7 @@ function hasBetterVoter(input: ElectionInput): boolean {
 }
 
 /** Rule 5d. */
-function wouldHelpToErase(input: ElectionInput): boolean {
+function wouldHelpEraseData(input: ElectionInput): boolean {
   const { data } = input;
   const others = dataOfVoters(input).map(({ data }) => data);
   const best = others.filter((other) => other.state === "whole" && !lacksCommitted(other, data))
@@ -338,8 +338,8 @@ export function requiredHistory(data: DataSummary, candidacy: Candidacy): DataSu
 function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
   const votes = new Map<ServerId, Notification>();
   for (const [server, { vote, isCurrent }] of input.heard) {
-    if (!isCurrent || isSecondHand(input, vote)) continue;
-    if (!refuses(input, candidacy, vote)) votes.set(server, vote);
+    if (!isCurrent || isSecondHandVote(input, vote)) continue;
+    if (!refusesVote(input, candidacy, vote)) votes.set(server, vote);
     else if (vote.state === "LOOKING") {
       const sender = { acknowledgedMax: null, isNew: false };
       votes.set(server, { ...vote, zxid: untrustedZxid, peerEpoch: 0, sender, data: undefined });
@@ -349,7 +349,7 @@ function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
 }
 
 /** Rule 2: while this server waits, it counts no vote for a server that it has not heard from itself. */
-function isSecondHand(
+function isSecondHandVote(
   { membership, heard, nowMs, startEndsMs }: ElectionInput,
   { state, leader }: Notification,
 ): boolean {
@@ -358,7 +358,7 @@ function isSecondHand(
 }
 
 /** Rules 1 and 7. */
-function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification): boolean {
+function refusesVote(input: ElectionInput, candidacy: Candidacy, vote: Notification): boolean {
   const { data, membership, heard } = input;
   const isLooking = vote.state === "LOOKING";
   if (vote.zxid < 0 || (isLooking && abstains(vote))) return false;

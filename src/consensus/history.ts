@@ -54,10 +54,10 @@ export type Answer =
 export function compareHistories(own: DataSummary, other: HistoryUpTo): Answer {
   const replacesIf = (isSo: boolean) => isSo ? "replaces" : "lacks";
   const unused = unusedDecision({ history: own.history, zxid: own.hadAtLeast });
-  if (unused !== undefined && !has(other.history, unused)) {
+  if (unused !== undefined && !hasEntry(other.history, unused)) {
     // The same backup gives servers different epochs if their old files differ.
     const isTwin = (entry: HistoryEntry) =>
-      entry.fingerprint === unused.fingerprint && !has(own.history, entry);
+      entry.fingerprint === unused.fingerprint && !hasEntry(own.history, entry);
     if (other.history.some(isTwin)) return "replaces";
     // A repair is not needed if the other server has every txn that was damaged here.
     if (unused.decision!.kind === "repair") return replacesIf(contains(other, own.history, unused.follows));
@@ -106,7 +106,7 @@ export function findLostTxns(own: DataSummary, other: HistoryUpTo): { after: Zxi
  * @returns The newest txn of this data. A repair adds none: until a txn follows it, its data is as new as
  *   what it was made from.
  */
-export function newestTxnOf(data: HistoryUpTo): Zxid {
+export function findNewestTxn(data: HistoryUpTo): Zxid {
   const unused = unusedDecision(data);
   return unused?.decision?.kind === "repair" ? unused.follows : data.zxid;
 }
@@ -115,7 +115,7 @@ export function newestTxnOf(data: HistoryUpTo): Zxid {
 export function lacksDecision(history: History, other: History): boolean {
   const lastEpoch = history.at(-1)?.epoch ?? 0;
   return other.some((entry) =>
-    entry.isGap ? entry.epoch > lastEpoch : entry.decision && !has(history, entry)
+    entry.isGap ? entry.epoch > lastEpoch : entry.decision && !hasEntry(history, entry)
   );
 }
 
@@ -145,7 +145,7 @@ function unusedDecision({ history, zxid }: HistoryUpTo): HistoryEntry | undefine
   return history.find(({ decision }) => decision?.begins === zxid);
 }
 
-function has(history: History, { epoch, fingerprint }: HistoryEntry): boolean {
+function hasEntry(history: History, { epoch, fingerprint }: HistoryEntry): boolean {
   return history.some((entry) => entry.epoch === epoch && entry.fingerprint === fingerprint);
 }
 
@@ -179,7 +179,7 @@ export function withEntries(history: History, added: History): History {
  * @param zxid The zxid of some data. With counter 0 it may be the beginning of an epoch, which is no txn.
  * @returns The entries that hold for this data, and its newest txn.
  */
-export function upTo(history: History, zxid: Zxid): HistoryUpTo {
+export function cutHistoryAt(history: History, zxid: Zxid): HistoryUpTo {
   assert(zxid >= 0, "data has a zxid");
   const last = epochOf(zxid);
   // An epoch without a txn may never have been established, unless the data is of that epoch.

@@ -69,7 +69,7 @@ export class LeaderProtocol {
     this.#choice = new EpochChoice(options.acceptedEpoch);
     this.#dueMs = options.nowMs + this.#initMs;
     this.#pingMs = options.nowMs + options.tickMs / 2;
-    this.#learners = new LearnerConnections(options, (learner) => this.#votes(learner));
+    this.#learners = new LearnerConnections(options, (learner) => this.#isVoter(learner));
     this.check = new QuorumCheck({
       followers: () => this.#followers,
       ping: (follower) => this.#ping(follower),
@@ -97,7 +97,9 @@ export class LeaderProtocol {
   /** True if the leader does not serve yet, and the connected voters are not a quorum. */
   get isWithoutFollowers(): boolean {
     if (this.#phase === "epoch" || this.#phase === "broadcast") return this.#phase === "epoch";
-    return !this.#isQuorum(collectServerIds(this.#learners.all().filter((learner) => this.#votes(learner))));
+    return !this.#isQuorum(
+      collectServerIds(this.#learners.all().filter((learner) => this.#isVoter(learner))),
+    );
   }
 
   /** True from W1 on: a quorum has connected, whether or not it has stayed. */
@@ -111,7 +113,7 @@ export class LeaderProtocol {
 
   /** @returns When a quorum was last heard. */
   quorumHeardMs(nowMs: number): number {
-    const joined = this.#learners.all().filter((one) => !one.isIntroducing && this.#votes(one));
+    const joined = this.#learners.all().filter((one) => !one.isIntroducing && this.#isVoter(one));
     const newestFirst = [
       ...this.#leftMs,
       ...joined.map(({ serverId, heardMs }) => [serverId, heardMs]),
@@ -153,7 +155,7 @@ export class LeaderProtocol {
   }
 
   onClosed(learner: LearnerProgress): void {
-    if (this.#remove(learner)) this.#onTurnFree(learner);
+    if (this.#remove(learner)) this.#resumeWaitingLearners(learner);
   }
 
   /** Something arrived from a learner. */
@@ -188,7 +190,7 @@ export class LeaderProtocol {
     learner.phase = "waitEpoch";
     if (this.#phase === "epoch") return this.#onAcceptedEpoch(learner, acceptedEpoch, nowMs);
     if (this.#mustStepDownFor(learner, info, nowMs)) {
-      this.#acceptUpTo(acceptedEpoch);
+      this.#skipPastEpoch(acceptedEpoch);
       return this.#stepDown(`server ${serverId} has accepted the later epoch ${acceptedEpoch}`);
     }
     this.#sendEpoch(learner);
@@ -201,14 +203,14 @@ export class LeaderProtocol {
    * lose what it has written since.
    */
   #mustStepDownFor(learner: LearnerProgress, info: LearnerIntroduction, nowMs: number): boolean {
-    if (!this.#votes(learner) || info.acceptedEpoch <= this.epoch) return false;
+    if (!this.#isVoter(learner) || info.acceptedEpoch <= this.epoch) return false;
     if (this.#phase === "broadcast" && !info.isBehind) return false;
     return !this.#learners.isFollowing(info.serverId, nowMs);
   }
 
   /** Handles the accepted epoch that a learner reported (W1). */
   #onAcceptedEpoch(learner: LearnerProgress, acceptedEpoch: number, nowMs: number): void {
-    if (!this.#votes(learner)) return;
+    if (!this.#isVoter(learner)) return;
     const { voters, votersAhead } = this.#choice;
     if (this.#choice.onVoter(learner.serverId, acceptedEpoch)) return this.#maybeChooseEpoch(nowMs);
     // Others may still form a quorum without this voter, but that is not worth waiting a whole initLimit.
@@ -226,7 +228,7 @@ export class LeaderProtocol {
     if (currentEpoch < -1) return this.#drop(learner, `it acked with the impossible epoch ${currentEpoch}`);
     learner.zxid = zxid;
     if (this.#phase === "history" && currentEpoch !== -1) {
-      if (this.#isAhead(zxid, currentEpoch)) return this.#onAhead(learner, currentEpoch);
+      if (this.#isAhead(zxid, currentEpoch)) return this.#onLearnerAhead(learner, currentEpoch);
       if (!learner.isObserver) this.#accepted.add(learner.serverId);
     }
     let waits = false;
@@ -250,7 +252,7 @@ export class LeaderProtocol {
    * A learner has newer data. If it can lead, it must: another election finds it at once. Otherwise an
    * election would end with this leader again, and nothing committed is lost, because a quorum has that.
    */
-  #onAhead(learner: LearnerProgress, currentEpoch: number): void {
+  #onLearnerAhead(learner: LearnerProgress, currentEpoch: number): void {
     this.#drop(learner, "its data is newer than the leader's");
     if (learner.isObserver || !this.#options.mayLead(learner.serverId)) return;
     const zxid = `0x${zxidToHex(learner.zxid)}`;
@@ -269,7 +271,7 @@ export class LeaderProtocol {
     if (!learner.isObserver) this.#synced.add(learner.serverId);
     if (this.#phase === "broadcast") this.#sendUpToDate(learner, nowMs);
     else this.#maybeEstablish(nowMs);
-    this.#onTurnFree(learner);
+    this.#resumeWaitingLearners(learner);
   }
 
   /** A learner answered a PING. */
@@ -288,7 +290,7 @@ export class LeaderProtocol {
    * sockets, so that time does not count as their silence.
    */
   onPause(ms: number): void {
-    for (const learner of this.#learners.all()) learner.forgive(ms);
+    for (const learner of this.#learners.all()) learner.extendDeadlines(ms);
     if (this.#phase !== "broadcast") this.#dueMs += ms;
   }
 
@@ -322,7 +324,7 @@ export class LeaderProtocol {
    */
   get #needsAnotherEpoch(): boolean {
     if (this.#phase !== "history" || this.isWithoutFollowers) return false;
-    const awaited = this.#learners.all().filter((one) => one.isIntroducing && this.#votes(one));
+    const awaited = this.#learners.all().filter((one) => one.isIntroducing && this.#isVoter(one));
     return !this.#mayBeginWith(this.#accepted.union(collectServerIds(awaited)));
   }
 
@@ -332,7 +334,7 @@ export class LeaderProtocol {
       learner.heardMs = nowMs;
       this.#maybeSynchronize(learner, nowMs);
     }
-    if (learner.phase === "waitReplace") this.#maybeReplace(learner, nowMs);
+    if (learner.phase === "waitReplace") this.#maybeReplaceConnection(learner, nowMs);
     const limitMs = learner.phase === "broadcast" ? this.#syncMs : this.#initMs;
     if (nowMs - learner.heardMs > limitMs) this.#drop(learner, `it was silent for ${limitMs} ms`);
   }
@@ -344,7 +346,7 @@ export class LeaderProtocol {
     this.#pingMs = nowMs + this.#options.tickMs / 2;
     for (const learner of this.#learners.all()) {
       if (learner.phase !== "broadcast" && learner.phase !== "synced") continue;
-      learner.excuseBehind(ownZxid, nowMs, unchangedMs);
+      learner.excuseLagBeyond(ownZxid, nowMs, unchangedMs);
       if (this.#isTooLate(learner, nowMs)) {
         this.#drop(learner, `it did not ack a proposal for ${this.#syncMs} ms`);
       } else {
@@ -387,7 +389,7 @@ export class LeaderProtocol {
   #giveUp(reason: string): void {
     const { votersAhead, newestAhead } = this.#choice;
     if (votersAhead.size === 0) return this.#stepDown(reason);
-    this.#acceptUpTo(newestAhead);
+    this.#skipPastEpoch(newestAhead);
     this.#stepDown(
       `servers ${[...votersAhead].join(", ")} have accepted later epochs, up to ${newestAhead}`,
     );
@@ -421,10 +423,10 @@ export class LeaderProtocol {
 
   /** Voters that are up to date. */
   get #followers(): LearnerProgress[] {
-    return this.#learners.all().filter((one) => one.phase === "broadcast" && this.#votes(one));
+    return this.#learners.all().filter((one) => one.phase === "broadcast" && this.#isVoter(one));
   }
 
-  #votes(learner: LearnerProgress): boolean {
+  #isVoter(learner: LearnerProgress): boolean {
     return !learner.isObserver && votesInAny(this.#quorums, learner.serverId);
   }
 
@@ -494,7 +496,7 @@ export class LeaderProtocol {
   /** Without `nowMs` a non-member waits for the next {@link onTimer}. */
   #maybeSynchronize(learner: LearnerProgress, nowMs = -Infinity): void {
     if (learner.phase !== "waitSync" && learner.phase !== "queued") return;
-    const isItsTurn = !this.#isTooEarlyFor(learner) && this.#learners.takeTurn(learner, nowMs);
+    const isItsTurn = !this.#isTooEarlyFor(learner) && this.#learners.tryReserveSyncSlot(learner, nowMs);
     learner.phase = isItsTurn ? "syncing" : "queued";
     assert(
       this.#phase === "newLeader" || this.#phase === "broadcast",
@@ -516,8 +518,8 @@ export class LeaderProtocol {
     if (this.#phase === "broadcast") return learner.isApache && this.#options.isUnapplied(learner.zxid);
     const needsEpoch = (one: LearnerProgress) => one.isApache && one.zxid > this.#options.lastZxid;
     if (!needsEpoch(learner)) return false;
-    if (this.#isWriting || !this.#votes(learner)) return true;
-    const voters = this.#learners.all().filter((one) => needsEpoch(one) && this.#votes(one));
+    if (this.#isWriting || !this.#isVoter(learner)) return true;
+    const voters = this.#learners.all().filter((one) => needsEpoch(one) && this.#isVoter(one));
     return !this.#isQuorum(this.#synced.union(collectServerIds(voters)));
   }
 
@@ -529,7 +531,7 @@ export class LeaderProtocol {
   }
 
   /** A learner was synchronized or disconnected: others may have waited for that. */
-  #onTurnFree(free: LearnerProgress): void {
+  #resumeWaitingLearners(free: LearnerProgress): void {
     if (this.#isOver) return;
     for (const learner of this.#learners.of(free.serverId)) {
       if (learner.phase !== "waitReplace" || this.#learners.has(free)) continue;
@@ -540,7 +542,7 @@ export class LeaderProtocol {
   }
 
   /** Replaces the older connection of the same server once that connection is silent. */
-  #maybeReplace(learner: LearnerProgress, nowMs: number): void {
+  #maybeReplaceConnection(learner: LearnerProgress, nowMs: number): void {
     const older = this.#learners.of(learner.serverId).filter((one) => one !== learner && !one.isIntroducing);
     if (older.some((one) => this.#learners.isAlive(one, nowMs))) return;
     for (const one of older) {
@@ -549,7 +551,7 @@ export class LeaderProtocol {
   }
 
   /** Makes the next leadership of this server begin above `epoch`. */
-  #acceptUpTo(epoch: number): void {
+  #skipPastEpoch(epoch: number): void {
     const next = this.#choice.epochToAcceptFor(epoch);
     if (next !== undefined) this.#effects.skipToEpoch(next);
   }
@@ -557,12 +559,12 @@ export class LeaderProtocol {
   #drop(learner: LearnerProgress, reason: string): void {
     if (!this.#remove(learner)) return;
     this.#effects.drop(learner, reason);
-    this.#onTurnFree(learner);
+    this.#resumeWaitingLearners(learner);
   }
 
   /** @returns False if the learner was already removed. */
   #remove(learner: LearnerProgress): boolean {
-    if (learner.phase === "broadcast" && this.#votes(learner)) {
+    if (learner.phase === "broadcast" && this.#isVoter(learner)) {
       this.#leftMs.set(learner.serverId, learner.heardMs);
     }
     return this.#learners.remove(learner);

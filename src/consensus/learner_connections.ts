@@ -76,7 +76,7 @@ export class LearnerConnections {
    * @returns True if the learner may be synchronized now. For a non-member, the next one then has to wait
    *   half a tick.
    */
-  takeTurn(learner: LearnerProgress, nowMs: number): boolean {
+  tryReserveSyncSlot(learner: LearnerProgress, nowMs: number): boolean {
     if (this.#votes(learner)) return true;
     const others = this.all().filter((one) => one.phase === "syncing" && !this.#votes(one));
     const snapshots = others.filter((one) => one.isSentSnapshot).length;

@@ -159,7 +159,7 @@ export class LearnerProgress {
    * @param ownZxid The newest proposal on the leader's disk.
    * @param unchangedMs For how long that has not changed. With more to write, the leader's disk was stalled.
    */
-  excuseBehind(ownZxid: Zxid, nowMs: number, unchangedMs: number): void {
+  excuseLagBeyond(ownZxid: Zxid, nowMs: number, unchangedMs: number): void {
     if (this.#awaited > ownZxid) this.#progressMs = nowMs;
     else if (this.#newest > ownZxid) this.#progressMs = Math.min(this.#progressMs + unchangedMs, nowMs);
   }
@@ -168,7 +168,7 @@ export class LearnerProgress {
    * The leader did not read for `ms`, or the learner needs that time for its disk: it is not the learner's
    * silence.
    */
-  forgive(ms: number): void {
+  extendDeadlines(ms: number): void {
     this.heardMs += ms;
     this.deadlineMs += ms;
     this.#progressMs += ms;

@@ -238,7 +238,7 @@ export class LearnerProtocol {
   }
 
   #onLeaderInfo(packet: QuorumPacket): void {
-    if (packet.type !== PacketType.leaderInfo) return this.#unexpected(packet);
+    if (packet.type !== PacketType.leaderInfo) return this.#leaveOnUnexpectedPacket(packet);
     const epoch = epochOf(packet.zxid);
     const { isObserver, lastZxid, currentEpoch, data, hasVouched = !this.#options.wantsSnapshot } =
       this.#options;
@@ -325,7 +325,7 @@ export class LearnerProtocol {
         this.#phase = "snapshot";
         return this.#sync.receiveSnapshot(packet.zxid);
       default:
-        return this.#unexpected(packet);
+        return this.#leaveOnUnexpectedPacket(packet);
     }
   }
 
@@ -368,7 +368,7 @@ export class LearnerProtocol {
         // The leader expects no answer before UPTODATE (LearnerHandler.ping).
         return;
       default:
-        return this.#unexpected(packet);
+        return this.#leaveOnUnexpectedPacket(packet);
     }
   }
 
@@ -401,7 +401,7 @@ export class LearnerProtocol {
 
   #onNewLeader(packet: QuorumPacket): void {
     if (this.#phase !== "catchUp" || packet.zxid !== makeZxid(this.#epoch, 0)) {
-      return this.#unexpected(packet);
+      return this.#leaveOnUnexpectedPacket(packet);
     }
     if (packet.dataLength > 0) {
       this.#effects.onLeaderConfig(
@@ -430,7 +430,7 @@ export class LearnerProtocol {
   }
 
   #onUpToDate(packet: QuorumPacket): void {
-    if (this.#phase !== "upToDate") return this.#unexpected(packet);
+    if (this.#phase !== "upToDate") return this.#leaveOnUnexpectedPacket(packet);
     this.#phase = "broadcast";
     const proposed = this.#proposed.splice(0);
     const committed = this.#committed;
@@ -451,7 +451,7 @@ export class LearnerProtocol {
   #onBroadcast(packet: QuorumPacket): void {
     const { type, zxid } = packet;
     if (this.#options.isObserver ? forFollowers.has(type) : forObservers.has(type)) {
-      return this.#unexpected(packet);
+      return this.#leaveOnUnexpectedPacket(packet);
     }
     switch (type) {
       case PacketType.proposal:
@@ -490,7 +490,7 @@ export class LearnerProtocol {
         // Apache's learners ignore a second one, too.
         return;
       default:
-        return this.#unexpected(packet);
+        return this.#leaveOnUnexpectedPacket(packet);
     }
   }
 
@@ -556,7 +556,7 @@ export class LearnerProtocol {
     this.#leave(`it committed 0x${zxidToHex(zxid)}, but ${expected}`);
   }
 
-  #unexpected(packet: QuorumPacket): void {
+  #leaveOnUnexpectedPacket(packet: QuorumPacket): void {
     this.#leave(`it sent ${packetName(packet.type)}, which is not allowed in this phase`);
   }
 

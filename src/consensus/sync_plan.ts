@@ -130,7 +130,7 @@ function walkHistory(state: SyncState, walk: Walk, min: Zxid): void {
 }
 
 /** True if no txn can be missing between the two: counters are consecutive, and an epoch starts with 1. */
-function follows(before: Zxid, zxid: Zxid): boolean {
+function areConsecutive(before: Zxid, zxid: Zxid): boolean {
   return zxid === before + 1 || (epochOf(zxid) > epochOf(before) && counterOf(zxid) === 1);
 }
 
@@ -167,7 +167,7 @@ class Walk {
   onEntry(entry: LoggedEntry): void {
     const { zxid } = entry;
     const before = this.last;
-    if (before >= 0 && !follows(before, zxid)) {
+    if (before >= 0 && !areConsecutive(before, zxid)) {
       this.needsSnapshot = true;
       return;
     }

@@ -119,7 +119,7 @@ export class Voter {
   }
 
   eligibility(nowMs: number): Eligibility {
-    return decideEligibility(this.#input(nowMs), this.#progress);
+    return decideEligibility(this.#makeElectionInput(nowMs), this.#progress);
   }
 
   /** Begins to search for a leader. */
@@ -128,7 +128,7 @@ export class Voter {
     this.#startEndsMs = Math.min(this.#startEndsMs, nowMs + this.#startWaitMs);
     if (!this.#election.isRoundUnfinished) this.#progress = noProgress;
     this.#phase = "looking";
-    this.#beginWith(this.eligibility(nowMs), nowMs);
+    this.#beginElection(this.eligibility(nowMs), nowMs);
     this.review(nowMs);
   }
 
@@ -182,7 +182,7 @@ export class Voter {
 
   onNotification(from: ServerId, vote: Notification, nowMs: number): void {
     if (!this.#host.isMember(from)) return this.#election.onNotification(from, vote, nowMs);
-    this.#received.onVote(from, vote, this.#input(nowMs));
+    this.#received.onVote(from, vote, this.#makeElectionInput(nowMs));
     this.#counted.delete(from);
     this.review(nowMs, from);
     // Servers do not announce that they found a leader, so this vote is stale in the next election.
@@ -207,7 +207,7 @@ export class Voter {
     }
     for (const [server, vote] of votes) {
       const isAwaited = this.#phase === "looking" && votesInAny(this.#membership.quorums, server);
-      if (isAwaited || server === from) this.#count(server, vote, nowMs);
+      if (isAwaited || server === from) this.#countVote(server, vote, nowMs);
     }
     if (this.#phase === "looking" && votesFor !== null) this.#election.voteFor(votesFor, nowMs);
   }
@@ -227,28 +227,28 @@ export class Voter {
     // Apache's servers have counted the vote of a new server already, so it stays in its round.
     const bootstraps = candidacy === "bootstraps" && !last.isCandidate;
     if (own.zxid !== last.zxid || (candidacy !== this.candidacy && !bootstraps)) {
-      return this.#beginWith(eligibility, nowMs);
+      return this.#beginElection(eligibility, nowMs);
     }
-    this.#take(eligibility);
+    this.#applyEligibility(eligibility);
     if (!bootstraps) return;
     this.#counted.clear();
     this.#election.becomeCandidate(nowMs);
   }
 
-  #beginWith(eligibility: Eligibility, nowMs: number): void {
-    this.#take(eligibility);
+  #beginElection(eligibility: Eligibility, nowMs: number): void {
+    this.#applyEligibility(eligibility);
     this.#counted.clear();
     this.#election.look(eligibility.own, nowMs);
   }
 
-  #take({ candidacy, waitsSinceMs, own, dueMs }: Eligibility): void {
+  #applyEligibility({ candidacy, waitsSinceMs, own, dueMs }: Eligibility): void {
     this.#own = own;
     this.#progress = { candidacy, waitsSinceMs };
     this.#dueMs = dueMs;
   }
 
   /** Counts a vote. A refused vote may still be counted later; a counted vote is final. */
-  #count(from: ServerId, vote: Notification, nowMs: number): void {
+  #countVote(from: ServerId, vote: Notification, nowMs: number): void {
     const last = this.#counted.get(from);
     const now = vote.zxid === untrustedZxid ? "abstention" : "vote";
     if (last === now || last === "vote") return;
@@ -262,7 +262,7 @@ export class Voter {
     for (const server of this.#received.heard.keys()) this.#received.markOutdated(server);
   }
 
-  #input(nowMs: number): ElectionInput {
+  #makeElectionInput(nowMs: number): ElectionInput {
     const { heard, elsewhere } = this.#received;
     return {
       ...this.#host.self(),

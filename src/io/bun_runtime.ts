@@ -39,7 +39,7 @@ export async function findBun(
   notice: (message: string) => void,
 ): Promise<string> {
   if (isCompatibleVersion(process.versions.bun, version)) return process.execPath;
-  const installed = installedBun([packageRoot, process.cwd()]);
+  const installed = findInstalledBun([packageRoot, process.cwd()]);
   if (installed !== undefined && isCompatibleVersion(readVersion(installed), version)) return installed;
   const home = join(cache, `bun-${version}`);
   const cached = executableIn(join(home, "node_modules", "bun"));
@@ -64,7 +64,7 @@ export async function findBun(
 }
 
 /** @returns The executable of the npm package `bun`, if it is installed for one of these directories. */
-function installedBun(directories: readonly string[]): string | undefined {
+function findInstalledBun(directories: readonly string[]): string | undefined {
   for (const directory of directories) {
     try {
       return executableIn(dirname(createRequire(join(directory, "_")).resolve("bun/package.json")));

@@ -35,7 +35,7 @@ export function createLogger(
   const write = (level: LogLevel, line: string) =>
     writeLine(isJournal ? journalPriorities[level] + line : line);
   const writeJson = (level: LogLevel, message: string, fields: LogFields = {}) =>
-    write(level, jsonLine(wallMs(), level, message, fields));
+    write(level, formatJsonLine(wallMs(), level, message, fields));
   const writeText = (level: LogLevel, text: string, hasColor: boolean) => {
     const time = isJournal ? "" : `${paint(hasColor, dim, new Date(wallMs()).toISOString())} `;
     write(level, `${time}${paint(hasColor, levelColors[level], level.toUpperCase().padEnd(5))} ${text}\n`);
@@ -45,7 +45,7 @@ export function createLogger(
       ? () => {}
       : format === "json"
       ? (message, fields) => writeJson(level, message, fields)
-      : (message, fields) => writeText(level, eventText(color, message, fields ?? {}), color);
+      : (message, fields) => writeText(level, formatLogEvent(color, message, fields ?? {}), color);
   return {
     debug: log("debug"),
     info: log("info"),
@@ -55,13 +55,13 @@ export function createLogger(
       const level = isDone ? "info" : "error";
       const all = { ...fields, result: isDone ? "success" : "failure" };
       if (format === "json") writeJson(level, "audit", all);
-      else writeText(level, auditText(all), false);
+      else writeText(level, formatAuditLine(all), false);
     },
   };
 }
 
 /** Tabs between the fields, for tools that read the log of Apache's Slf4jAuditLogger. */
-function auditText(fields: Readonly<Record<string, string>>): string {
+function formatAuditLine(fields: Readonly<Record<string, string>>): string {
   return `audit: ${Object.entries(fields).map(([key, value]) => `${key}=${oneLine(value)}`).join("\t")}`;
 }
 
@@ -77,15 +77,15 @@ function paint(hasColor: boolean, color: string, text: string): string {
   return hasColor ? `${color}${text}\x1b[0m` : text;
 }
 
-function eventText(hasColor: boolean, message: string, fields: LogFields): string {
+function formatLogEvent(hasColor: boolean, message: string, fields: LogFields): string {
   let text = oneLine(message);
   for (const [key, value] of Object.entries(fields)) {
-    if (value !== undefined) text += ` ${paint(hasColor, dim, `${key}=`)}${fieldText(value)}`;
+    if (value !== undefined) text += ` ${paint(hasColor, dim, `${key}=`)}${formatFieldValue(value)}`;
   }
   return text;
 }
 
-function jsonLine(wallMs: number, level: LogLevel, message: string, fields: LogFields): string {
+function formatJsonLine(wallMs: number, level: LogLevel, message: string, fields: LogFields): string {
   const record: Record<string, unknown> = { time: new Date(wallMs).toISOString(), level, message };
   for (const [key, value] of Object.entries(fields)) {
     record[Object.hasOwn(record, key) ? `${key}_` : key] = typeof value === "bigint"
@@ -98,7 +98,7 @@ function jsonLine(wallMs: number, level: LogLevel, message: string, fields: LogF
 /** Values that need no quotes in a text line. */
 const bareText = /^[^\s"=\x00-\x1f\x7f]+$/;
 
-function fieldText(value: string | number | bigint | boolean | null): string {
+function formatFieldValue(value: string | number | bigint | boolean | null): string {
   if (typeof value === "bigint") return sessionIdToHex(value);
   if (typeof value !== "string") return String(value);
   return bareText.test(value) ? value : JSON.stringify(value);

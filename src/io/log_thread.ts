@@ -75,7 +75,7 @@ export class LogThread {
     const post = loadCall("sem_post");
     if (post === undefined || loadCall("sem_init")?.(semaphore, 0, 0) !== 0) return;
     const source = `const wait = ${loadCallSource("sem_wait")};
-      if (wait) self.onmessage = ({ data }) => (${takeOrders})(data, wait);`;
+      if (wait) self.onmessage = ({ data }) => (${runWriteLoop})(data, wait);`;
     let worker: Worker;
     try {
       worker = new Worker(URL.createObjectURL(new Blob([source])), { smol: true });
@@ -110,7 +110,7 @@ export class LogThread {
 }
 
 /** The thread runs the source of this function, so it uses nothing of this module. */
-function takeOrders({ semaphore, order, bytes, onSuccess }: Shared, wait: LibcCall): void {
+function runWriteLoop({ semaphore, order, bytes, onSuccess }: Shared, wait: LibcCall): void {
   const { fdatasyncSync, writeSync } = process.getBuiltinModule("node:fs");
   const { CFunction } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
   const reportSuccess = CFunction({ ptr: onSuccess });

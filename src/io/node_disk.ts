@@ -86,7 +86,7 @@ const verbs: Readonly<Record<FileCall["op"], string>> = {
 type Done = (error: Error | null, result?: unknown) => void;
 
 /** @returns The callback for an fsync. It calls `done` once the drive has the data. */
-function afterFlush(descriptor: number, done: Done): Done {
+function withDriveFlush(descriptor: number, done: Done): Done {
   if (driveFlush === null) return done;
   return (error) => error === null ? driveFlush.later(descriptor, done) : done(error);
 }
@@ -119,7 +119,7 @@ export const nodeDisk: Disk = {
   start(call, done) {
     if (call.op === "writeAndFsync") return (call.file as NodeFile).writeAndFsync(call, done);
     const end: Done = (error, result) =>
-      error ? done(diskError(error, pathOf(call), verbs[call.op])) : done(null, result);
+      error ? done(makeDiskError(error, pathOf(call), verbs[call.op])) : done(null, result);
     if ("file" in call) (call.file as NodeFile).start(call, end);
     else startOnPath(call, end);
   },
@@ -157,7 +157,7 @@ function startOnPath(call: Extract<FileCall, { path: string }>, done: Done): voi
         if (openError) return done(openError);
         fsync(
           descriptor,
-          afterFlush(descriptor, (error) => {
+          withDriveFlush(descriptor, (error) => {
             closeSync(descriptor);
             done(error);
           }),
@@ -250,7 +250,7 @@ class NodeFile implements DiskFile {
       case "truncate":
         return ftruncate(descriptor, call.bytes, end);
       case "fsync":
-        return fdatasync(descriptor, afterFlush(descriptor, end));
+        return fdatasync(descriptor, withDriveFlush(descriptor, end));
       default:
         return writeChunks(descriptor, call.chunks, call.position, end);
     }
@@ -259,7 +259,7 @@ class NodeFile implements DiskFile {
   writeAndFsync(call: WriteCall, done: CallDone): void {
     const end = (failure: WriteFailure) => {
       this.#onCallEnd();
-      done(failure && diskError(failure, this.path, failure.isWritten ? verbs.fsync : verbs.write));
+      done(failure && makeDiskError(failure, this.path, failure.isWritten ? verbs.fsync : verbs.write));
     };
     const isTaken = !this.#closed &&
       logThread.writeAndFsync(this.#descriptor, call.chunks, call.position, end);
@@ -294,10 +294,10 @@ function attempt<T>(path: string, what: string, call: () => T): T {
   try {
     return call();
   } catch (error) {
-    throw diskError(error as Error, path, what);
+    throw makeDiskError(error as Error, path, what);
   }
 }
 
-function diskError(error: object, path: string, what: string): DiskError {
+function makeDiskError(error: object, path: string, what: string): DiskError {
   return new DiskError(toDiskErrorCode((error as NodeJS.ErrnoException).code), path, what);
 }

@@ -3,7 +3,7 @@ import { arch, freemem, homedir, hostname, release, tmpdir, type, userInfo } fro
 import type { ProcessStatus } from "../admin/status_view.ts";
 import { fullVersion } from "../admin/version.ts";
 import { memoryLimit } from "./process/memory_limit.ts";
-import { systemFile } from "./process/system_file.ts";
+import { readSystemFile } from "./process/system_file.ts";
 
 /** Commit that the binary was built from; "" when it runs from source. */
 export const buildCommit: string = process.env.ZOON_COMMIT ?? "";
@@ -76,7 +76,7 @@ function homeDirectory(): string {
 export function userName(): string {
   const id = process.getuid?.();
   if (id === undefined) return userInfo().username;
-  for (const line of systemFile("/etc/passwd").split("\n")) {
+  for (const line of readSystemFile("/etc/passwd").split("\n")) {
     const [name, , lineId] = line.split(":");
     if (lineId === String(id)) return name;
   }
@@ -92,6 +92,6 @@ function countOpenFiles(): number {
 }
 
 function readOpenFilesMax(): number {
-  const [, limit = -1] = /^Max open files\s+(\d+)/m.exec(systemFile("/proc/self/limits")) ?? [];
+  const [, limit = -1] = /^Max open files\s+(\d+)/m.exec(readSystemFile("/proc/self/limits")) ?? [];
   return Number(limit);
 }

@@ -29,14 +29,14 @@ export class ChunkPool {
   /** @returns A chunk of at least `bytesMin` bytes. Its content is arbitrary. */
   take(bytesMin: number): Chunk {
     if (bytesMin > 1 << largestLog2) return newChunk(bytesMin);
-    const log2 = log2For(bytesMin);
+    const log2 = computeSizeClass(bytesMin);
     return this.#pop(log2) ?? newChunk(1 << log2);
   }
 
   /** Takes a chunk back. Nobody may use its bytes afterwards, not even through an older view. */
   give(chunk: Chunk): void {
     const { length } = chunk.bytes;
-    const log2 = log2For(length);
+    const log2 = computeSizeClass(length);
     if (log2 > largestLog2 || length !== 1 << log2) return;
     this.#free[log2].push(chunk);
     this.#freeBytes += length;
@@ -65,6 +65,6 @@ export function newChunk(size: number): Chunk {
   return { bytes, dataView: new DataView(bytes.buffer) };
 }
 
-function log2For(bytes: number): number {
+function computeSizeClass(bytes: number): number {
   return bytes <= chunkBytesMin ? smallestLog2 : 32 - Math.clz32(bytes - 1);
 }

@@ -45,29 +45,29 @@ export class JuteReader {
   }
 
   skip(count: number): void {
-    this.#need(count);
+    this.#requireBytes(count);
     this.position += count;
   }
 
   bool(): boolean {
-    this.#need(1);
+    this.#requireBytes(1);
     return this.bytes[this.position++] !== 0;
   }
 
   byte(): number {
-    this.#need(1);
+    this.#requireBytes(1);
     return this.bytes[this.position++];
   }
 
   int(): number {
-    this.#need(4);
+    this.#requireBytes(4);
     const value = this.dataView.getInt32(this.position);
     this.position += 4;
     return value;
   }
 
   long(): bigint {
-    this.#need(8);
+    this.#requireBytes(8);
     const value = this.dataView.getBigInt64(this.position);
     this.position += 8;
     return value;
@@ -78,7 +78,7 @@ export class JuteReader {
    * and still compare correctly with exact ones.
    */
   longNumber(): number {
-    this.#need(8);
+    this.#requireBytes(8);
     const high = this.dataView.getInt32(this.position);
     const low = this.dataView.getUint32(this.position + 4);
     this.position += 8;
@@ -94,7 +94,7 @@ export class JuteReader {
     const length = this.int();
     if (length === -1) return -1;
     if (length < 0) throw new JuteError(`unreasonable length ${length}`);
-    this.#need(length);
+    this.#requireBytes(length);
     return length;
   }
 
@@ -139,7 +139,7 @@ export class JuteReader {
     return items;
   }
 
-  #need(count: number): void {
+  #requireBytes(count: number): void {
     if (this.position + count > this.end) {
       throw new JuteError(`${count} bytes needed, ${this.end - this.position} left`);
     }

@@ -99,7 +99,7 @@ export class Histogram extends Summary {
     if (!(value >= 0)) return;
     super.record(value, times);
     this.#sumOfSquares += value * value * times;
-    this.#buckets[bucketOf(value)] += times;
+    this.#buckets[findBucket(value)] += times;
   }
 
   override share(): SummaryShare {
@@ -189,7 +189,7 @@ function addTo(buckets: Float64Array, filled: readonly number[], sign: 1 | -1): 
   for (let at = 0; at + 1 < filled.length; at += 2) buckets[filled[at]] += sign * filled[at + 1];
 }
 
-function bucketOf(value: number): number {
+function findBucket(value: number): number {
   // Rounds as Math.round() does, but faster: every request passes here.
   const whole = value >= valueMax ? valueMax : (value + 0.5) | 0;
   if (whole < exactEnd) return whole;

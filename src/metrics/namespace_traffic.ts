@@ -15,7 +15,7 @@ export interface NamespaceTraffic {
 
 type Direction = keyof NamespaceTraffic;
 
-function noTraffic(): NamespaceTraffic {
+function makeEmptyTraffic(): NamespaceTraffic {
   return { reads: new Summary(), writes: new Summary() };
 }
 
@@ -24,7 +24,7 @@ function noTraffic(): NamespaceTraffic {
  * each znode.
  */
 export class TreeTraffic {
-  readonly #byNumber: NamespaceTraffic[] = [noTraffic()];
+  readonly #byNumber: NamespaceTraffic[] = [makeEmptyTraffic()];
   readonly #numbers = new Map<string, number>();
   /** Numbers of namespaces that were removed. New namespaces reuse them. */
   readonly #freeNumbers: number[] = [];
@@ -43,7 +43,7 @@ export class TreeTraffic {
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
     if (this.#numbers.size > namespacesMax) return ignoredNumber;
-    const number = this.#freeNumbers.pop() ?? this.#byNumber.push(noTraffic()) - 1;
+    const number = this.#freeNumbers.pop() ?? this.#byNumber.push(makeEmptyTraffic()) - 1;
     this.#numbers.set(name, number);
     return number;
   }

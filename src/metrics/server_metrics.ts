@@ -34,25 +34,25 @@ export class ServerMetrics {
   readonly #sharedMetrics: Metric[] = [];
 
   /** Requests, pings and four-letter words of clients (`packets_received`). */
-  readonly packetsReceived: Counter = this.#shared(new Counter());
+  readonly packetsReceived: Counter = this.#registerShared(new Counter());
   /**
    * Replies, watch events and replies to four-letter words (`packets_sent`). (Apache counts the latter once
    * for every 8 KiB.)
    */
-  readonly packetsSent: Counter = this.#shared(new Counter());
+  readonly packetsSent: Counter = this.#registerShared(new Counter());
   /** Time from a request's arrival to its reply, for all kinds, in ms (`avg_latency`, …). */
-  readonly requestLatency: Summary = this.#shared(new Summary());
+  readonly requestLatency: Summary = this.#registerShared(new Summary());
   /** Bytes of reply bodies (`last_client_response_size`, …). */
-  readonly clientResponseSize: SizeRange = this.#shared(new SizeRange());
+  readonly clientResponseSize: SizeRange = this.#registerShared(new SizeRange());
   /** Bytes of proposals, on a leader (`last_proposal_size`, …). */
   readonly proposalSize: SizeRange = new SizeRange();
   /** Failed `auth` requests (`auth_failed_count`); `srst` does not reset it. */
-  readonly authFailed: Counter = this.#shared(new Counter());
+  readonly authFailed: Counter = this.#registerShared(new Counter());
 
   /** Time from arrival to reply of reads, in ms. */
-  readonly readLatency: Histogram = this.#shared(this.#histogram("readlatency"));
+  readonly readLatency: Histogram = this.#registerShared(this.#histogram("readlatency"));
   /** Time from arrival to reply of writes, in ms. */
-  readonly updateLatency: Histogram = this.#shared(this.#histogram("updatelatency"));
+  readonly updateLatency: Histogram = this.#registerShared(this.#histogram("updatelatency"));
   /** Time from a txn's append to the end of its fsync, in ms. */
   readonly appendToSyncedTime: Histogram = this.#histogram("sync_processor_queue_and_flush_time_ms");
   /** Time from a proposal to its quorum of acknowledgements, in ms. */
@@ -81,40 +81,42 @@ export class ServerMetrics {
   readonly followerSyncTime: Histogram = this.#summary("follower_sync_time");
   readonly observerSyncTime: Histogram = this.#summary("observer_sync_time");
   /** Watches fired by one change, by the kind of event. */
-  readonly nodeCreatedWatches: Histogram = this.#shared(this.#summary("node_created_watch_count"));
-  readonly nodeDeletedWatches: Histogram = this.#shared(this.#summary("node_deleted_watch_count"));
-  readonly nodeChangedWatches: Histogram = this.#shared(this.#summary("node_changed_watch_count"));
-  readonly nodeChildrenWatches: Histogram = this.#shared(this.#summary("node_children_watch_count"));
+  readonly nodeCreatedWatches: Histogram = this.#registerShared(this.#summary("node_created_watch_count"));
+  readonly nodeDeletedWatches: Histogram = this.#registerShared(this.#summary("node_deleted_watch_count"));
+  readonly nodeChangedWatches: Histogram = this.#registerShared(this.#summary("node_changed_watch_count"));
+  readonly nodeChildrenWatches: Histogram = this.#registerShared(this.#summary("node_children_watch_count"));
 
   /** Bytes of requests, of replies and of watch events. */
-  readonly bytesReceived: Counter = this.#shared(this.#counter("bytes_received_count"));
-  readonly responseBytes: Counter = this.#shared(this.#counter("response_bytes"));
-  readonly watchBytes: Counter = this.#shared(this.#counter("watch_bytes"));
-  readonly ops: OpCounts = new OpCounts((name) => this.#shared(this.#counter(name)));
+  readonly bytesReceived: Counter = this.#registerShared(this.#counter("bytes_received_count"));
+  readonly responseBytes: Counter = this.#registerShared(this.#counter("response_bytes"));
+  readonly watchBytes: Counter = this.#registerShared(this.#counter("watch_bytes"));
+  readonly ops: OpCounts = new OpCounts((name) => this.#registerShared(this.#counter(name)));
   readonly ttlZnodes: TtlCounts = {
     created: this.#counter("ttl_node_created_count"),
     deleted: this.#counter("ttl_node_deleted_count"),
   };
   /** Connect requests read. */
-  readonly connectionRequests: Counter = this.#shared(this.#counter("connection_request_count"));
+  readonly connectionRequests: Counter = this.#registerShared(this.#counter("connection_request_count"));
   /** Connections that clients closed or lost (NIOServerCnxn.handleFailedRead). */
-  readonly connectionsDropped: Counter = this.#shared(this.#counter("connection_drop_count"));
+  readonly connectionsDropped: Counter = this.#registerShared(this.#counter("connection_drop_count"));
   /** Refused connections: too many, or throttled. */
-  readonly connectionsRejected: Counter = this.#shared(this.#counter("connection_rejected"));
+  readonly connectionsRejected: Counter = this.#registerShared(this.#counter("connection_rejected"));
   /** Connect requests while not serving. */
-  readonly connectionsClosedNotServing: Counter = this.#shared(
+  readonly connectionsClosedNotServing: Counter = this.#registerShared(
     this.#counter("cnxn_closed_without_zk_server_running"),
   );
   /** Connections closed because they sent no connect request. */
-  readonly sessionlessConnectionsExpired: Counter = this.#shared(
+  readonly sessionlessConnectionsExpired: Counter = this.#registerShared(
     this.#counter("sessionless_connections_expired"),
   );
   /** Sessions expired. */
   readonly sessionsExpired: Counter = this.#counter("stale_sessions_expired");
   /** Requests refused because of their size. */
-  readonly largeRequestsRejected: Counter = this.#shared(this.#counter("large_requests_rejected"));
+  readonly largeRequestsRejected: Counter = this.#registerShared(this.#counter("large_requests_rejected"));
   /** Connect requests that resume a session. */
-  readonly connectionRevalidations: Counter = this.#shared(this.#counter("connection_revalidate_count"));
+  readonly connectionRevalidations: Counter = this.#registerShared(
+    this.#counter("connection_revalidate_count"),
+  );
   /** Sessions that learners asked the leader about. */
   readonly revalidations: Counter = this.#counter("revalidate_count");
   /** Proposals made and txns committed, by a leader. */
@@ -135,23 +137,27 @@ export class ServerMetrics {
   /** Failures that stop the server. */
   readonly unrecoverableErrors: Counter = this.#counter("unrecoverable_error_count");
   /** Writes answered with THROTTLEDOP, as too many are pending. */
-  readonly throttledOps: Counter = this.#shared(this.#counter("throttled_ops"));
+  readonly throttledOps: Counter = this.#registerShared(this.#counter("throttled_ops"));
   /** Times that a connection had to wait before more of its requests were read. */
-  readonly throttleWaits: Counter = this.#shared(this.#counter("request_throttle_wait_count"));
+  readonly throttleWaits: Counter = this.#registerShared(this.#counter("request_throttle_wait_count"));
   /** Client TLS handshakes that failed, and those refused because too many were in progress. */
-  readonly unsuccessfulHandshakes: Counter = this.#shared(this.#counter("unsuccessful_handshake"));
-  readonly handshakesExceeded: Counter = this.#shared(this.#counter("tls_handshake_exceeded"));
+  readonly unsuccessfulHandshakes: Counter = this.#registerShared(this.#counter("unsuccessful_handshake"));
+  readonly handshakesExceeded: Counter = this.#registerShared(this.#counter("tls_handshake_exceeded"));
   /** Checks of scheme `ensemble`: the client named this ensemble, another one, or none. */
   readonly ensembleAuth = {
-    successes: this.#shared(this.#counter("ensemble_auth_success")),
-    failures: this.#shared(this.#counter("ensemble_auth_fail")),
-    skips: this.#shared(this.#counter("ensemble_auth_skip")),
+    successes: this.#registerShared(this.#counter("ensemble_auth_success")),
+    failures: this.#registerShared(this.#counter("ensemble_auth_fail")),
+    skips: this.#registerShared(this.#counter("ensemble_auth_skip")),
   };
   /** TLS handshakes of clients that have not ended (`outstanding_tls_handshake`). */
-  readonly pendingHandshakes: Counter = this.#shared(new Counter());
+  readonly pendingHandshakes: Counter = this.#registerShared(new Counter());
   /** Connections of clients without a TLS certificate, from other machines and from this one. */
-  readonly remoteWithoutCertificate: Counter = this.#shared(this.#counter("non_mtls_remote_conn_count"));
-  readonly localWithoutCertificate: Counter = this.#shared(this.#counter("non_mtls_local_conn_count"));
+  readonly remoteWithoutCertificate: Counter = this.#registerShared(
+    this.#counter("non_mtls_remote_conn_count"),
+  );
+  readonly localWithoutCertificate: Counter = this.#registerShared(
+    this.#counter("non_mtls_local_conn_count"),
+  );
   /** Requests for a snapshot over HTTP that failed or came too often. */
   readonly snapshotErrors: Counter = this.#counter("snapshot_error_count");
   readonly snapshotsRateLimited: Counter = this.#counter("snapshot_rate_limited_count");
@@ -224,7 +230,7 @@ export class ServerMetrics {
     return register(this.histograms, name, new Histogram());
   }
 
-  #shared<T extends Metric>(metric: T): T {
+  #registerShared<T extends Metric>(metric: T): T {
     this.#sharedMetrics.push(metric);
     return metric;
   }

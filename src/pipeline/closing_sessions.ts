@@ -35,21 +35,21 @@ export class ClosingSessions {
     return this.#sessions.has(session);
   }
 
-  lostChildrenOf(parent: ZnodeRef): Readonly<LostChildren> | undefined {
+  findChildDeletions(parent: ZnodeRef): Readonly<LostChildren> | undefined {
     const count = this.#total === 0 ? 0 : this.#counts.of(parent);
     if (count === 0) return undefined;
     const age = ((this.#newestZxid | 0) - this.#pzxids.of(parent)) >>> 0;
     return { count, pzxid: this.#newestZxid - age };
   }
 
-  loseChild(parent: ZnodeRef, zxid: Zxid): void {
+  recordChildDeletion(parent: ZnodeRef, zxid: Zxid): void {
     this.#counts.set(parent, this.#counts.of(parent) + 1);
     this.#total++;
     this.#pzxids.set(parent, zxid | 0);
     this.#newestZxid = zxid;
   }
 
-  /** Txn `zxid` closes the session. @param parents The parents that were passed to {@link loseChild}. */
+  /** Txn `zxid` closes the session. @param parents The parents that were passed to {@link recordChildDeletion}. */
   add(session: SessionId, zxid: Zxid, parents: readonly ZnodeRef[]): void {
     this.#sessions.add(session);
     this.#txns.push({ zxid, session, parents });

@@ -75,7 +75,7 @@ export class PendingChanges {
   /** Must be called after each txn. Forgets the znodes that the txn read and did not change. */
   endTxn(): void {
     for (let znode = this.#loaded.pop(); znode !== undefined; znode = this.#loaded.pop()) {
-      if (!znode.isPending) this.#spare(znode);
+      if (!znode.isPending) this.#recycle(znode);
     }
   }
 
@@ -106,7 +106,7 @@ export class PendingChanges {
     if (znode !== null) return znode.exists ? znode : "deleted";
     const { bytes, dataView, length } = this.#refPath;
     if (this.#isRemoved(ref, dataView, 4, length - 4)) return "deleted";
-    return this.#closing.lostChildrenOf(ref) === undefined
+    return this.#closing.findChildDeletions(ref) === undefined
       ? "same"
       : this.#find(bytes, dataView, 4, length - 4)!;
   }
@@ -125,7 +125,8 @@ export class PendingChanges {
     const { bytes, view, start, length } = path;
     const hash = this.#tree.store.hash(bytes, start, length);
     // A pending txn may have deleted a znode at this path.
-    const znode = this.#lookup(hash, view, start, length) ?? this.#make(hash, bytes, view, start, length);
+    const znode = this.#lookup(hash, view, start, length) ??
+      this.#allocateZnode(hash, bytes, view, start, length);
     this.touch(znode, zxid);
     znode.exists = true;
     znode.contentCrc = null;
@@ -137,8 +138,8 @@ export class PendingChanges {
 
   /** Txn `zxid` deletes `znode`, a child of `parent`. */
   delete(parent: PendingZnode, znode: PendingZnode, zxid: Zxid): void {
-    this.#loseChild(parent, zxid);
-    this.#deleteAlone(znode, zxid);
+    this.#recordChildDeletion(parent, zxid);
+    this.#markDeleted(znode, zxid);
   }
 
   /**
@@ -153,21 +154,21 @@ export class PendingChanges {
     zxid: Zxid,
   ): void {
     const { digestEnabled } = this.#tree;
-    this.#loseChild(parent, zxid);
+    this.#recordChildDeletion(parent, zxid);
     for (const znode of znodes) {
-      if (typeof znode !== "number") this.#deleteAlone(znode, zxid);
+      if (typeof znode !== "number") this.#markDeleted(znode, zxid);
       else if (digestEnabled) this.#digest.subtract(this.#tree.digestOf(znode));
     }
     this.#removed.add(path, zxid);
   }
 
-  #deleteAlone(znode: PendingZnode, zxid: Zxid): void {
+  #markDeleted(znode: PendingZnode, zxid: Zxid): void {
     this.touch(znode, zxid);
     znode.exists = false;
     this.updateDigest(znode);
   }
 
-  #loseChild(parent: PendingZnode, zxid: Zxid): void {
+  #recordChildDeletion(parent: PendingZnode, zxid: Zxid): void {
     this.touch(parent, zxid);
     parent.numChildren--;
     parent.pzxid = zxid;
@@ -210,25 +211,25 @@ export class PendingChanges {
       if (change !== "same") continue;
       onDelete(ref);
       if (tree.digestEnabled) this.#digest.subtract(tree.digestOf(ref));
-      this.#loseEphemeral(tree.store.parentOf(ref), zxid, parents);
+      this.#recordEphemeralDeletion(tree.store.parentOf(ref), zxid, parents);
     }
     for (const znode of this.#createdBy.get(session) ?? []) deletePending(znode);
     if (tree.ephemerals.refsOf(session).size === 0) return;
     this.#closing.add(session, zxid, parents);
   }
 
-  /** Like {@link #loseChild}, but a parent with no pending changes is only added to `parents`. */
-  #loseEphemeral(ref: ZnodeRef, zxid: Zxid, parents: ZnodeRef[]): void {
+  /** Like {@link #recordChildDeletion}, but a parent with no pending changes is only added to `parents`. */
+  #recordEphemeralDeletion(ref: ZnodeRef, zxid: Zxid, parents: ZnodeRef[]): void {
     const pending = this.#pendingAt(ref);
-    if (pending !== null) return this.#loseChild(pending, zxid);
-    if (this.#closing.lostChildrenOf(ref)?.pzxid !== zxid) {
+    if (pending !== null) return this.#recordChildDeletion(pending, zxid);
+    if (this.#closing.findChildDeletions(ref)?.pzxid !== zxid) {
       const { bytes, dataView, length } = this.#refPath;
       const parent = this.#find(bytes, dataView, 4, length - 4)!;
       parent.pzxid = zxid;
       this.updateDigest(parent);
-      this.#spare(this.#loaded.pop()!);
+      this.#recycle(this.#loaded.pop()!);
     }
-    this.#closing.loseChild(ref, zxid);
+    this.#closing.recordChildDeletion(ref, zxid);
     parents.push(ref);
   }
 
@@ -255,7 +256,7 @@ export class PendingChanges {
       }
       const wasCreated = before.hasPendingOwner;
       this.#removeFromOwner(znode);
-      znode.takeOver(before);
+      znode.copyFrom(before);
       if (wasCreated) this.#addToOwner(znode);
     }
     // Later entries were added by the multi.
@@ -263,7 +264,7 @@ export class PendingChanges {
       this.#queue.pop();
       this.#queuedZxids.pop();
     }
-    this.#removed.cut(this.#undoRemoved);
+    this.#removed.truncate(this.#undoRemoved);
     this.#undo = null;
     this.#digest.set(this.#undoDigestHigh, this.#undoDigestLow);
   }
@@ -278,7 +279,7 @@ export class PendingChanges {
       const znode = this.#queue.shift()!;
       if (znode.zxid <= zxid) {
         this.#remove(znode);
-        this.#spare(znode);
+        this.#recycle(znode);
       } else {
         this.#queue.push(znode);
         this.#queuedZxids.push(znode.zxid);
@@ -294,7 +295,7 @@ export class PendingChanges {
     this.#queue.clear();
     this.#queuedZxids.clear();
     this.#createdBy.clear();
-    this.#removed.cut(0);
+    this.#removed.truncate(0);
     this.#closing.onApplied(Infinity);
     this.#loaded.length = 0;
     this.#undo = null;
@@ -309,7 +310,7 @@ export class PendingChanges {
     if (pending !== null) return pending.exists ? pending : null;
     const ref = store.findHashed(hash, bytes, start, length);
     if (ref === noZnode || this.#isRemoved(ref, view, start, length)) return null;
-    const znode = this.#make(hash, bytes, view, start, length);
+    const znode = this.#allocateZnode(hash, bytes, view, start, length);
     this.#load(znode, ref);
     this.#loaded.push(znode);
     return znode;
@@ -356,7 +357,13 @@ export class PendingChanges {
     if (created.size === 0) this.#createdBy.delete(owner);
   }
 
-  #make(hash: number, bytes: Uint8Array, view: DataView, start: number, length: number): PendingZnode {
+  #allocateZnode(
+    hash: number,
+    bytes: Uint8Array,
+    view: DataView,
+    start: number,
+    length: number,
+  ): PendingZnode {
     const znode = this.#spares.pop() ?? new PendingZnode();
     znode.begin(hash, view, start, length);
     znode.isDigested = isDigested(bytes, start, length);
@@ -371,7 +378,7 @@ export class PendingChanges {
     znode.numChildren = store.numChildrenOf(ref);
     store.copyStat(ref, znode.stat, 0);
     znode.digest = this.#tree.digestOf(ref);
-    const lost = this.#closing.lostChildrenOf(ref);
+    const lost = this.#closing.findChildDeletions(ref);
     if (lost === undefined) return;
     znode.numChildren -= lost.count;
     znode.pzxid = lost.pzxid;
@@ -422,7 +429,7 @@ export class PendingChanges {
     this.#buckets = buckets;
   }
 
-  #spare(znode: PendingZnode): void {
+  #recycle(znode: PendingZnode): void {
     if (this.#spares.length < sparesMax && znode.pathLength < sparePathMax) this.#spares.push(znode);
   }
 }

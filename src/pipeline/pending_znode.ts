@@ -179,7 +179,7 @@ export class PendingZnode {
   }
 
   /** Copies the fields of another pending znode with the same path. */
-  takeOver(other: PendingZnode): void {
+  copyFrom(other: PendingZnode): void {
     this.exists = other.exists;
     this.acl = other.acl;
     this.dataLength = other.dataLength;
@@ -195,7 +195,7 @@ export class PendingZnode {
   copy(): PendingZnode {
     const copy = new PendingZnode();
     copy.begin(this.hash, this.#view, statPersistedBytes, this.pathLength);
-    copy.takeOver(this);
+    copy.copyFrom(this);
     copy.hasPendingOwner = this.hasPendingOwner;
     return copy;
   }

@@ -11,7 +11,7 @@ import {
   writeMultiError,
   writeMultiHeader,
 } from "../protocol/multi_header.ts";
-import { multi, opInMulti, skimParts } from "./ops/multi.ts";
+import { findMultiOp, multi, skimParts } from "./ops/multi.ts";
 import type { Preparation, WriteOp, WriteOrigin } from "./preparation.ts";
 import { partHeaderBytes } from "./txn_parts.ts";
 
@@ -120,7 +120,7 @@ export class PlainMulti {
 
   #translateParts(preparation: Preparation, request: JuteReader): void {
     for (let type; (type = readMultiHeader(request)) !== null;) {
-      this.#translate(preparation, opInMulti(type)!, request);
+      this.#translate(preparation, findMultiOp(type)!, request);
     }
   }
 

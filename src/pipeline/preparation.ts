@@ -246,7 +246,7 @@ export class Preparation {
     const { txn } = this;
     const start = txn.length;
     txn.vector(acl, encodeAcl);
-    return acl === openAcl ? 0 : this.tree.acls.growthBy(txn.bytes, start, txn.length);
+    return acl === openAcl ? 0 : this.tree.acls.computeGrowth(txn.bytes, start, txn.length);
   }
 
   /**

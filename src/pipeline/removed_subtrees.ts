@@ -38,7 +38,7 @@ export class RemovedSubtrees {
   }
 
   /** Forgets all but the first `count` subtrees. */
-  cut(count: number): void {
+  truncate(count: number): void {
     this.#removed.length = count;
   }
 

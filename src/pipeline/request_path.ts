@@ -43,7 +43,7 @@ export class RequestPath {
     // One array for all paths, as closing a session may set thousands.
     if (this.#own.length < 3 * text.length) this.#own = new Uint8Array(6 * text.length);
     const { written } = textEncoder.encodeInto(text, this.#own);
-    this.#take(this.#own);
+    this.#setBytes(this.#own);
     this.length = written;
   }
 
@@ -64,7 +64,7 @@ export class RequestPath {
     return false;
   }
 
-  is(other: Uint8Array): boolean {
+  equals(other: Uint8Array): boolean {
     return this.length === other.length && hasPrefix(this.bytes, this.start, this.length, other);
   }
 
@@ -81,7 +81,7 @@ export class RequestPath {
     own.set(this.bytes.subarray(this.start, this.start + this.length));
     for (let index = 0; index < suffix.length; index++) own[this.length + index] = suffix.charCodeAt(index);
     this.#own = own;
-    this.#take(own);
+    this.#setBytes(own);
     this.length = whole;
   }
 
@@ -108,7 +108,7 @@ export class RequestPath {
     return before !== slash;
   }
 
-  #take(bytes: Uint8Array): void {
+  #setBytes(bytes: Uint8Array): void {
     this.bytes = bytes;
     this.view = this.#views.of(bytes);
     this.start = 0;

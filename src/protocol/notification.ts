@@ -122,13 +122,15 @@ export function encodeNotification(notification: Notification): Uint8Array {
     const fingerprints = notification.fingerprints ??
       data?.history.filter((entry): entry is typeof entry & EpochFingerprint => entry.fingerprint !== null) ??
       [];
-    if (sender !== undefined || data !== undefined || fingerprints.length > 0) writeOwn(sender, fingerprints);
+    if (sender !== undefined || data !== undefined || fingerprints.length > 0) {
+      writeZoonFields(sender, fingerprints);
+    }
     if (data !== undefined) writeDataSummary(writer, data);
   }
   return writer.view().slice();
 }
 
-function writeOwn(sender: SenderData | undefined, fingerprints: readonly EpochFingerprint[]): void {
+function writeZoonFields(sender: SenderData | undefined, fingerprints: readonly EpochFingerprint[]): void {
   writeLong(sender === undefined ? usableData : encodeSenderData(sender));
   writer.int(fingerprints.length);
   for (const { epoch, fingerprint } of fingerprints) {

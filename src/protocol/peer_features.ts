@@ -32,7 +32,7 @@ export const LeaderFeature = {
 } as const;
 
 /** @param info The leader's LEADERINFO; absent for an Apache server. */
-export function leaderHas(
+export function leaderHasFeature(
   info: { readonly features: number } | null | undefined,
   feature: keyof typeof LeaderFeature,
 ): boolean {

@@ -51,13 +51,13 @@ function skipField(kind: FieldKind): void {
     case "newerInt":
       return;
     case "closedPaths":
-      return skipClosed();
+      return skipEphemeralPaths();
     case "parts":
       return skipParts();
   }
 }
 
-function skipClosed(): void {
+function skipEphemeralPaths(): void {
   if (hasNoPaths(reader)) return;
   const count = reader.vectorCount();
   for (let index = 0; index < count; index++) {

@@ -124,16 +124,16 @@ export function comparableHost(host: string): string {
  *   line for each server, group and weight, then `version=<hexadecimal>` without a newline. The order of
  *   servers, groups and weights has no meaning. (QuorumMaj.toString, QuorumHierarchical.toString)
  */
-export function membershipText(membership: Membership): string {
+export function formatMembership(membership: Membership): string {
   return [...membershipLines(membership), `version=${membership.version.toString(16)}`].join("\n");
 }
 
 /**
- * @returns The lines of {@link membershipText} without the version: the content of a dynamic configuration
+ * @returns The lines of {@link formatMembership} without the version: the content of a dynamic configuration
  *   file.
  */
 export function membershipLines(membership: Membership): string[] {
-  const lines = membership.servers.map((server) => `server.${server.id}=${serverText(server)}`);
+  const lines = membership.servers.map((server) => `server.${server.id}=${formatServerLine(server)}`);
   if (membership.groups === undefined) return lines;
   const members = new Map<number, ServerId[]>();
   for (const id of sortAscending(membership.groups.keys())) {
@@ -160,7 +160,7 @@ function sortAscending(numbers: Iterable<number>): number[] {
  * @returns The value of a `server.N` line: addresses in the order of their hosts, role, and the addresses for
  *   clients.
  */
-export function serverText(server: EnsembleMember): string {
+export function formatServerLine(server: EnsembleMember): string {
   const addresses = server.addresses
     .toSorted((left, right) => left.host < right.host ? -1 : left.host > right.host ? 1 : 0)
     .map(({ host, quorumPort, electionPort }) => `${bracketIpv6(host)}:${quorumPort}:${electionPort}`)

@@ -20,7 +20,7 @@ export class MembershipTextError extends Error {
 export function parseMembershipText(text: string): Membership {
   const lines: MemberLine[] = [];
   let version = 0;
-  for (const [key, { value }] of properties(text)) {
+  for (const [key, { value }] of parseMembershipProperties(text)) {
     if (isMemberKey(key)) lines.push({ key, value });
     else if (key === "version") version = parseVersion(value);
     else throw new MembershipTextError(`${key} is not a membership key`);
@@ -42,7 +42,7 @@ export function parseMembershipText(text: string): Membership {
   return membership;
 }
 
-function properties(text: string): Map<string, Property> {
+function parseMembershipProperties(text: string): Map<string, Property> {
   try {
     return parseProperties(text);
   } catch (error) {

@@ -1,5 +1,5 @@
 import { isMemberKey } from "./member_lines.ts";
-import { type EnsembleMember, serverText } from "./membership.ts";
+import { type EnsembleMember, formatServerLine } from "./membership.ts";
 import { escapeValue, withoutKeys } from "./properties.ts";
 
 /** Keys that name other members, or would let the only member run without its quorum ports. */
@@ -8,7 +8,7 @@ const replaced: ReadonlySet<string> = new Set(["dynamicConfigFile", "peerType", 
 /** @returns The lines of a zoo.cfg that make a server the only member of its ensemble, with a vote. */
 export function onlyMemberLines(member: EnsembleMember): string[] {
   return [
-    `server.${member.id}=${escapeValue(serverText({ ...member, observer: false }))}`,
+    `server.${member.id}=${escapeValue(formatServerLine({ ...member, observer: false }))}`,
     "standaloneEnabled=false",
   ];
 }

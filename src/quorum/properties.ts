@@ -137,7 +137,7 @@ function trim(text: string): string {
 }
 
 /** @returns The keys and values, trimmed. A malformed `\u` is not an error. */
-export function lenientProperties(text: string): Map<string, string> {
+export function parsePropertiesLeniently(text: string): Map<string, string> {
   const properties = parseProperties(text.replace(/\\u(?![0-9a-fA-F]{4})/g, "u"));
   return new Map([...properties].map(([key, { value }]) => [key.trim(), value.trim()]));
 }

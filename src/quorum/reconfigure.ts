@@ -66,18 +66,18 @@ export function reconfigure(
   if (lastSeen.version !== committed.version) {
     return {
       refused: "in progress",
-      reason: `the change to version ${hex(lastSeen.version)} is not committed`,
+      reason: `the change to version ${formatVersion(lastSeen.version)} is not committed`,
     };
   }
   if (request.fromVersion !== -1 && request.fromVersion !== lastSeen.version) {
-    const reason = `it is for version ${hex(request.fromVersion)}, but the current version is ${
-      hex(lastSeen.version)
+    const reason = `it is for version ${formatVersion(request.fromVersion)}, but the current version is ${
+      formatVersion(lastSeen.version)
     }`;
     return { refused: "other version", reason };
   }
   const next = request.newMembers === null
-    ? changedMembership(request, state, version)
-    : wholeMembership(request.newMembers, version);
+    ? applyMembershipChange(request, state, version)
+    : parseNewMembership(request.newMembers, version);
   if (typeof next === "string") return { refused: "bad arguments", reason: next };
   const problem = membershipProblem(next, state);
   if (problem !== undefined) return { refused: "bad arguments", reason: problem };
@@ -91,7 +91,7 @@ export function reconfigure(
 }
 
 /** @returns The membership, or the reason why there is none. */
-function wholeMembership(text: string, version: number): Membership | string {
+function parseNewMembership(text: string, version: number): Membership | string {
   try {
     return { ...parseMembershipText(text.replaceAll(",", "\n")), version };
   } catch (error) {
@@ -101,7 +101,7 @@ function wholeMembership(text: string, version: number): Membership | string {
 }
 
 /** @returns The membership after removing and adding servers, or the reason why there is none. */
-function changedMembership(
+function applyMembershipChange(
   { joining, leaving }: ReconfigRequest,
   { lastSeen, multiAddress }: ReconfigState,
   version: number,
@@ -110,12 +110,12 @@ function changedMembership(
     return "an ensemble with groups can only be changed by giving the whole membership";
   }
   const servers = new Map(lastSeen.servers.map((server) => [server.id, server]));
-  for (const text of items(leaving, ",")) {
+  for (const text of splitItems(leaving, ",")) {
     const id = parseId(text);
     if (id === undefined) return `"${text}" is not the id of a server`;
     servers.delete(id);
   }
-  for (const text of items(joining, ",")) {
+  for (const text of splitItems(joining, ",")) {
     const server = parseJoining(text, multiAddress);
     if (typeof server === "string") return `"${text}" ${server}`;
     // If all other lines have a client port, a line without one is a mistake. Apache always refuses it.
@@ -135,13 +135,13 @@ function changedMembership(
 }
 
 /** Like StringUtils.split: trims the parts and drops empty ones. */
-function items(list: string | null, separator: "," | "="): string[] {
+function splitItems(list: string | null, separator: "," | "="): string[] {
   return (list ?? "").split(separator).map((item) => item.trim()).filter((item) => item !== "");
 }
 
 /** Reads `server.N=…`. Apache only requires that the key ends with the id. */
 function parseJoining(text: string, multiAddress: boolean): EnsembleMember | string {
-  const [key, value, ...rest] = items(text, "=");
+  const [key, value, ...rest] = splitItems(text, "=");
   if (value === undefined || rest.length > 0) return "must look like server.N=host:port:port;clientPort";
   const id = parseId(key.slice(key.lastIndexOf(".") + 1));
   if (id === undefined) return "must be named server.N with N a whole number";
@@ -163,12 +163,12 @@ function listAddresses(server: EnsembleMember): string[] {
   ]);
   all.push(...[server.client, server.secureClient].filter((each) => each !== undefined));
   return all.map(({ host, port }) => ({ host: comparableHost(host), port }))
-    .filter(({ host }) => !isOwnOnEveryMachine(host))
+    .filter(({ host }) => !isWildcardOrLoopback(host))
     .map(({ host, port }) => `${host}:${port}`);
 }
 
 /** Wildcard and loopback addresses. (QuorumServer.excludedSpecialAddresses) */
-function isOwnOnEveryMachine(host: string): boolean {
+function isWildcardOrLoopback(host: string): boolean {
   return isWildcard(host) || host === "localhost" || host.startsWith("127.") || host === "0:0:0:0:0:0:0:1";
 }
 
@@ -186,6 +186,6 @@ function membershipProblem(next: Membership, state: ReconfigState): string | und
   return undefined;
 }
 
-function hex(version: number): string {
+function formatVersion(version: number): string {
   return `0x${version.toString(16)}`;
 }

@@ -1,5 +1,5 @@
 /** Checks the arguments of recipes at run time, for programs in plain JavaScript. */
-import { aclProblem, type Check, pathTypeProblem, valuesProblem } from "../client/arguments.ts";
+import { aclProblem, type Check, findOptionValueProblem, pathTypeProblem } from "../client/arguments.ts";
 import { badArguments } from "../client/errors.ts";
 import { pathProblem } from "../protocol/path.ts";
 import { Sessions } from "./sessions.ts";
@@ -35,7 +35,7 @@ export function checkRecipe(
   { checks, foreign }: OptionChecks = { checks: {} },
 ): void {
   refuse(op, null, sourceProblem(source, isLasting) ?? pathTypeProblem(path));
-  refuse(op, path, pathProblem(path) ?? valuesProblem(options, checks, foreign));
+  refuse(op, path, pathProblem(path) ?? findOptionValueProblem(options, checks, foreign));
 }
 
 function sourceProblem(source: unknown, isLasting: boolean): string | null {

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../base/clock.ts";
-import { waitProblem } from "../client/arguments.ts";
+import { findWaitOptionsProblem } from "../client/arguments.ts";
 import { badArguments } from "../client/errors.ts";
 import "./_dispose.ts";
 import { WaitTimeoutError } from "./errors.ts";
@@ -18,7 +18,7 @@ export interface WaitOptions extends SignalOption {
 
 /** @throws {BadArgumentsError} An option has a wrong name or type. */
 function checkWait(options: WaitOptions): void {
-  const problem = waitProblem(options);
+  const problem = findWaitOptionsProblem(options);
   if (problem !== null) throw badArguments("wait", null, problem);
 }
 

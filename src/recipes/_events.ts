@@ -52,7 +52,7 @@ export function listen(source: object, listener: Listener): () => void {
 }
 
 /** Sends an event to the listeners of `source`, and to the diagnostics channel. */
-export function tell(source: object, event: RecipeEvent): void {
+export function emitEvent(source: object, event: RecipeEvent): void {
   if (channel?.hasSubscribers === true) channel.publish(event);
   for (const listener of listenersOf.get(source) ?? []) {
     // An error that a listener throws becomes an uncaught error of the program. The recipe continues.

@@ -14,7 +14,7 @@
 import { ConnectionLossError } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
 import { Deadline, type WaitOptions } from "./_deadline.ts";
-import { untilChanged, watchData, type Watched } from "./_next_event.ts";
+import { waitForChange, watchData, type Watched } from "./_next_event.ts";
 import { type NodeLabel, OwnNode, type OwnNodeOptions } from "./_own_node.ts";
 import type { EndingNode, RecipeSession } from "./_session.ts";
 import { LockTimeoutError } from "./errors.ts";
@@ -239,11 +239,11 @@ async function waitUntilFirst(
         if (node.isGone) return false;
         if (own.hadTurn && isMutex(name)) return true;
       } else if (secondLast !== null) {
-        await untilChanged(await watch(secondLast));
+        await waitForChange(await watch(secondLast));
         last ??= { name, watching: watch(name) };
       } else {
         const { lossCount } = lease;
-        const isDeleted = await untilChanged(await (last?.watching ?? watch(name)));
+        const isDeleted = await waitForChange(await (last?.watching ?? watch(name)));
         last = null;
         if (node.isGone) return false;
         // List again after a write lock, which may have become a read lock, and after a lost connection,

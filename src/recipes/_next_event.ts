@@ -133,14 +133,18 @@ export function watchChildren(
  * @param watched Null if it is missing.
  * @returns True if it is deleted for certain.
  */
-export async function untilChanged(watched: Watched<unknown> | null): Promise<boolean> {
+export async function waitForChange(watched: Watched<unknown> | null): Promise<boolean> {
   using watch = watched;
   return watch === null || (await watch.next()).type === "NodeDeleted";
 }
 
 /** Waits until a znode is deleted. */
-export async function untilGone(session: RecipeSession, deadline: Deadline, path: string): Promise<void> {
+export async function waitUntilDeleted(
+  session: RecipeSession,
+  deadline: Deadline,
+  path: string,
+): Promise<void> {
   for (let watched; (watched = await watchData(session, deadline, path)) !== null;) {
-    await untilChanged(watched);
+    await waitForChange(watched);
   }
 }

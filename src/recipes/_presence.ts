@@ -17,7 +17,7 @@ import { OwnNode } from "./_own_node.ts";
 import type { RecipeSession } from "./_session.ts";
 import { RecipeStatus } from "./_status.ts";
 import { LockLostError, type LossReason } from "./errors.ts";
-import { hasNext, inAnySession, type SessionSource } from "./sessions.ts";
+import { hasNextSession, inAnySession, type SessionSource } from "./sessions.ts";
 
 /** The kind of znode. A sequential one is ephemeral, and has a number after its name. */
 export type PresenceMode = "ephemeral" | "sequential" | "persistent";
@@ -140,7 +140,7 @@ export class Presence {
     this.#stopListening();
     if (reason !== null) this.#status.report("lost", reason);
     if (state === "closed") return this.#end("closed");
-    if (hasNext(this.#source, session)) {
+    if (hasNextSession(this.#source, session)) {
       return void this.#join().catch((error: ZkError) => this.#stop("expired", error));
     }
     const code = state === "expired" ? ErrorCode.sessionExpired : ErrorCode.authFailed;

@@ -91,7 +91,7 @@ export class SessionLease {
   add(host: SessionLeaseHost): void {
     this.#users.add(host);
     if (this.#stopListening === null) this.#listen();
-    this.#arm(Math.min(this.#dueMs(), this.#stopMs(host)));
+    this.#armTimer(Math.min(this.#dueMs(), this.#stopMs(host)));
   }
 
   /**
@@ -108,7 +108,7 @@ export class SessionLease {
   #listen(): void {
     const stops = [
       this.#zk.onState(({ state }) => this.#onState(state)),
-      onClosing(this.#zk, () => this.#tell("closed", () => true)),
+      onClosing(this.#zk, () => this.#notifyLeaseEnd("closed", () => true)),
     ];
     this.#stopListening = () => stops.forEach((stop) => stop());
   }
@@ -191,13 +191,13 @@ export class SessionLease {
       case "disconnected":
         this.lossCount++;
         this.#contactsMs.length = 0;
-        return this.#tell("disconnected", ({ strict }) => strict);
+        return this.#notifyLeaseEnd("disconnected", ({ strict }) => strict);
       case "expired":
       case "authFailed":
-        this.#tell("expired", () => true);
+        this.#notifyLeaseEnd("expired", () => true);
         return this.#stop();
       case "closed":
-        this.#tell("closed", () => true);
+        this.#notifyLeaseEnd("closed", () => true);
         return this.#stop();
     }
   }
@@ -206,15 +206,15 @@ export class SessionLease {
     this.#timer = null;
     this.#timerAtMs = Infinity;
     const nowMs = this.#clock.monotonicMs();
-    this.#tell("disconnected", (host) => this.#stopMs(host) <= nowMs);
+    this.#notifyLeaseEnd("disconnected", (host) => this.#stopMs(host) <= nowMs);
     if (this.#users.size === 0) return this.#stop();
     if (this.#zk.state === "connected" && this.#dueMs() <= nowMs) this.#confirmSoon();
     let nextMs = this.#dueMs() > nowMs ? this.#dueMs() : nowMs + confirmShare * this.#zk.sessionTimeoutMs;
     for (const host of this.#users) nextMs = Math.min(nextMs, this.#stopMs(host));
-    this.#arm(nextMs);
+    this.#armTimer(nextMs);
   };
 
-  #tell(why: LossReason, isConcerned: (host: SessionLeaseHost) => boolean): void {
+  #notifyLeaseEnd(why: LossReason, isConcerned: (host: SessionLeaseHost) => boolean): void {
     for (const host of [...this.#users]) {
       if (!isConcerned(host)) continue;
       this.delete(host);
@@ -232,7 +232,7 @@ export class SessionLease {
   }
 
   /** Sets the timer to fire at `atMs` or earlier. If it fires too early, it is set again. */
-  #arm(atMs: number): void {
+  #armTimer(atMs: number): void {
     if (this.#timer !== null && this.#timerAtMs <= atMs) return;
     this.#timer?.cancel();
     this.#timerAtMs = atMs;

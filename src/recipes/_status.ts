@@ -1,6 +1,6 @@
 import { environmentOf } from "../client/environment.ts";
 import { ClientClosedError, SessionExpiredError, type ZkError } from "../client/errors.ts";
-import { type RecipeEvent, tell } from "./_events.ts";
+import { emitEvent, type RecipeEvent } from "./_events.ts";
 import { checkMs, type RecipeSession } from "./_session.ts";
 import { sessionOf, Sessions, type SessionSource } from "./sessions.ts";
 
@@ -32,7 +32,7 @@ export class RecipeStatus {
   }
 
   report(type: RecipeEvent["type"], reason: string | null): void {
-    tell(this.#source, { recipe: this.#recipe, path: this.#path, type, reason });
+    emitEvent(this.#source, { recipe: this.#recipe, path: this.#path, type, reason });
   }
 
   /** The recipe works, and has no problem. */

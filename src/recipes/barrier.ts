@@ -1,7 +1,7 @@
 import { ifMissing } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { WaitOptions } from "./_deadline.ts";
-import { untilGone } from "./_next_event.ts";
+import { waitUntilDeleted } from "./_next_event.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 
 /**
@@ -48,6 +48,10 @@ export class Barrier extends Recipe {
 
   /** Waits until the barrier is removed. Returns at once if there is none. @throws {WaitTimeoutError} */
   wait(options: WaitOptions = {}): Promise<void> {
-    return this.within("barrier", options, (session, deadline) => untilGone(session, deadline, this.path));
+    return this.within(
+      "barrier",
+      options,
+      (session, deadline) => waitUntilDeleted(session, deadline, this.path),
+    );
   }
 }

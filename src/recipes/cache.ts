@@ -30,7 +30,7 @@ import { Readers } from "./_inbox.ts";
 import { busyPauseMs, checkMs, type RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 import { RecipeStatus } from "./_status.ts";
-import { hasNext, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
+import { hasNextSession, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe } from "./_arguments.ts";
 
 /**
@@ -224,7 +224,7 @@ export class Cache implements AsyncDisposable {
       case "expired":
       case "authFailed":
         this.#status.report("lost", reason);
-        if (!hasNext(this.#source, this.#session)) return this.#finish(expiredError(this.path));
+        if (!hasNextSession(this.#source, this.#session)) return this.#finish(expiredError(this.path));
         this.#stopListening();
         this.#session = sessionOf(this.#source);
         return this.#follow();
@@ -398,7 +398,7 @@ export class Cache implements AsyncDisposable {
 
   #onFailure(session: RecipeSession, error: ZkError): void {
     if (session !== this.#session) return;
-    if (isLostReply(error) || hasNext(this.#source, session)) this.#pause();
+    if (isLostReply(error) || hasNextSession(this.#source, session)) this.#pause();
     else this.#finish(error);
   }
 
@@ -414,7 +414,7 @@ export class Cache implements AsyncDisposable {
       if (siblings === undefined) this.#children.set(parent, new Set([nodeName(path)]));
       else siblings.add(nodeName(path));
     }
-    this.#tell({ type: before === null ? "created" : "changed", path, node, before });
+    this.#emitChange({ type: before === null ? "created" : "changed", path, node, before });
   }
 
   /** The znode and its descendants were deleted. */
@@ -432,10 +432,10 @@ export class Cache implements AsyncDisposable {
     const siblings = this.#children.get(parent);
     siblings?.delete(nodeName(path));
     if (siblings?.size === 0) this.#children.delete(parent);
-    this.#tell({ type: "deleted", path, node: null, before });
+    this.#emitChange({ type: "deleted", path, node: null, before });
   }
 
-  #tell(change: CacheChange): void {
+  #emitChange(change: CacheChange): void {
     this.#revision++;
     this.#readers.put(change.path, change);
   }

@@ -139,7 +139,7 @@ export class Config<T> implements AsyncDisposable {
     const { clock } = sessionOf(this.#source);
     using deadline = new Deadline(clock, { signal: this.#closing.signal }, "config", this.path);
     try {
-      await inAnySession(this.#source, (session) => this.#followIn(session, deadline, opened));
+      await inAnySession(this.#source, (session) => this.#followInSession(session, deadline, opened));
     } catch (error) {
       if (!this.#isOpen) failed(error);
       else if (!this.#closing.signal.aborted) this.#status.reportStop(error as ZkError, this.#readers.isRead);
@@ -147,7 +147,7 @@ export class Config<T> implements AsyncDisposable {
     }
   }
 
-  async #followIn(session: RecipeSession, deadline: Deadline, opened: () => void): Promise<never> {
+  async #followInSession(session: RecipeSession, deadline: Deadline, opened: () => void): Promise<never> {
     const { path } = this;
     const { zk } = session;
     const read = async (watch: WatchListener) =>
@@ -164,7 +164,7 @@ export class Config<T> implements AsyncDisposable {
         });
         const { data, stat } = watched.value;
         // A new session may read data that the previous session has already read.
-        if (stat?.mzxid !== this.#mzxid || !this.#isOpen) await this.#take(data);
+        if (stat?.mzxid !== this.#mzxid || !this.#isOpen) await this.#acceptData(data);
         else if (this.problem !== this.#invalid) this.#reportValidity();
         this.#mzxid = stat?.mzxid;
         this.#isOpen = true;
@@ -178,7 +178,7 @@ export class Config<T> implements AsyncDisposable {
   }
 
   /** Checks new data, and makes it the current value if the schema accepts it. */
-  async #take(data: Uint8Array | null): Promise<void> {
+  async #acceptData(data: Uint8Array | null): Promise<void> {
     const checked = await this.#check(data);
     this.#invalid = checked instanceof InvalidDataError ? checked : null;
     if (this.#invalid !== null && !this.#isOpen) {

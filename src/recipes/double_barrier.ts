@@ -1,10 +1,10 @@
 import { ifExists } from "../client/errors.ts";
-import { kindOf } from "../client/arguments.ts";
+import { describeValue } from "../client/arguments.ts";
 import type { WatchListener } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
 import { Deadline, type WaitOptions } from "./_deadline.ts";
-import { readWatched, untilGone } from "./_next_event.ts";
+import { readWatched, waitUntilDeleted } from "./_next_event.ts";
 import { OwnNode } from "./_own_node.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
@@ -41,7 +41,7 @@ export class DoubleBarrier extends Recipe {
     refuse(
       "barrier",
       path,
-      isCount ? null : `a round must have at least 1 member, not ${kindOf(memberCount)}`,
+      isCount ? null : `a round must have at least 1 member, not ${describeValue(memberCount)}`,
     );
     this.memberCount = memberCount;
   }
@@ -54,9 +54,9 @@ export class DoubleBarrier extends Recipe {
     const session = RecipeSession.of(this.source);
     using deadline = new Deadline(session.clock, options, "double barrier", this.path);
     for (;;) {
-      await this.#untilLastRoundIsOver(session, deadline);
+      await this.#waitForPreviousRound(session, deadline);
       using node = new OwnNode(session, this.path, { label: session.uuid(), acl: this.acl });
-      const isCounted = await this.#untilReady(session, deadline, node);
+      const isCounted = await this.#waitUntilReady(session, deadline, node);
       if (isCounted) return new MemberRound(session, this.path, node.keep());
       // The round began without this member, so it waits for the next round.
       await deadline.race(node.remove());
@@ -71,13 +71,13 @@ export class DoubleBarrier extends Recipe {
    * Waits until the members of the last round have left and deleted their `ready`. Otherwise a new member
    * would find it, and enter without waiting for others.
    */
-  async #untilLastRoundIsOver(session: RecipeSession, deadline: Deadline): Promise<void> {
+  async #waitForPreviousRound(session: RecipeSession, deadline: Deadline): Promise<void> {
     for (;;) {
       const names = await deadline.race(session.freshChildren(this.path));
       if (!names.includes(readyName)) return;
       const [member] = listMembers(names);
       if (member === undefined) await deadline.race(session.remove(this.#ready));
-      else await untilGone(session, deadline, childPath(this.path, member));
+      else await waitUntilDeleted(session, deadline, childPath(this.path, member));
     }
   }
 
@@ -88,7 +88,7 @@ export class DoubleBarrier extends Recipe {
    *
    * @returns True if the round that began counts this member.
    */
-  async #untilReady(session: RecipeSession, deadline: Deadline, node: OwnNode): Promise<boolean> {
+  async #waitUntilReady(session: RecipeSession, deadline: Deadline, node: OwnNode): Promise<boolean> {
     const read = async (watch: WatchListener) => ({ stat: await this.source.exists(this.#ready, { watch }) });
     for (;;) {
       using watched = await readWatched(session, deadline, { path: this.#ready, type: "data", read });
@@ -139,7 +139,7 @@ class MemberRound implements Round {
         }
         if (!isLowest) void this.#node.remove();
         const other = isLowest ? names[names.length - 1] : names[0];
-        await untilGone(session, deadline, childPath(this.#path, other));
+        await waitUntilDeleted(session, deadline, childPath(this.#path, other));
         names = listMembers(await deadline.race(session.children(this.#path))).filter((name) =>
           round.includes(name)
         );

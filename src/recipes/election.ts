@@ -11,14 +11,14 @@ import {
   type WaitOptions,
   withDeadline,
 } from "./_deadline.ts";
-import { tell } from "./_events.ts";
+import { emitEvent } from "./_events.ts";
 import { parseLine } from "./_line.ts";
 import { readWatched, watchData, type Watched } from "./_next_event.ts";
 import type { RecipeSession } from "./_session.ts";
 import { LockLostError } from "./errors.ts";
 import { type HoldOptions, type Lock, type LockOptions, retryUnderLock } from "./lock.ts";
 import { LineLock } from "./mutex.ts";
-import { hasNext, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
+import { hasNextSession, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, type OptionChecks, refuse } from "./_arguments.ts";
 import { aclProblem, isFlag, isFunction, isNumber, isOneOf, isText } from "../client/arguments.ts";
 
@@ -100,11 +100,11 @@ export class Election {
       this.#source,
       ({ zk }) => new LineLock(zk, this.path, this.#options, this.#role).acquire(rest()),
     );
-    tell(this.#source, { recipe: "election", path: this.path, type: "ready", reason: null });
+    emitEvent(this.#source, { recipe: "election", path: this.path, type: "ready", reason: null });
     onAbort(term.signal, () => {
       const { reason } = term.signal;
       if (!(reason instanceof LockLostError)) return;
-      tell(this.#source, { recipe: "election", path: this.path, type: "lost", reason: reason.reason });
+      emitEvent(this.#source, { recipe: "election", path: this.path, type: "lost", reason: reason.reason });
     });
     return term;
   }
@@ -152,19 +152,19 @@ export class Election {
     for (;;) {
       const session = sessionOf(this.#source);
       try {
-        for await (const leader of this.#leadersIn(session, options)) {
+        for await (const leader of this.#followLeaders(session, options)) {
           const path = leader?.path ?? null;
           if (path !== last) yield leader;
           last = path;
         }
       } catch (error) {
-        if (!(error instanceof SessionExpiredError) || !hasNext(this.#source, session)) throw error;
+        if (!(error instanceof SessionExpiredError) || !hasNextSession(this.#source, session)) throw error;
       }
     }
   }
 
   /** Yields the leader each time the candidates are read. */
-  async *#leadersIn(
+  async *#followLeaders(
     session: RecipeSession,
     options: WaitOptions,
   ): AsyncGenerator<Candidate | null, void, void> {

@@ -145,7 +145,7 @@ export abstract class Lockable {
 
   /** @returns A handle on the outer lock if the caller runs within its `run()`; otherwise null. */
   protected joinOuter(): Lock | null {
-    const [scope] = scopesAround(this.zk, this.path);
+    const [scope] = findEnclosingScopes(this.zk, this.path);
     return scope === undefined ? null : this.join(scope);
   }
 
@@ -261,7 +261,7 @@ export async function runInScope<T>(scopes: readonly Scope[], work: () => T | Pr
 }
 
 /** @returns The locks on this path that enclosing calls of `run()` hold, innermost first. */
-export function scopesAround(zk: ZooKeeper, path: string): Scope[] {
+export function findEnclosingScopes(zk: ZooKeeper, path: string): Scope[] {
   const found: Scope[] = [];
   for (let at = context?.getStore() as OpenScopes | undefined; at !== undefined; at = at.outer) {
     if (at.isOpen) found.push(...at.scopes.filter((scope) => scope.zk === zk && scope.path === path));

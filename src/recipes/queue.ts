@@ -26,7 +26,7 @@ import { isLostReply } from "./_session_lease.ts";
 import { NotHeldError, WaitTimeoutError } from "./errors.ts";
 import { Mutex } from "./mutex.ts";
 import { refuse } from "./_arguments.ts";
-import { kindOf, optionsProblem } from "../client/arguments.ts";
+import { describeValue, findOptionsProblem } from "../client/arguments.ts";
 
 /** A queue item that this client works on. Others get it only if it is released or the session ends. */
 export interface QueueItem extends AsyncDisposable {
@@ -85,10 +85,12 @@ export class Queue extends Recipe {
     data: DataInput,
     options: WaitOptions & { readonly priority?: number | undefined } = {},
   ): Promise<void> {
-    refuse("put", this.path, optionsProblem(options, putOptionNames));
+    refuse("put", this.path, findOptionsProblem(options, putOptionNames));
     const { priority = 100 } = options;
     if (!Number.isInteger(priority) || priority < 0 || priority > priorityMax) {
-      const reason = `a priority must be a whole number from 0 to ${priorityMax}, not ${kindOf(priority)}`;
+      const reason = `a priority must be a whole number from 0 to ${priorityMax}, not ${
+        describeValue(priority)
+      }`;
       throw badArguments("put", this.path, reason);
     }
     const path = childPath(this.#entries, `entry-${String(priority).padStart(3, "0")}-`);

@@ -1,5 +1,5 @@
 import type { ZooKeeper } from "../client/zookeeper.ts";
-import { kindOf } from "../client/arguments.ts";
+import { describeValue } from "../client/arguments.ts";
 import { badArguments } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
@@ -9,7 +9,7 @@ import { watchChildren } from "./_next_event.ts";
 import { type NodeLabel, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
 import { SelfDeadlockError } from "./errors.ts";
-import { type Lock, Lockable, type LockOptions, type Scope, scopesAround } from "./lock.ts";
+import { findEnclosingScopes, type Lock, Lockable, type LockOptions, type Scope } from "./lock.ts";
 
 const leaseLabel: NodeLabel = { prefix: "_c_", suffix: "-lease-", hyphens: true };
 
@@ -31,7 +31,7 @@ export class Semaphore extends Lockable {
     super(zk, path, options);
     this.holdersMax = holdersMax;
     if (Number.isInteger(holdersMax) && holdersMax > 0) return;
-    const reason = `a semaphore must allow at least 1 holder, not ${kindOf(holdersMax)}`;
+    const reason = `a semaphore must allow at least 1 holder, not ${describeValue(holdersMax)}`;
     throw badArguments("lock", path, reason);
   }
 
@@ -63,7 +63,7 @@ export class Semaphore extends Lockable {
    * all places.
    */
   protected override joinOuter(): Lock | null {
-    const scopes: Scope[] = scopesAround(this.zk, this.path);
+    const scopes: Scope[] = findEnclosingScopes(this.zk, this.path);
     if (scopes.length < this.holdersMax) return null;
     const reason = `called within ${scopes.length} run() calls that hold all permits of this semaphore`;
     throw new SelfDeadlockError("lock", this.path, reason);
@@ -79,7 +79,7 @@ export class Semaphore extends Lockable {
     for (;;) {
       using node = new OwnNode(session, this.#leases, { label: leaseLabel, data, acl });
       const present = await deadline.race(node.create());
-      const names = waits ? await this.#untilFree(session, present, deadline) : present;
+      const names = waits ? await this.#waitForFreePlace(session, present, deadline) : present;
       await deadline.race(session.lease.ensure());
       if (names.length <= this.holdersMax && names.includes(node.name)) {
         return new Holding(session, node.keep(), this.options);
@@ -89,7 +89,11 @@ export class Semaphore extends Lockable {
   }
 
   /** Waits until a place is free. @returns The names of the places that are taken. */
-  async #untilFree(session: RecipeSession, names: string[], deadline: LockDeadline): Promise<string[]> {
+  async #waitForFreePlace(
+    session: RecipeSession,
+    names: string[],
+    deadline: LockDeadline,
+  ): Promise<string[]> {
     while (names.length > this.holdersMax) {
       deadline.ahead = names.length - this.holdersMax;
       using watched = await watchChildren(session, deadline, this.#leases);

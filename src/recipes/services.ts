@@ -16,7 +16,14 @@ import type { RecipeSession } from "./_session.ts";
 import { Cache } from "./cache.ts";
 import { inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { isName, refuse } from "./_arguments.ts";
-import { type Check, isFlag, isNumber, isOneOf, isText, valuesProblem } from "../client/arguments.ts";
+import {
+  type Check,
+  findOptionValueProblem,
+  isFlag,
+  isNumber,
+  isOneOf,
+  isText,
+} from "../client/arguments.ts";
 
 export type { ServiceInstance } from "./_service_instance.ts";
 
@@ -77,7 +84,7 @@ function registrationProblem(registration: unknown): string | null {
   if (typeof registration !== "object" || typeof address !== "string") {
     return 'a service needs a name and an address: { name: "api", address: "10.0.0.7", port: 8080 }';
   }
-  return isName(name, "a service's name") ?? valuesProblem(registration, instanceChecks);
+  return isName(name, "a service's name") ?? findOptionValueProblem(registration, instanceChecks);
 }
 
 /** @param changes What `update()` takes. */
@@ -85,7 +92,7 @@ function updateProblem(changes: Partial<ServiceInstance>, instance: ServiceInsta
   const fixed = (["name", "id", "serviceType"] as const)
     .find((field) => (changes?.[field] ?? instance[field]) !== instance[field]);
   return fixed === undefined
-    ? valuesProblem(changes, instanceChecks)
+    ? findOptionValueProblem(changes, instanceChecks)
     : `${fixed} cannot change: unregister the instance, and register a new one`;
 }
 

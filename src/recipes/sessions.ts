@@ -2,7 +2,7 @@ import { environmentOf } from "../client/environment.ts";
 import { badArguments, SessionExpiredError } from "../client/errors.ts";
 import type { ClientState } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
-import { listen, type RecipeEvent, tell } from "./_events.ts";
+import { emitEvent, listen, type RecipeEvent } from "./_events.ts";
 import { RecipeSession } from "./_session.ts";
 
 /**
@@ -66,9 +66,9 @@ export class Sessions implements AsyncDisposable {
     }
     client.onState(({ state, reason }) => {
       const type = eventTypes[state];
-      if (type !== undefined) tell(this, { recipe: "session", path: null, type, reason });
+      if (type !== undefined) emitEvent(this, { recipe: "session", path: null, type, reason });
       if (state === "authFailed") {
-        tell(this, { recipe: "session", path: null, type: "stopped", reason });
+        emitEvent(this, { recipe: "session", path: null, type: "stopped", reason });
         environmentOf(client).warn?.(
           `Sessions will not open another session, because the login failed: ${reason}`,
         );
@@ -99,7 +99,7 @@ export function sessionOf(source: SessionSource): RecipeSession {
 }
 
 /** @returns True if the session has expired, and `source` has opened another one. */
-export function hasNext(source: SessionSource, { zk }: RecipeSession): boolean {
+export function hasNextSession(source: SessionSource, { zk }: RecipeSession): boolean {
   try {
     return source instanceof Sessions && zk.state === "expired" && source.client.state !== "expired";
   } catch {
@@ -123,7 +123,7 @@ export async function inAnySession<T>(
     try {
       return await work(session);
     } catch (error) {
-      if (!(error instanceof SessionExpiredError) || !hasNext(source, session)) throw error;
+      if (!(error instanceof SessionExpiredError) || !hasNextSession(source, session)) throw error;
     }
   }
 }

@@ -4,7 +4,7 @@ import { type WaitOptions, withDeadline } from "./_deadline.ts";
 import { RecipeSession } from "./_session.ts";
 import { Counter, type CounterOptions } from "./counter.ts";
 import { refuse } from "./_arguments.ts";
-import { optionsProblem } from "../client/arguments.ts";
+import { findOptionsProblem } from "../client/arguments.ts";
 
 /** Options of {@linkcode UniqueIds}. */
 export interface UniqueIdsOptions extends CounterOptions {
@@ -33,7 +33,7 @@ export class UniqueIds {
   constructor(zk: ZooKeeper, path: string, options: UniqueIdsOptions = {}) {
     this.#clock = RecipeSession.of(zk).clock;
     const known = ["blockSize", "format", "acl"];
-    refuse("reserve", path, optionsProblem(options, { known, foreign: { size: "blockSize" } }));
+    refuse("reserve", path, findOptionsProblem(options, { known, foreign: { size: "blockSize" } }));
     this.#counter = new Counter(zk, path, { format: options.format, acl: options.acl });
     this.#blockSize = options.blockSize ?? 100;
     const isSize = Number.isInteger(this.#blockSize) && this.#blockSize > 0;

@@ -9,11 +9,11 @@ import { zxidToHex } from "../protocol/zxid.ts";
 import {
   type EnsembleMember,
   findMember,
+  formatMembership,
+  formatServerLine,
   isWildcard,
   makeQuorum,
   type Membership,
-  membershipText,
-  serverText,
   votersOf,
   weightOf,
 } from "../quorum/membership.ts";
@@ -79,7 +79,7 @@ export class MembershipKeeper {
     this.listensOnAllAddresses = hasWildcard(this.#ownLast);
     if (this.isChangeable && this.listensOnAllAddresses) {
       logger.warn("This server lists itself by an address that no other server can connect to", {
-        line: `server.${self}=${serverText(this.#ownLast!)}`,
+        line: `server.${self}=${formatServerLine(this.#ownLast!)}`,
         effect:
           "with reconfigEnabled=true a leader sends its own list to all servers, so they may not find it again",
         remedy:
@@ -143,7 +143,7 @@ export class MembershipKeeper {
       selfObserves: this.own?.observer === true,
       quorums: this.quorums,
       weightOf: (server) => weightOf(committed, server),
-      configText: membershipText(committed),
+      configText: formatMembership(committed),
     };
   }
 

@@ -102,7 +102,7 @@ export class PeerLogins implements Network {
     const { clock, log } = this.#host;
     const { sasl: { demandsLogin }, limitMs } = this.#options;
     const rules = { clock, isRequired: demandsLogin, limitMs };
-    const login: IncomingLogin = new IncomingLogin(socket, this.#judge(), rules, {
+    const login: IncomingLogin = new IncomingLogin(socket, this.#makeLoginJudge(), rules, {
       done: () => {
         this.#pending.delete(login);
         return take(socket);
@@ -181,8 +181,8 @@ export class PeerLogins implements Network {
     return new GssapiClient(kerberosClient!(target, user), target);
   }
 
-  #judge(): LoginJudge {
-    if (this.#beginContext !== undefined) return this.#judgeTicket(this.#beginContext());
+  #makeLoginJudge(): LoginJudge {
+    if (this.#beginContext !== undefined) return this.#makeKerberosJudge(this.#beginContext());
     const { hasher, random } = this.#host;
     return new DigestServer(hasher, random, quorumRealm, this.#options.sasl.passwords);
   }
@@ -191,7 +191,7 @@ export class PeerLogins implements Network {
    * Everybody has a ticket in a realm. A server is who has a member's host in its principal
    * (SaslQuorumServerCallbackHandler).
    */
-  #judgeTicket(context: GssContext): LoginJudge {
+  #makeKerberosJudge(context: GssContext): LoginJudge {
     const server = new GssapiServer(context);
     return {
       step: (token) => {

@@ -297,7 +297,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
 
   #sendPieces(pieces: Pieces, sending: TreeSending): void {
     if (this.#closed) return pieces.close();
-    this.#passOn();
+    this.#writeBuffered();
     this.#transfer = { pieces, sending, out: new JuteWriter(2 * pieceBytes), behind: new ByteQueue() };
     this.#markDirty();
   }
@@ -306,7 +306,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   flush(): void {
     this.#dirty = false;
     if (this.#closed) return;
-    if (this.#transfer === null) this.#passOn();
+    if (this.#transfer === null) this.#writeBuffered();
     else if (this.#unsentBytes === 0) this.#sendPiece();
     if (this.waitingBytes > this.#host.budget.linkQueueBytesMax) {
       this.close("it is not reading the data sent to it");
@@ -314,7 +314,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   }
 
   /** Moves the collected packets to the socket, or behind the transfer. */
-  #passOn(): void {
+  #writeBuffered(): void {
     const out = this.#out;
     if (out.length === 0) return;
     if (this.#transfer === null) this.#unsentBytes = this.socket.write(out.view());
@@ -325,7 +325,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** Closes the connection and tells the owner. Bytes that the network does not take at once are lost. */
   close(reason: string): void {
     if (this.#closed) return;
-    if (this.#transfer === null) this.#passOn();
+    if (this.#transfer === null) this.#writeBuffered();
     this.socket.destroy();
     this.#end(reason);
   }
@@ -348,7 +348,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   }
 
   #markDirty(): void {
-    if (this.#out.length >= outBytesMax) this.#passOn();
+    if (this.#out.length >= outBytesMax) this.#writeBuffered();
     if (this.#dirty) return;
     this.#dirty = true;
     this.#host.turn.onLinkOutput(this);

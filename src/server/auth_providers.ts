@@ -13,7 +13,7 @@ import type { ServerEnvironment } from "./environment.ts";
  * @returns A provider for each authentication scheme that the configuration enables.
  * @throws {GssError} If Kerberos is configured, but this system has no GSSAPI library.
  */
-export function authProviders(
+export function makeAuthProviders(
   config: ServerConfig,
   { hasher, random, kerberos }: ServerEnvironment,
   metrics: ServerMetrics,

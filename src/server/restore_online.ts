@@ -5,7 +5,7 @@ import { loadBackup } from "../storage/snapshots/backup.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import { BadSnapshotError, RecoveryError } from "../storage/errors.ts";
 import { joinPath, partialName } from "../storage/file_names.ts";
-import { decide, findOldData } from "../storage/recovery/restore.ts";
+import { applyOperatorDecision, findOldData } from "../storage/recovery/restore.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { fileCall, runAsync } from "../storage/disk_work.ts";
 import { discardFile } from "../storage/small_files.ts";
@@ -39,7 +39,7 @@ export async function readUploaded(
         "the snapshot was taken during writes, so it is incomplete without its txn log",
       );
     }
-    return decide(tree, { kind: "restore", seen: [findOldData(disk, dirs)], wallMs });
+    return applyOperatorDecision(tree, { kind: "restore", seen: [findOldData(disk, dirs)], wallMs });
   } catch (error) {
     if (error instanceof BadSnapshotError) {
       throw new RestoreError(`the body is not a complete snapshot: ${error.message}`);

@@ -2,7 +2,7 @@ import { type MemoryBudget, memoryBudget } from "../base/memory_budget.ts";
 import { ServerMetrics } from "../metrics/server_metrics.ts";
 import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
 import type { EnsembleStatus } from "../admin/status_view.ts";
-import { tlsLines } from "../admin/words/tls_lines.ts";
+import { formatTlsLines } from "../admin/words/tls_lines.ts";
 import { LimitedLog } from "../base/limited_log.ts";
 import type { Logger } from "../base/log.ts";
 import type { PortSharing } from "../base/network.ts";
@@ -18,10 +18,10 @@ import { FsyncTimer } from "../storage/fsync_timer.ts";
 import { DataTree } from "../tree/data_tree.ts";
 import { WatchManager } from "../watch/watch_manager.ts";
 import { Database, type DatabaseEffects, type DatabaseOptions, type Recovered } from "../storage/database.ts";
-import { authProviders } from "./auth_providers.ts";
+import { makeAuthProviders } from "./auth_providers.ts";
 import { ClientPorts } from "./client_ports.ts";
 import { PauseDetector } from "./periodic/pause_detector.ts";
-import { serverTasks } from "./periodic/server_tasks.ts";
+import { makeServerTasks } from "./periodic/server_tasks.ts";
 import { Sickness } from "./periodic/sickness.ts";
 import { readStatus } from "./status.ts";
 import { TreeSize } from "./tree_size.ts";
@@ -105,7 +105,7 @@ export class ServerCore {
     const budget = this.budget = world.changeBudget?.(usualBudget) ?? usualBudget;
     world.limitGarbage?.(budget);
     this.treeSize = new TreeSize(this.tree, budget.treeBytesMax, logger);
-    this.access = new Access(authProviders(config, world, this.metrics), config.auth.skipAcl);
+    this.access = new Access(makeAuthProviders(config, world, this.metrics), config.auth.skipAcl);
     const sessionIdShare = options.sessionIdShare ?? world.workers?.sessionIds;
     this.requestNumbers = new RequestNumbers(options.serverId, sessionIdShare?.index ?? 0, clock.wallMs());
     this.hub = new ClientHub({
@@ -160,7 +160,7 @@ export class ServerCore {
       for (const connection of hub.connections.all()) connection.stats.reset();
     };
     const words = enabledFourLetterWords(config.fourLetterWhitelist, config.readOnlyMode);
-    hub.words.settings = new FourLetterSettings(words, { resetConnectionStats }, tlsLines(config));
+    hub.words.settings = new FourLetterSettings(words, { resetConnectionStats }, formatTlsLines(config));
     const workers = world.workers?.connect({
       hub,
       tree,
@@ -213,7 +213,7 @@ export class ServerCore {
 
   #onLoaded(recovered: Recovered): Recovered {
     // Marks the digest mismatches so far as known: recovery has already decided what they mean.
-    this.findsDigestMismatch();
+    this.hasNewDigestMismatch();
     recordStart(recovered, this.metrics, this.world.logger);
     const { ttlCreation } = this.config.tree;
     if (this.tree.hasTtlZnodes && (ttlCreation === "without zoo.cfg" || ttlCreation === "where some exist")) {
@@ -245,7 +245,7 @@ export class ServerCore {
   /** Starts the tasks that run at intervals. */
   startPeriodicTasks(recovered: Recovered, ownTasks: readonly PeriodicTask[] = []): void {
     const { config: { storage }, world: { clock }, database, hub, tree } = this;
-    const tasks = serverTasks({ config: this.config, clock, hub, tree, database });
+    const tasks = makeServerTasks({ config: this.config, clock, hub, tree, database });
     database.snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
     this.#periodicTasks = new PeriodicTasks(this.pauses, [
       ...tasks,
@@ -259,13 +259,13 @@ export class ServerCore {
   /** @returns The tasks of all processes that have a tree, workers included. */
   commonTasks(): PeriodicTask[] {
     const checkDigest = () => {
-      if (this.findsDigestMismatch()) this.#options.onDigestMismatch?.();
+      if (this.hasNewDigestMismatch()) this.#options.onDigestMismatch?.();
     };
     return [{ everyMs: digestCheckMs, run: checkDigest }];
   }
 
   /** @returns True if the tree's digest has differed from that of a txn since the last call. */
-  findsDigestMismatch(): boolean {
+  hasNewDigestMismatch(): boolean {
     const before = this.#knownMismatches;
     this.#knownMismatches = this.tree.digestMismatches;
     return this.#knownMismatches > before;

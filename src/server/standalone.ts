@@ -10,7 +10,7 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
 import { runAsync } from "../storage/disk_work.ts";
 import { findOrphanedSessions } from "../storage/recovery/recovery.ts";
-import { movedName } from "../storage/recovery/moved_files.ts";
+import { makeOldFilesDirName } from "../storage/recovery/moved_files.ts";
 import { findOldData, type NewData, replaceDataInSteps } from "../storage/recovery/restore.ts";
 import { CommitTracker } from "../consensus/commit_tracker.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
@@ -130,7 +130,12 @@ export class StandaloneServer implements RunningServer {
       const [dirs, tree, wallMs] = [this.#dirs, this.#core.makeTree(), clock.wallMs()];
       const history = await readUploaded({ disk, dirs, tree, wallMs }, snapshot);
       if (this.#stopped !== null) throw new RestoreError("the server is stopping");
-      const replacement = this.#replace({ dirs, tree, history, aside: movedName("before", wallMs) });
+      const replacement = this.#replace({
+        dirs,
+        tree,
+        history,
+        aside: makeOldFilesDirName("before", wallMs),
+      });
       this.#replacement = replacement.catch(() => {});
       await replacement;
       return tree.lastProcessedZxid;

@@ -78,7 +78,7 @@ export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | un
     *connections() {
       for (const connection of hub.connections.all()) yield readConnectionStatus(connection);
     },
-    connectionExpirySets: () => connectionExpirySets(options),
+    connectionExpirySets: () => groupConnectionsByExpiry(options),
     globalSessions: () => tree.sessions,
     sessionExpirySets: () => sortByWallTime(clients.global.sets(), clock),
     localSessionExpirySets: () =>
@@ -128,7 +128,7 @@ function readLimits(hub: ClientHub, config: ServerConfig): LimitUse[] {
   });
 }
 
-function connectionExpirySets({ hub, config, world }: StatusOptions): ExpirySet<ConnectionStatus>[] {
+function groupConnectionsByExpiry({ hub, config, world }: StatusOptions): ExpirySet<ConnectionStatus>[] {
   const sets = Map.groupBy(hub.connections.all(), ({ openedMs, stats, session }) => {
     const heardMs = Math.max(openedMs, stats.lastResponseAtMs);
     const dueMs = heardMs + (session?.timeoutMs ?? config.limits.sessionlessConnectionMs);

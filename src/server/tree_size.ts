@@ -69,7 +69,7 @@ export class TreeSize implements PeriodicTask {
     this.#largest = found;
     this.#searchedMs = nowMs;
     this.#searchedBytes = bytes;
-    if (!this.#isWarned) this.#log.warn("The tree has reached 80 % of maxTreeBytes", this.#fields());
+    if (!this.#isWarned) this.#log.warn("The tree has reached 80 % of maxTreeBytes", this.#makeLogFields());
     this.#isWarned = true;
   }
 
@@ -84,7 +84,7 @@ export class TreeSize implements PeriodicTask {
     this.#log.warn("Write refused: the tree is full", {
       path,
       session: sessionIdToHex(session),
-      ...this.#fields(),
+      ...this.#makeLogFields(),
     });
   }
 
@@ -98,7 +98,7 @@ export class TreeSize implements PeriodicTask {
     return this.#largest ??= store.refsEnd <= stepZnodes ? new SubtreeSearch(store).step() : undefined;
   }
 
-  #fields(): LogFields {
+  #makeLogFields(): LogFields {
     const largest = this.#findLargest();
     return {
       treeBytes: this.#tree.bytes,

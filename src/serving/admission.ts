@@ -7,7 +7,7 @@ import type { AuthId } from "../protocol/acl.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
 import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 import type { Connection } from "./connection.ts";
-import { foreignProtocol } from "./foreign_protocol.ts";
+import { detectForeignProtocol } from "./foreign_protocol.ts";
 import type { ClientHubOptions } from "./client_hub_options.ts";
 import type { ConnectionTable } from "./connection_table.ts";
 import { isLoopback } from "../base/host.ts";
@@ -62,7 +62,7 @@ export class Admission {
     }
     const reason = this.isStopping
       ? "the server is stopping"
-      : this.#connections.refusal(socket.remoteAddress);
+      : this.#connections.findRefusalReason(socket.remoteAddress);
     if (reason === null) {
       this.#makeRoom();
       if (socket.certificate === undefined) {
@@ -137,7 +137,7 @@ export class Admission {
 
   onBadFrame(client: Connection, length: number): void {
     const { config: { limits: { frameBytesMax } }, metrics } = this.#options;
-    const protocol = client.sessionId === 0n ? foreignProtocol(length) : undefined;
+    const protocol = client.sessionId === 0n ? detectForeignProtocol(length) : undefined;
     if (protocol !== undefined) {
       const text =
         `Client disconnected: it speaks ${protocol}, and this port is for ZooKeeper clients without TLS`;
@@ -165,7 +165,7 @@ export class Admission {
   }
 
   /** @param setting What to turn off in ClickHouse's configuration. */
-  onOtherFrames(client: Connection, setting: string): void {
+  onKeeperProtocol(client: Connection, setting: string): void {
     this.#warn(
       "Client disconnected: it is a ClickHouse server that asks for a protocol of ClickHouse Keeper. Turn this setting off in its <zookeeper> section",
       client,

@@ -56,7 +56,7 @@ export function hasSucceeded(code: number, error: number, reply: Uint8Array): bo
  * @returns The changes that the request asked for; none for a request that changes no znode, such as
  *   closeSession.
  */
-export function auditedChanges(
+export function listAuditedChanges(
   code: number,
   body: Uint8Array,
   isDone: boolean,
@@ -64,7 +64,7 @@ export function auditedChanges(
 ): AuditedChange[] {
   try {
     const reader = new JuteReader(body);
-    const created = isDone ? createdPaths(code, reply) : [];
+    const created = isDone ? readCreatedPaths(code, reply) : [];
     if (code !== OpCode.multi) return readChange(code, reader, created[0]);
     // A failed multi gets one line, without its parts.
     if (!isDone) return [{ operation: "multiOperation" }];
@@ -100,13 +100,15 @@ function readChange(code: number, reader: JuteReader, created: string | undefine
     return [{ operation, znode: created ?? path, znode_type: znodeTypes.get(flags) ?? String(flags) }];
   }
   if (operation === "setData") reader.buffer();
-  const acl: AuditedChange = operation === "setAcl" ? { acl: readAcl(reader).map(aclText).join(",") } : {};
+  const acl: AuditedChange = operation === "setAcl"
+    ? { acl: readAcl(reader).map(formatAclEntry).join(",") }
+    : {};
   reader.int();
   return [{ operation, znode: path, ...acl }];
 }
 
 /** @returns The paths of the znodes that a request created. */
-function createdPaths(code: number, reply: Uint8Array): string[] {
+function readCreatedPaths(code: number, reply: Uint8Array): string[] {
   const reader = new JuteReader(reply);
   if (operations.get(code) === "create") return [reader.string() ?? ""];
   if (code !== OpCode.multi) return [];
@@ -125,7 +127,7 @@ function readAcl(reader: JuteReader): Acl[] {
   return entries;
 }
 
-function aclText({ scheme, id, perms }: Acl): string {
+function formatAclEntry({ scheme, id, perms }: Acl): string {
   const letters = [[4, "c"], [8, "d"], [1, "r"], [2, "w"], [16, "a"]] as const;
   return `${scheme}:${id}:${letters.map(([bit, letter]) => (perms & bit) !== 0 ? letter : "").join("")}`;
 }

@@ -1,7 +1,7 @@
 import type { Access } from "../auth/access.ts";
 import type { Logger } from "../base/log.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
-import { auditedChanges, hasSucceeded } from "./audit.ts";
+import { hasSucceeded, listAuditedChanges } from "./audit.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { Connection } from "./connection.ts";
 
@@ -23,7 +23,7 @@ export class AuditLog {
       this.#access.provider(scheme ?? "")?.userOf(id ?? "") ?? scheme
     );
     const isDone = hasSucceeded(request.code, error, reply);
-    for (const change of auditedChanges(request.code, request.keptBody, isDone, reply)) {
+    for (const change of listAuditedChanges(request.code, request.keptBody, isDone, reply)) {
       const who = {
         session: sessionIdToHex(client.sessionId),
         user: users.join(","),

@@ -184,7 +184,7 @@ export class BackPressure {
       const { flow, queues } = this.#host;
       if (!flow.bulk.admits(this, end - start, this.#isNextIn(queues.bulk))) reason = "bulkWrite";
     }
-    return this.#admitUnless(reason);
+    return this.#admitOrWait(reason);
   }
 
   #reasonForRead(bytes: Uint8Array, start: number, end: number): WaitReason | null {
@@ -216,7 +216,7 @@ export class BackPressure {
   }
 
   /** A connection that is admitted gives up its place. If it wants more, it waits behind the others. */
-  #admitUnless(reason: WaitReason | null): boolean {
+  #admitOrWait(reason: WaitReason | null): boolean {
     if (reason !== null) this.waitFor(reason);
     else if (this.#queues !== noQueues) this.#moveTo(noQueues);
     return reason === null;
@@ -239,7 +239,7 @@ export class BackPressure {
     const all = this.#host.memory;
     const bytes = this.#splitter.arrivingBytes;
     if (bytes > limits.smallRequestBytesMax && memory.admitted === 0 && isConnected) {
-      if (this.#admitUnless(this.#reasonForMemory("requestMemory"))) {
+      if (this.#admitOrWait(this.#reasonForMemory("requestMemory"))) {
         memory.setAdmitted(bytes);
         this.#splitter.reserveFrame();
       }

@@ -64,6 +64,6 @@ export class ClientRequest {
 }
 
 /** @returns A `sync` of the root, which the server sends for itself. */
-export function ownSync(): ClientRequest {
+export function makeInternalSync(): ClientRequest {
   return new ClientRequest(0, OpCode.sync, null, Uint8Array.of(0, 0, 0, 1, 0x2f), [], 0, ErrorCode.ok);
 }

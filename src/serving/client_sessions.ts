@@ -8,7 +8,7 @@ import { type SessionId, sessionIdToHex, sessionPassword } from "../protocol/ses
 import { type Session, SessionTracker } from "../session/session_tracker.ts";
 import { Alarm } from "./alarm.ts";
 import type { ClientHubOptions } from "./client_hub_options.ts";
-import { ownSync } from "./client_request.ts";
+import { makeInternalSync } from "./client_request.ts";
 import { Connection } from "./connection.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { Role } from "./role.ts";
@@ -98,7 +98,7 @@ export class ClientSessions {
    * @returns A global session. If a worker has kept it through an election, only the tree knows it, and this
    *   call adds it to the tracker.
    */
-  recall(id: SessionId): Session | undefined {
+  findOrLoad(id: SessionId): Session | undefined {
     const known = this.global.get(id);
     if (known !== undefined) return known;
     const timeoutMs = this.#options.tree.sessions.get(id);
@@ -132,7 +132,7 @@ export class ClientSessions {
     // A write of the old connection may be in flight, and the next read must show it.
     const onSyncDone = connection.awaitEarlierWrite();
     this.#attach(connection, local);
-    role.sync({ sessionId: local.id, authIds: [], onSyncDone }, ownSync());
+    role.sync({ sessionId: local.id, authIds: [], onSyncDone }, makeInternalSync());
   }
 
   /** Resumes a session that was confirmed to be open. */

@@ -1,4 +1,4 @@
-import { fourLetterCommand, type FourLetterWord } from "../admin/four_letter_words.ts";
+import { findFourLetterCommand, type FourLetterWord } from "../admin/four_letter_words.ts";
 import type { Access } from "../auth/access.ts";
 import { concatBytes } from "../base/bytes.ts";
 import type { Timer } from "../base/clock.ts";
@@ -234,7 +234,7 @@ export class Connection
       if (this.#phase !== "connected" || this.requests.isOver || this.session!.closing) return false;
       this.host.metrics.packetsReceived.add(1);
       this.stats.received++;
-      this.requests.takeLong(request);
+      this.requests.handleLongRequest(request);
       return this.backPressure.afterRequest(0);
     });
   }
@@ -268,7 +268,7 @@ export class Connection
       return false;
     }
     session.heardMs = this.host.turn.nowMs;
-    this.requests.take(bytes, start, end);
+    this.requests.handleRequest(bytes, start, end);
     if (this.#output.isLarge) this.flush();
     return this.backPressure.afterRequest(length);
   }
@@ -281,7 +281,7 @@ export class Connection
       return;
     }
     this.#head = null;
-    const word = fourLetterCommand(int32At(first, 0));
+    const word = findFourLetterCommand(int32At(first, 0));
     if (word !== undefined) return this.#onWord(word, first.slice(4));
     this.#phase = "sessionless";
     this.#splitter.push(first, this);
@@ -294,7 +294,7 @@ export class Connection
     this.#phase = "answering";
     this.host.words.answer(word, rest, (text) => {
       if (this.#phase !== "answering") return;
-      this.#output.text(text);
+      this.#output.writeText(text);
       this.end();
     });
   }
@@ -305,8 +305,8 @@ export class Connection
     const setting = findUnsupportedFraming(this.host.frameReader);
     if (setting !== undefined) {
       // ClickHouse names the version of this reply in its log, and tries without compression next.
-      this.host.admission.onOtherFrames(this, setting);
-      this.#output.connectResponse(invalidSessionResponse(false));
+      this.host.admission.onKeeperProtocol(this, setting);
+      this.#output.writeConnectResponse(invalidSessionResponse(false));
       return this.end();
     }
     let request: ConnectRequest;
@@ -332,7 +332,7 @@ export class Connection
     this.#phase = "connected";
     this.stats.timeoutMs = session.timeoutMs;
     this.host.leases.onSession(this, this.openedMs);
-    this.#output.connectResponse({
+    this.#output.writeConnectResponse({
       timeoutMs: session.timeoutMs,
       sessionId: session.id,
       password: sessionPassword(session.id),
@@ -345,7 +345,7 @@ export class Connection
   /** The client cannot continue its session: says so and ends the connection. */
   onSessionInvalid(): void {
     if (this.#phase !== "connecting") return;
-    this.#output.connectResponse(invalidSessionResponse(this.#connectRequest!.readOnly));
+    this.#output.writeConnectResponse(invalidSessionResponse(this.#connectRequest!.readOnly));
     this.end();
   }
 
@@ -368,7 +368,7 @@ export class Connection
   }
 
   watch(kind: AskedWatch, path: string): ErrorCode {
-    if (this.host.watches.addWithin(this.host.watchLimit, this, kind, path)) return ErrorCode.ok;
+    if (this.host.watches.addWithinLimit(this.host.watchLimit, this, kind, path)) return ErrorCode.ok;
     this.host.admission.onWatchRefused(this, path);
     return ErrorCode.systemError;
   }
@@ -376,7 +376,7 @@ export class Connection
   /** setWatches has added watches. If they do not fit, the connection is closed. */
   onWatchesRestored(): void {
     const { watchLimit, watches, admission } = this.host;
-    if (watchLimit.keepsRestored(this.watches!, watches.bytes)) return;
+    if (watchLimit.admitsRestoredWatches(this.watches!, watches.bytes)) return;
     admission.onRestoredWatchesRefused(this, this.watches!.bytes);
   }
 
@@ -408,7 +408,7 @@ export class Connection
   }
 
   #sendEvent(type: EventType, path: string, zxid: Zxid): void {
-    this.#output.watchEvent(this.host.eventFrames.getFrame(type, path, zxid));
+    this.#output.queueWatchEvent(this.host.eventFrames.getFrame(type, path, zxid));
     const bytes = this.#output.length + this.memory.unsent;
     if (bytes > limits.outboundBytesMax) {
       this.host.admission.onOutOfMemory(this, "replies", bytes, limits.outboundBytesMax);

@@ -177,13 +177,13 @@ export class ConnectionOutput {
     return latencyMs;
   }
 
-  connectResponse(response: ConnectResponse): void {
+  writeConnectResponse(response: ConnectResponse): void {
     encodeConnectResponse(this.writer, response);
     this.#onMessage();
   }
 
   /** @param frame From `EventFrames`. */
-  watchEvent(frame: Uint8Array): void {
+  queueWatchEvent(frame: Uint8Array): void {
     this.#eventBytes += frame.length;
     this.#metrics.watchBytes.add(frame.length);
     this.#count();
@@ -203,7 +203,7 @@ export class ConnectionOutput {
   }
 
   /** Writes the answer to a four-letter word. */
-  text(text: string): void {
+  writeText(text: string): void {
     if (text.length === 0) return;
     this.writer.raw(new TextEncoder().encode(text));
     this.#onMessage();

@@ -7,7 +7,7 @@ import type { JuteWriter } from "../jute/writer.ts";
 import { isReserved } from "../pipeline/keeper_znodes.ts";
 import type { ReadOp, WriteOp } from "../pipeline/op.ts";
 import { findOp } from "../pipeline/op_table.ts";
-import { refusedMulti } from "../pipeline/ops/multi.ts";
+import { encodeRefusedMulti } from "../pipeline/ops/multi.ts";
 import { multiRead } from "../pipeline/ops/multi_read.ts";
 import { estimateReplyBytes } from "../pipeline/reply_size.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
@@ -123,7 +123,7 @@ export class ConnectionRequests {
   }
 
   /** Takes the request `bytes[start, end)`. */
-  take(bytes: Uint8Array, start: number, end: number): void {
+  handleRequest(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.#reader;
     reader.reset(bytes, start, end);
     this.#requestBytes = end - start;
@@ -160,7 +160,7 @@ export class ConnectionRequests {
   }
 
   /** Takes a request of ClickHouse that is larger than a frame may be. Only a multiRead is answered. */
-  takeLong({ xid, code, body, length }: LongRequest): void {
+  handleLongRequest({ xid, code, body, length }: LongRequest): void {
     this.#requestBytes = 0;
     if (code === OpCode.multiRead && body !== null) return this.#onLongRead(xid, body);
     this.#connection.onTooLarge(
@@ -171,7 +171,7 @@ export class ConnectionRequests {
         : `it has ${length} bytes, and jute.maxbuffer is ${this.#host.frameBytesMax}`,
     );
     // ClickHouse looks for the error of a multi in its results.
-    const results = body && refusedMulti(body, ErrorCode.badArguments);
+    const results = body && encodeRefusedMulti(body, ErrorCode.badArguments);
     this.#answer(xid, code, results === null ? ErrorCode.badArguments : ErrorCode.ok, results);
   }
 

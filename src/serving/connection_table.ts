@@ -31,7 +31,7 @@ export class ConnectionTable {
   }
 
   /** @returns Why a client from `address` may not connect; null if it may. */
-  refusal(address: string): string | null {
+  findRefusalReason(address: string): string | null {
     const { connectionsMax, connectionsPerAddressMax } = this.#limits;
     if (connectionsMax > 0 && this.#connections.size >= connectionsMax) {
       return `there are already ${connectionsMax} connections (maxCnxns)`;

@@ -10,7 +10,7 @@ const tlsStart = 0x1603;
  * @param length The first four bytes of a connection, read as the length of a frame.
  * @returns The protocol's name; undefined if it is unknown.
  */
-export function foreignProtocol(length: number): "HTTP" | "TLS" | undefined {
+export function detectForeignProtocol(length: number): "HTTP" | "TLS" | undefined {
   if (length >>> 16 === tlsStart) return "TLS";
   const text = String.fromCharCode(length >>> 24, length >>> 16 & 0xff, length >>> 8 & 0xff, length & 0xff);
   return httpStarts.includes(text) ? "HTTP" : undefined;

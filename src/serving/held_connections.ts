@@ -21,7 +21,7 @@ import { assert } from "../base/assert.ts";
 import type { Timer } from "../base/clock.ts";
 import { epochOf } from "../protocol/zxid.ts";
 import { noSession } from "../protocol/session_id.ts";
-import { ownSync } from "./client_request.ts";
+import { makeInternalSync } from "./client_request.ts";
 import type { ClientSessions } from "./client_sessions.ts";
 import type { Connection } from "./connection.ts";
 import type { Role } from "./role.ts";
@@ -91,7 +91,7 @@ export class HeldConnections {
     if (epoch !== this.#epoch) return this.#release();
     this.#syncing = role;
     const onSyncDone = () => this.#syncing === role && this.#release();
-    role.sync({ sessionId: noSession, authIds: [], onSyncDone }, ownSync());
+    role.sync({ sessionId: noSession, authIds: [], onSyncDone }, makeInternalSync());
   }
 
   /** Closes all held connections, and discards their buffered output. */

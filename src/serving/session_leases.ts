@@ -138,7 +138,7 @@ export class SessionLeases {
       if (nowMs <= connection.leaseUntilMs) return true;
       // A client that does not ping still gets its watch events, as it would from Apache.
       const isSilent = leaseEnd(session, session.heardMs) <= connection.leaseUntilMs;
-      if (isSilent && nowMs <= leaseEnd(session, this.#followedFor(session))) return true;
+      if (isSilent && nowMs <= leaseEnd(session, this.#lastFollowedMs(session))) return true;
       if (this.#askedMs === null) this.#queueRenewal();
     }
     this.#waiting.add(connection);
@@ -158,11 +158,11 @@ export class SessionLeases {
   #extendWithoutRenewal(connection: Connection): void {
     const session = connection.session!;
     if (session.closing || !(this.#host.leads || session.isLocal)) return;
-    this.#extend(connection, Math.min(session.heardMs, this.#followedFor(session)));
+    this.#extend(connection, Math.min(session.heardMs, this.#lastFollowedMs(session)));
   }
 
   /** @returns `followed` of the lease rule; Infinity for a local session, which no leader can end. */
-  #followedFor(session: Session): number {
+  #lastFollowedMs(session: Session): number {
     return session.isLocal ? Infinity : this.#followedMs;
   }
 

@@ -1,7 +1,7 @@
 import { type AsyncDisk, type Disk, DiskError, isDiskFull } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
 import { DataDirectoryError } from "./errors.ts";
-import { joinPath, parentOf, partialName, zxidOfName } from "./file_names.ts";
+import { joinPath, parentOf, parseZxidFromName, partialName } from "./file_names.ts";
 
 /** The directories of a server's snapshots and txn logs; both end in `version-2`. */
 export interface DataDirs {
@@ -41,8 +41,8 @@ export function openDataDirs(options: DataDirsOptions): DataDirs {
   };
   for (const directory of new Set([dirs.snapshots, dirs.logs])) prepare(options, directory);
   if (dirs.snapshots !== dirs.logs) {
-    refuseStrays(disk, dirs.logs, "snapshot", "dataLogDir", "dataDir");
-    refuseStrays(disk, dirs.snapshots, "log", "dataDir", "dataLogDir");
+    refuseMisplacedFiles(disk, dirs.logs, "snapshot", "dataLogDir", "dataDir");
+    refuseMisplacedFiles(disk, dirs.snapshots, "log", "dataDir", "dataLogDir");
   }
   return dirs;
 }
@@ -55,7 +55,7 @@ function prepare({ disk, create }: DataDirsOptions, directory: string): void {
           `The directory ${directory} does not exist, and datadir.autocreate=false forbids creating it: create it yourself`,
         );
       }
-      makeDurably(disk, directory);
+      createDirectoryDurably(disk, directory);
     }
     disk.list(directory);
     const probe = joinPath(directory, partialName("probe"));
@@ -74,7 +74,7 @@ function prepare({ disk, create }: DataDirsOptions, directory: string): void {
 /**
  * Creates a directory durably. Otherwise a power failure could remove it later, with acknowledged txns in it.
  */
-function makeDurably(disk: Disk, directory: string): void {
+function createDirectoryDurably(disk: Disk, directory: string): void {
   const parents: string[] = [];
   for (let path = directory; !disk.exists(path) && parentOf(path) !== path; path = parentOf(path)) {
     parents.push(parentOf(path));
@@ -87,14 +87,14 @@ function makeDurably(disk: Disk, directory: string): void {
  * @param key Setting that names this directory.
  * @param other Setting that names the directory for files of this kind.
  */
-function refuseStrays(
+function refuseMisplacedFiles(
   disk: Disk,
   directory: string,
   kind: "log" | "snapshot",
   key: string,
   other: string,
 ): void {
-  const stray = disk.list(directory).find((name) => zxidOfName(name, kind) !== null);
+  const stray = disk.list(directory).find((name) => parseZxidFromName(name, kind) !== null);
   if (stray === undefined) return;
   throw new DataDirectoryError(
     `${

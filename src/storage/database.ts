@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
-import { type HistoryUpTo, upTo } from "../consensus/history.ts";
+import { cutHistoryAt, type HistoryUpTo } from "../consensus/history.ts";
 import type { HistoryReader } from "../consensus/sync_plan.ts";
 import { untrustedZxid } from "../consensus/vote.ts";
 import type { DataSummary, History } from "../protocol/data_summary.ts";
@@ -191,7 +191,7 @@ export class Database {
   /** @returns The data summary that this server sends its learners as the leader of an epoch. */
   summarizeAsLeader(epoch: number): DataSummary {
     const history = this.#history.previewEpoch(epoch, this.#lastZxid, null);
-    return { ...this.summary, ...upTo(history, Math.max(this.#lastZxid, makeZxid(epoch, 0))) };
+    return { ...this.summary, ...cutHistoryAt(history, Math.max(this.#lastZxid, makeZxid(epoch, 0))) };
   }
 
   get #isAcceptedKnown(): boolean {
@@ -441,8 +441,8 @@ export class Database {
   }
 
   /** Keeps a committed txn in memory for learners that lag. Its bytes must not change. */
-  remember(entry: LoggedEntry): void {
-    this.committedLog.appendKept(entry);
+  cacheCommittedTxn(entry: LoggedEntry): void {
+    this.committedLog.appendWithoutCopy(entry);
   }
 
   /** Loads the tree from disk again, as {@link loadLater} does. */

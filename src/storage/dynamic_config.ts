@@ -1,4 +1,4 @@
-import { latin1, plainBytes } from "../base/text.ts";
+import { decodeLatin1, plainBytes } from "../base/text.ts";
 import { backupConfigPath, dynamicConfigPath, nextConfigPath } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import { findMember, type Membership, membershipLines } from "../quorum/membership.ts";
@@ -39,7 +39,10 @@ export class DynamicConfig {
   *backUp(): DiskWork {
     const path = backupConfigPath(this.#zooCfg);
     const bytes = yield* readBytes(this.#zooCfg);
-    if ((yield* fileCall({ op: "exists", path })) && latin1(yield* readBytes(path)) === latin1(bytes)) {
+    if (
+      (yield* fileCall({ op: "exists", path })) &&
+      decodeLatin1(yield* readBytes(path)) === decodeLatin1(bytes)
+    ) {
       return;
     }
     yield* writeAtomically(path, bytes);
@@ -71,7 +74,7 @@ export class DynamicConfig {
 
     const { client, secureClient } = findMember(membership, this.#ownId) ?? {};
     const kept = withoutKeys(
-      latin1(plainBytes(yield* readBytes(this.#zooCfg))),
+      decodeLatin1(plainBytes(yield* readBytes(this.#zooCfg))),
       (key) =>
         isMemberKey(key) || key === "dynamicConfigFile" || key === "peerType" ||
         (client !== undefined && /^clientPort(?:Address)?$/.test(key)) ||

@@ -79,15 +79,15 @@ export function nameOf(path: string): string {
 }
 
 /** @returns The path, quoted for a shell if necessary. */
-export function quoted(path: string): string {
+export function quoteForShell(path: string): string {
   return /^[\w./@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
 /** @returns The zxid in the name of a log or snapshot; null for all other names. */
-export function zxidOfName(name: string, kind: FileKind): Zxid | null {
+export function parseZxidFromName(name: string, kind: FileKind): Zxid | null {
   const [first, digits = "", ...rest] = name.split(".");
   if (first !== kind || !/^[0-9a-fA-F]+$/.test(digits)) return null;
-  if (rest.length > (kind === "snapshot" && compressionOfName(name) !== "none" ? 1 : 0)) return null;
+  if (rest.length > (kind === "snapshot" && parseCompressionFromName(name) !== "none" ? 1 : 0)) return null;
   const significant = digits.replace(/^0+(?=.)/, "").toLowerCase();
   if (significant.length > 16 || (significant.length === 16 && significant > largestLong)) return null;
   return Number.parseInt(significant, 16);
@@ -101,26 +101,26 @@ export function zxidOfName(name: string, kind: FileKind): Zxid | null {
  */
 export function listCopies(disk: DiskReader, directory: string): string[] {
   const isCopy = (name: string) =>
-    /^(log|snapshot)\.[0-9a-f]+\./i.test(name) && zxidOfName(name, "snapshot") === null;
+    /^(log|snapshot)\.[0-9a-f]+\./i.test(name) && parseZxidFromName(name, "snapshot") === null;
   return disk.list(directory).filter(isCopy).sort();
 }
 
 /** @returns The compression that a file's extension indicates; "none" for other extensions. */
-export function compressionOfName(name: string): Compression {
+export function parseCompressionFromName(name: string): Compression {
   const ending = name.slice(name.lastIndexOf(".") + 1).toLowerCase();
   return ending === "gz" || ending === "snappy" ? ending : "none";
 }
 
 /** @returns The logs or snapshots of a directory, by zxid. @throws {DiskError} */
-export function listDated(disk: DiskReader, directory: string, kind: FileKind): DatedFile[] {
-  return readNow(disk, listDatedInSteps(directory, kind));
+export function listByZxid(disk: DiskReader, directory: string, kind: FileKind): DatedFile[] {
+  return readNow(disk, listByZxidInSteps(directory, kind));
 }
 
-/** The generator form of {@link listDated}. */
-export function* listDatedInSteps(directory: string, kind: FileKind): ReadWork<DatedFile[]> {
+/** The generator form of {@link listByZxid}. */
+export function* listByZxidInSteps(directory: string, kind: FileKind): ReadWork<DatedFile[]> {
   const files: DatedFile[] = [];
   for (const name of yield* fileCall({ op: "list", path: directory })) {
-    const zxid = zxidOfName(name, kind);
+    const zxid = parseZxidFromName(name, kind);
     if (zxid !== null) files.push({ name, path: joinPath(directory, name), zxid });
   }
   return files.sort((a, b) => a.zxid - b.zxid || (a.name < b.name ? -1 : 1));

@@ -1,7 +1,7 @@
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "./data_dirs.ts";
 import { DiskQueue, type DiskWork, fileCall, type ReadWork } from "./disk_work.ts";
-import { joinPath, listDatedInSteps } from "./file_names.ts";
+import { joinPath, listByZxidInSteps } from "./file_names.ts";
 import { findReplaced } from "./recovery/moved_files.ts";
 import { DiskError } from "../base/disk.ts";
 
@@ -52,7 +52,7 @@ export class FileSurvey {
     this.#files = 0;
     this.snapshotDirBytes = yield* this.#addSizes(snapshots);
     this.logDirBytes = logs === snapshots ? this.snapshotDirBytes : yield* this.#addSizes(logs);
-    this.firstLoggedZxid = (yield* listDatedInSteps(logs, "log"))[0]?.zxid ?? 0;
+    this.firstLoggedZxid = (yield* listByZxidInSteps(logs, "log"))[0]?.zxid ?? 0;
     this.replacedDirectories = yield* findReplaced(this.#dirs);
   }
 

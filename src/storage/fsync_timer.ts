@@ -2,7 +2,7 @@ import type { AsyncDisk, FileCall } from "../base/disk.ts";
 import { hasFsync, pathOf, wrapDisk } from "../base/file_calls.ts";
 import { timeouts } from "../base/timeouts.ts";
 import { attempt, type DiskWork, runLater } from "./disk_work.ts";
-import { joinPath, nameOf, nextLogName, parentOf, partialName, zxidOfName } from "./file_names.ts";
+import { joinPath, nameOf, nextLogName, parentOf, parseZxidFromName, partialName } from "./file_names.ts";
 import { createFile, discardFile } from "./small_files.ts";
 
 const probeName = partialName("probe");
@@ -116,5 +116,5 @@ function directoryOf(call: FileCall): string {
 /** Removals do not count: no write waits for the removal of an old log. */
 function isForLog(call: FileCall): boolean {
   const name = nameOf(pathOf(call));
-  return call.op !== "remove" && (name === nextLogName || zxidOfName(name, "log") !== null);
+  return call.op !== "remove" && (name === nextLogName || parseZxidFromName(name, "log") !== null);
 }

@@ -38,10 +38,10 @@ import { epochOf, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { DiskWork } from "./disk_work.ts";
 import { CorruptLogError, isDamage } from "./errors.ts";
-import { listDatedInSteps } from "./file_names.ts";
+import { listByZxidInSteps } from "./file_names.ts";
 import type { ServerLog, ServerLogOptions } from "./log/server_log.ts";
 import { truncateData } from "./log/truncation.ts";
-import { moveAllExcept, MovedFiles, movedName, redundantEnding } from "./recovery/moved_files.ts";
+import { makeOldFilesDirName, moveAllExcept, MovedFiles, redundantEnding } from "./recovery/moved_files.ts";
 import { settlePendingLogs, writePendingLog } from "./recovery/pending_log.ts";
 import { removeSyncMarker, writeSyncMarker } from "./recovery/sync_marker.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
@@ -106,7 +106,7 @@ export class TruncAndSnap {
     yield* snapshots.drainInSteps();
     yield* this.#options.forgetTxnsAfter(zxid);
     // A leader that has these txns sends them again.
-    const moved = isContained(old, leader) ? undefined : this.#makeMovedFiles(false);
+    const moved = isContainedInLeaderHistory(old, leader) ? undefined : this.#makeMovedFiles(false);
     try {
       if (!(yield* truncateData(this.#options, zxid, { entryBytesMax, moved }))) return false;
       trace?.({ kind: "truncate", zxid });
@@ -145,7 +145,7 @@ export class TruncAndSnap {
     log.continueAfter(received?.zxid ?? zxid);
     for (const entry of received?.txns ?? []) {
       log.adopt(entry);
-      committedLog.appendKept(entry);
+      committedLog.appendWithoutCopy(entry);
     }
     yield* removeSyncMarker(dirs);
     this.#options.onReplaced();
@@ -191,7 +191,7 @@ export class TruncAndSnap {
   *#wouldPendingLogBeIgnored(): DiskWork<boolean> {
     const received = this.#received;
     if (received === null || received.isDiscarded || received.txns.length === 0) return false;
-    const snapshots = yield* listDatedInSteps(this.#options.dirs.snapshots, "snapshot");
+    const snapshots = yield* listByZxidInSteps(this.#options.dirs.snapshots, "snapshot");
     return Math.max(0, this.#options.log.lastZxid, snapshots.at(-1)?.zxid ?? 0) >= received.zxid;
   }
 
@@ -261,7 +261,7 @@ export class TruncAndSnap {
   // The old files.
 
   #makeMovedFiles(isRedundant: boolean): MovedFiles {
-    const name = movedName("replaced", this.#options.clock.wallMs());
+    const name = makeOldFilesDirName("replaced", this.#options.clock.wallMs());
     return new MovedFiles(isRedundant ? name + redundantEnding : name);
   }
 
@@ -278,9 +278,9 @@ export class TruncAndSnap {
 function isRedundant(old: OldData, { data, replaces }: LeaderData): boolean {
   const lastEpoch = epochOf(old.summary.zxid);
   const isProof = data?.history.some(({ epoch }) => epoch === lastEpoch) === true;
-  return isProof && old.damage === null && !replaces && isContained(old, data);
+  return isProof && old.damage === null && !replaces && isContainedInLeaderHistory(old, data);
 }
 
-function isContained({ summary }: OldData, leader: HistoryUpTo | undefined): boolean {
+function isContainedInLeaderHistory({ summary }: OldData, leader: HistoryUpTo | undefined): boolean {
   return leader !== undefined && compareHistories(asFullyCommitted(summary), leader) === "contains";
 }

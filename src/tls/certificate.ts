@@ -3,7 +3,7 @@
  * does not have.
  */
 import { encodeHex } from "../base/bytes.ts";
-import { latin1 } from "../base/text.ts";
+import { decodeLatin1 } from "../base/text.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 
 /** Serial number and names in a certificate. */
@@ -42,15 +42,15 @@ const names: Readonly<Record<string, string>> = {
  * @throws {DerError} If the bytes are no certificate.
  */
 export function readSubject(certificate: Uint8Array): string {
-  return nameText(readCertificateFields(certificate).subject);
+  return formatDistinguishedName(readCertificateFields(certificate).subject);
 }
 
 /** @returns A name as Java writes it. @throws {DerError} */
-export function nameText(name: DerValue): string {
-  return name.children.reverse().map((parts) => parts.children.map(attributeText).join("+")).join(",");
+export function formatDistinguishedName(name: DerValue): string {
+  return name.children.reverse().map((parts) => parts.children.map(formatAttribute).join("+")).join(",");
 }
 
-function attributeText(attribute: DerValue): string {
+function formatAttribute(attribute: DerValue): string {
   const [id, value] = attribute.children;
   if (id === undefined || value === undefined) throw new DerError("an attribute of a name has no value");
   const name = names[id.objectId];
@@ -67,7 +67,7 @@ function decodeString({ tag, content }: DerValue): string | undefined {
     case Tag.printableString:
     case Tag.ia5String:
     case Tag.teletexString:
-      return latin1(content);
+      return decodeLatin1(content);
     case Tag.bmpString:
       return new TextDecoder("utf-16be", { ignoreBOM: true }).decode(content);
     default:

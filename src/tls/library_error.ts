@@ -18,7 +18,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** @returns The message of an error. Codes from the TLS library are replaced with plain words. */
-export function tlsErrorText(error: unknown): string {
+export function describeTlsError(error: unknown): string {
   const { code = "", message = String(error) } = error as { code?: string; message?: string };
   if (
     !/error:[0-9a-f]{6,}:|OPENSSL|^ERR_(?:OSSL|SSL|BORINGSSL|MISSING_PASSPHRASE)/im.test(

@@ -1,5 +1,5 @@
-import { latin1, plainText } from "../base/text.ts";
-import { nameText, readCertificateFields } from "./certificate.ts";
+import { decodeLatin1, plainText } from "../base/text.ts";
+import { formatDistinguishedName, readCertificateFields } from "./certificate.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { pemBlocks, toPem } from "./pem.ts";
 import { StoreError } from "./store.ts";
@@ -23,7 +23,7 @@ export interface RevocationList {
  */
 export function isRevoked(certificate: Uint8Array, lists: readonly RevocationList[]): boolean {
   const { issuer, serial } = readCertificateFields(certificate);
-  const name = nameText(issuer), number = latin1(serial.content);
+  const name = formatDistinguishedName(issuer), number = decodeLatin1(serial.content);
   return lists.some((list) => list.issuer === name && list.serials.has(number));
 }
 
@@ -59,8 +59,8 @@ function parseRevocationList(der: Uint8Array): Omit<RevocationList, "pem"> {
   const revoked = [next, ...others].find((field) => field?.tag === Tag.sequence);
   return {
     nextUpdateMs: isTime(next) ? parseTime(next) : undefined,
-    issuer: nameText(fields[at - 1]),
-    serials: new Set(revoked?.children.map((entry) => latin1(readDer(entry.content).content))),
+    issuer: formatDistinguishedName(fields[at - 1]),
+    serials: new Set(revoked?.children.map((entry) => decodeLatin1(readDer(entry.content).content))),
   };
 }
 

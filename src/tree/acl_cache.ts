@@ -60,7 +60,7 @@ export class AclCache {
   }
 
   /** @returns By how much {@link bytes} grows if a znode gets the ACL in `bytes[start, end)`. */
-  growthBy(bytes: Uint8Array, start: number, end: number): number {
+  computeGrowth(bytes: Uint8Array, start: number, end: number): number {
     const isKnown = isOpen(bytes, start, end) ||
       this.#find(crc32(this.#lists.of(bytes), start, end, 0), bytes, start, end) !== undefined;
     return isKnown ? 0 : aclBytes(end - start);

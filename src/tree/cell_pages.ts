@@ -107,7 +107,7 @@ export class CellPages {
    * @returns True if a record of `wantedBytes` does not fit into a cell of `cellBytes`, or wastes more than
    *   an eighth of it.
    */
-  isMisfit(cellBytes: number, wantedBytes: number): boolean {
+  isWrongCellSize(cellBytes: number, wantedBytes: number): boolean {
     return wantedBytes > cellBytes || wantedBytes < cellBytes - (cellBytes >>> 3);
   }
 

@@ -90,7 +90,7 @@ export class DerivedState {
     this.#add(ref, owner, zxid);
     if (owner !== 0n && ownerKind(owner, this.#store.ownerRules) === "ttl") this.#ttlCounts?.created.add(1);
     if (isQuotaPath(bytes, path, pathLength)) this.quotas.onCreated(this.#store.pathOf(ref));
-    if (this.quotas.active) this.quotas.account(this.#store.pathOf(ref), 1, this.#dataBytes(ref));
+    if (this.quotas.active) this.quotas.addUsage(this.#store.pathOf(ref), 1, this.#dataBytes(ref));
   }
 
   /** A znode of a snapshot was added. After the last one, {@link Quotas.rebuild} must be called. */
@@ -113,7 +113,7 @@ export class DerivedState {
   /** The data of a znode has changed. @param growth Change of its length in bytes; may be negative. */
   onDataChanged(ref: ZnodeRef, growth: number): void {
     this.onChanged(ref);
-    if (this.quotas.active) this.quotas.account(this.#store.pathOf(ref), 0, growth);
+    if (this.quotas.active) this.quotas.addUsage(this.#store.pathOf(ref), 0, growth);
   }
 
   /** Removes a znode without children from the store, and from all that is derived from it. */
@@ -138,7 +138,7 @@ export class DerivedState {
     const bytes = this.#dataBytes(ref);
     store.remove(ref);
     this.quotas.onDeleted(path);
-    this.quotas.account(path, -1, -bytes);
+    this.quotas.addUsage(path, -1, -bytes);
   }
 
   /** All znodes were removed. */

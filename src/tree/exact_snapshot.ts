@@ -73,23 +73,23 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
   }
 
   protected override writeZnode(writer: JuteWriter, ref: ZnodeRef): void {
-    if (this.#take(ref)) super.writeZnode(writer, ref);
+    if (this.#markHandled(ref)) super.writeZnode(writer, ref);
   }
 
   #save(ref: ZnodeRef): void {
-    if (this.hasGivenUp || this.isNew(ref) || this.#isTaken(ref)) return;
+    if (this.hasGivenUp || this.isNew(ref) || this.#isHandled(ref)) return;
     const { store } = this.tree;
     // Snapshot readers need parents before their children.
     const lineage: ZnodeRef[] = [];
     for (
       let at = ref;
-      at !== noZnode && !this.#isTaken(at);
+      at !== noZnode && !this.#isHandled(at);
       at = at === store.root ? noZnode : store.parentOf(at)
     ) {
       lineage.push(at);
     }
     for (let index = lineage.length - 1; index >= 0; index--) {
-      const chunk = this.#savedChunk();
+      const chunk = this.#ensureSavedChunk();
       const { length } = chunk;
       this.writeZnode(chunk, lineage[index]);
       this.#roomBytes -= chunk.length - length;
@@ -97,7 +97,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
     if (this.hasGivenUp) this.#saved.length = 0;
   }
 
-  #savedChunk(): JuteWriter {
+  #ensureSavedChunk(): JuteWriter {
     const last = this.#saved.at(-1);
     if (last !== undefined && last.length < savedChunkBytes) return last;
     const chunk = new JuteWriter(savedChunkBytes);
@@ -105,13 +105,13 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
     return chunk;
   }
 
-  #isTaken(ref: ZnodeRef): boolean {
+  #isHandled(ref: ZnodeRef): boolean {
     return (this.#taken[ref >>> 5] & (1 << (ref & 31))) !== 0;
   }
 
   /** Marks a znode as written or saved. @returns False if it already was. */
-  #take(ref: ZnodeRef): boolean {
-    if (this.#isTaken(ref)) return false;
+  #markHandled(ref: ZnodeRef): boolean {
+    if (this.#isHandled(ref)) return false;
     const word = ref >>> 5;
     if (word >= this.#taken.length) this.#taken = growArray(this.#taken, word);
     this.#taken[word] |= 1 << (ref & 31);

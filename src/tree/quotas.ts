@@ -23,7 +23,8 @@ export function isQuotaPath(bytes: Uint8Array, start: number, length: number): b
  */
 export function isValidQuotaWrite(path: string, text: string | null): boolean {
   const name = [limitsName, statsName].find((name) => isQuotaZnode(path, name));
-  return name === undefined || (limitedPath(path, name) !== "" && text !== null && isValidStatsText(text));
+  return name === undefined ||
+    (extractLimitedPath(path, name) !== "" && text !== null && isValidStatsText(text));
 }
 
 /**
@@ -60,7 +61,7 @@ export class Quotas {
   }
 
   /** @returns The deepest path with a limit at or above `path`, or null. */
-  #deepestLimited(path: string): string | null {
+  #findDeepestQuotaPath(path: string): string | null {
     if (!this.active) return null;
     let prefix = path;
     while (prefix.length > 1) {
@@ -78,7 +79,7 @@ export class Quotas {
    * @param bytesDelta Bytes of data that are added; may be negative.
    */
   exceeds(path: string, countDelta: number, bytesDelta: number): boolean {
-    const limited = this.#deepestLimited(path);
+    const limited = this.#findDeepestQuotaPath(path);
     if (limited === null) return false;
     const limits = this.#read(limited, limitsName);
     const usage = this.#read(limited, statsName);
@@ -88,8 +89,8 @@ export class Quotas {
   }
 
   /** Adds a create, delete or setData to the usage. */
-  account(path: string, countDelta: number, bytesDelta: number): void {
-    const limited = this.#deepestLimited(path);
+  addUsage(path: string, countDelta: number, bytesDelta: number): void {
+    const limited = this.#findDeepestQuotaPath(path);
     if (limited === null) return;
     const ref = this.#store.findPath(quotaRoot + limited + statsName);
     // A client that sets a quota creates this znode after the one with the limits.
@@ -102,13 +103,13 @@ export class Quotas {
 
   /** Must be called for every znode created below /zookeeper/quota: it may hold limits or usage. */
   onCreated(path: string): void {
-    if (isQuotaZnode(path, limitsName)) this.#activate(limitedPath(path, limitsName));
-    else if (isQuotaZnode(path, statsName)) this.#recount(limitedPath(path, statsName));
+    if (isQuotaZnode(path, limitsName)) this.#activate(extractLimitedPath(path, limitsName));
+    else if (isQuotaZnode(path, statsName)) this.#recount(extractLimitedPath(path, statsName));
   }
 
   /** Must be called for every znode deleted: it may hold limits. */
   onDeleted(path: string): void {
-    if (isQuotaZnode(path, limitsName)) this.#limited.delete(limitedPath(path, limitsName));
+    if (isQuotaZnode(path, limitsName)) this.#limited.delete(extractLimitedPath(path, limitsName));
   }
 
   /** Reads all limits and counts all usage, after a snapshot was loaded (DataTree.setupQuota). */
@@ -119,7 +120,7 @@ export class Quotas {
     const limited: string[] = [];
     forEachDescendant(this.#store, top, (ref) => {
       const path = this.#store.pathOf(ref);
-      if (isQuotaZnode(path, limitsName)) limited.push(limitedPath(path, limitsName));
+      if (isQuotaZnode(path, limitsName)) limited.push(extractLimitedPath(path, limitsName));
     });
     for (const path of limited) {
       this.#activate(path);
@@ -217,6 +218,6 @@ function isQuotaZnode(path: string, name: string): boolean {
 }
 
 /** @returns The path with the quota; "" for the root. */
-function limitedPath(path: string, name: string): string {
+function extractLimitedPath(path: string, name: string): string {
   return path.slice(quotaRoot.length, path.length - name.length);
 }

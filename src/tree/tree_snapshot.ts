@@ -92,14 +92,14 @@ export class TreeSnapshotCursor implements TreeWalker {
       const ref = this.#next;
       if (this.isNew(ref)) {
         // All descendants of a new znode are even newer.
-        this.#next = this.#afterSubtree(ref);
+        this.#next = this.#findNextAfterSubtree(ref);
         skippedBytes += skipCostBytes;
       } else {
         const before = writer.length;
         this.writeZnode(writer, ref);
         if (writer.length === before) skippedBytes += skipCostBytes;
         const child = store.firstChildOf(ref);
-        this.#next = child === noZnode ? this.#afterSubtree(ref) : child;
+        this.#next = child === noZnode ? this.#findNextAfterSubtree(ref) : child;
       }
     }
     if (this.#isOpen) {
@@ -119,7 +119,7 @@ export class TreeSnapshotCursor implements TreeWalker {
   beforeChange(_ref: ZnodeRef): void {}
 
   beforeRemove(ref: ZnodeRef): void {
-    if (ref === this.#next) this.#next = this.#afterSubtree(ref);
+    if (ref === this.#next) this.#next = this.#findNextAfterSubtree(ref);
   }
 
   /** @returns True if the znode was created after the snapshot began. */
@@ -148,7 +148,7 @@ export class TreeSnapshotCursor implements TreeWalker {
   }
 
   /** @returns The next znode after the subtree of `ref`. */
-  #afterSubtree(ref: ZnodeRef): ZnodeRef {
+  #findNextAfterSubtree(ref: ZnodeRef): ZnodeRef {
     const store = this.tree.store;
     for (let at = ref; at !== store.root; at = store.parentOf(at)) {
       const sibling = store.nextSiblingOf(at);
@@ -360,7 +360,7 @@ export class TreeSnapshotLoader {
     if (pathLength === 0) {
       tree.onLoaded(this.#putRoot(data, dataLength, aclKey, stat), aclKey, crc);
     } else if (this.#choice === null || this.#choice.has(bytes, path, pathLength)) {
-      const parent = this.#parentOfNew(hash, path, pathLength);
+      const parent = this.#findParentOfNewZnode(hash, path, pathLength);
       const ref = tree.store.insert(
         parent,
         bytes,
@@ -389,13 +389,15 @@ export class TreeSnapshotLoader {
   }
 
   /** @throws {JuteError} If the tree has the znode already, or lacks its parent. */
-  #parentOfNew(hash: number, path: number, length: number): ZnodeRef {
+  #findParentOfNewZnode(hash: number, path: number, length: number): ZnodeRef {
     const { store } = this.#tree;
     const bytes = this.#bytes;
     const parent = this.#sawRoot && bytes[path] === slash ? store.findParent(bytes, path, length) : noZnode;
-    if (parent === noZnode) throw new JuteError(`a snapshot lacks the parent of ${this.#text(path, length)}`);
+    if (parent === noZnode) {
+      throw new JuteError(`a snapshot lacks the parent of ${this.#decodePath(path, length)}`);
+    }
     if (store.findHashed(hash, bytes, path, length) !== noZnode) {
-      throw new JuteError(`a snapshot has ${this.#text(path, length)} twice`);
+      throw new JuteError(`a snapshot has ${this.#decodePath(path, length)} twice`);
     }
     return parent;
   }
@@ -408,7 +410,9 @@ export class TreeSnapshotLoader {
     const at = this.#position + offset;
     const length = this.#view.getInt32(at);
     if (length >= -1 && length <= this.#fieldBytesMax) return length;
-    const field = pathLength < 0 ? "a path or ACL" : `data of ${this.#text(at - pathLength, pathLength)}`;
+    const field = pathLength < 0
+      ? "a path or ACL"
+      : `data of ${this.#decodePath(at - pathLength, pathLength)}`;
     throw new JuteError(`unreasonable length ${length} of ${field} (at most ${this.#fieldBytesMax} bytes)`);
   }
 
@@ -418,7 +422,7 @@ export class TreeSnapshotLoader {
     return false;
   }
 
-  #text(path: number, length: number): string {
+  #decodePath(path: number, length: number): string {
     return new TextDecoder().decode(this.#bytes.subarray(path, path + length));
   }
 }

@@ -81,7 +81,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
   }
 
   /**
-   * The page of a record. It changes when the record moves: see {@link ensure}, {@link setData} and
+   * The page of a record. It changes when the record moves: see {@link ensureGroup}, {@link setData} and
    * {@link remove}.
    */
   bytesOf(ref: ZnodeRef): Uint8Array {
@@ -94,7 +94,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
   }
 
   /** Where the record begins in its page. */
-  atOf(ref: ZnodeRef): number {
+  recordOffsetOf(ref: ZnodeRef): number {
     return this.#pages.offsetOf(this.#slots[ref]);
   }
 
@@ -137,7 +137,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     const ref = this.#takeSlot();
     this.#slots[ref] = address;
     const view = this.viewOf(ref);
-    const at = this.atOf(ref);
+    const at = this.recordOffsetOf(ref);
     beginRecord(view, at, pathLength, dataLength, set);
     this.#copyIn(path, pathStart, pathLength, ref, at + pathAt);
     setStatIn(view, at, statView, statStart);
@@ -160,16 +160,16 @@ export class ZnodeRecords implements CellMover, PathRecords {
   setData(ref: ZnodeRef, data: Uint8Array, start: number, length: number): void {
     const address = this.#slots[ref];
     let view = this.viewOf(ref);
-    let at = this.atOf(ref);
+    let at = this.recordOffsetOf(ref);
     const dataStart = dataIn(view, at) - at;
     const wanted = dataStart + Math.max(length, 0);
-    const isMoving = this.#pages.isMisfit(this.#pages.sizeAt(address), wanted);
+    const isMoving = this.#pages.isWrongCellSize(this.#pages.sizeAt(address), wanted);
     if (isMoving) {
       const from = this.bytesOf(ref);
       this.#slots[ref] = this.#pages.allocate(wanted);
-      this.bytesOf(ref).set(from.subarray(at, at + dataStart), this.atOf(ref));
+      this.bytesOf(ref).set(from.subarray(at, at + dataStart), this.recordOffsetOf(ref));
       view = this.viewOf(ref);
-      at = this.atOf(ref);
+      at = this.recordOffsetOf(ref);
     }
     view.setInt32(at + dataLengthAt, length, true);
     if (length > 0) this.#copyIn(data, start, length, ref, at + dataStart);
@@ -177,26 +177,26 @@ export class ZnodeRecords implements CellMover, PathRecords {
   }
 
   setStat(ref: ZnodeRef, stat: Uint8Array, statStart: number): void {
-    setStatIn(this.viewOf(ref), this.atOf(ref), this.#stats.of(stat), statStart);
+    setStatIn(this.viewOf(ref), this.recordOffsetOf(ref), this.#stats.of(stat), statStart);
   }
 
   /**
    * Gives the record a group of fields, with their default values, if it lacks it. The record, and others,
    * may move.
    */
-  ensure(ref: ZnodeRef, group: Group): void {
+  ensureGroup(ref: ZnodeRef, group: Group): void {
     const view = this.viewOf(ref);
-    const at = this.atOf(ref);
+    const at = this.recordOffsetOf(ref);
     if ((groupsIn(view, at) & group) !== 0) return;
     const address = this.#slots[ref];
     const bytes = this.bytesOf(ref);
     const tail = groupIn(view, at, group);
     const tailEnd = dataIn(view, at) + Math.max(view.getInt32(at + dataLengthAt, true), 0);
     const wanted = tailEnd - at + bytesOfGroup(group);
-    const isMoving = this.#pages.isMisfit(this.#pages.sizeAt(address), wanted);
+    const isMoving = this.#pages.isWrongCellSize(this.#pages.sizeAt(address), wanted);
     if (isMoving) this.#slots[ref] = this.#pages.allocate(wanted);
     const newBytes = this.bytesOf(ref);
-    const newAt = this.atOf(ref);
+    const newAt = this.recordOffsetOf(ref);
     // Move the bytes after the group first. Within the same cell, that makes room for the group.
     newBytes.set(bytes.subarray(tail, tailEnd), newAt + tail - at + bytesOfGroup(group));
     if (isMoving) newBytes.set(bytes.subarray(at, tail), newAt);
@@ -206,7 +206,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
 
   hasPath(ref: ZnodeRef, path: DataView, start: number, length: number): boolean {
     const view = this.viewOf(ref);
-    const at = this.atOf(ref);
+    const at = this.recordOffsetOf(ref);
     return pathLengthIn(view, at) === length && isSameRun(view, at + pathAt, path, start, length);
   }
 

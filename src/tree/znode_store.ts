@@ -195,7 +195,7 @@ export class ZnodeStore {
     hash = this.hash(path, pathStart, pathLength),
   ): ZnodeRef {
     this.sharedLists.onChange(parent);
-    this.#records.ensure(parent, groups.children);
+    this.#records.ensureGroup(parent, groups.children);
     const ref = this.#records.add(
       path,
       pathStart,
@@ -211,12 +211,12 @@ export class ZnodeStore {
     this.#size++;
     this.#approximateBytes += pathLength + Math.max(dataLength, 0);
     const parentView = this.#records.viewOf(parent);
-    const parentAt = this.#records.atOf(parent);
+    const parentAt = this.#records.recordOffsetOf(parent);
     const first = firstChildIn(parentView, parentAt);
     setChildrenIn(parentView, parentAt, ref, 1);
-    this.#records.viewOf(ref).setInt32(this.#records.atOf(ref) + nextAt, first, true);
+    this.#records.viewOf(ref).setInt32(this.#records.recordOffsetOf(ref) + nextAt, first, true);
     if (first !== noZnode) {
-      this.#records.viewOf(first).setInt32(this.#records.atOf(first) + previousAt, ref, true);
+      this.#records.viewOf(first).setInt32(this.#records.recordOffsetOf(first) + previousAt, ref, true);
     }
     return ref;
   }
@@ -226,19 +226,19 @@ export class ZnodeStore {
     assert(ref !== this.root, "the root is never removed");
     assert(this.numChildrenOf(ref) === 0, "only a childless znode is removed");
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     const parent = this.parentOf(ref);
     this.sharedData.onChange(ref);
     this.sharedLists.onChange(parent);
     const parentView = this.#records.viewOf(parent);
-    const parentAt = this.#records.atOf(parent);
+    const parentAt = this.#records.recordOffsetOf(parent);
     const next = view.getInt32(at + nextAt, true);
     const previous = view.getInt32(at + previousAt, true);
     if (previous !== noZnode) {
-      this.#records.viewOf(previous).setInt32(this.#records.atOf(previous) + nextAt, next, true);
+      this.#records.viewOf(previous).setInt32(this.#records.recordOffsetOf(previous) + nextAt, next, true);
     }
     if (next !== noZnode) {
-      this.#records.viewOf(next).setInt32(this.#records.atOf(next) + previousAt, previous, true);
+      this.#records.viewOf(next).setInt32(this.#records.recordOffsetOf(next) + previousAt, previous, true);
     }
     const first = previous === noZnode ? next : firstChildIn(parentView, parentAt);
     setChildrenIn(parentView, parentAt, first, -1);
@@ -259,7 +259,7 @@ export class ZnodeStore {
   parentOf(ref: ZnodeRef): ZnodeRef {
     if (ref === this.root) return noZnode;
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     const path = at + pathAt;
     let end = path + pathLengthIn(view, at) - 1;
     while (view.getUint8(end) !== slash) end--;
@@ -268,73 +268,73 @@ export class ZnodeStore {
   }
 
   numChildrenOf(ref: ZnodeRef): number {
-    return numChildrenIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return numChildrenIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   /** @returns Length of the path in bytes; 1 for the root. */
   pathLengthOf(ref: ZnodeRef): number {
-    return pathLengthIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return pathLengthIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   /** @returns Length of the data in bytes; -1 for null data. */
   dataLengthOf(ref: ZnodeRef): number {
-    return this.#records.viewOf(ref).getInt32(this.#records.atOf(ref) + dataLengthAt, true);
+    return this.#records.viewOf(ref).getInt32(this.#records.recordOffsetOf(ref) + dataLengthAt, true);
   }
 
   aclKeyOf(ref: ZnodeRef): number {
-    return aclKeyIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return aclKeyIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   versionOf(ref: ZnodeRef): number {
-    return versionIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return versionIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   /** @returns How many children were created. */
   cversionOf(ref: ZnodeRef): number {
-    return cversionIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return cversionIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   aversionOf(ref: ZnodeRef): number {
-    return aversionIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return aversionIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   czxidOf(ref: ZnodeRef): Zxid {
-    return czxidIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return czxidIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   mzxidOf(ref: ZnodeRef): Zxid {
-    return mzxidIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return mzxidIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   pzxidOf(ref: ZnodeRef): Zxid {
-    return pzxidIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return pzxidIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   /** @returns Milliseconds since 1970. */
   ctimeMsOf(ref: ZnodeRef): number {
-    return ctimeIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return ctimeIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   /** @returns Milliseconds since 1970. */
   mtimeMsOf(ref: ZnodeRef): number {
-    return mtimeIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return mtimeIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   /** @returns The stored owner: 0n, a session id, or the value that marks a container or TTL znode. */
   ownerOf(ref: ZnodeRef): bigint {
-    return ownerIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return ownerIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   pathOf(ref: ZnodeRef): string {
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     return decodeText(this.#records.bytesOf(ref), at + pathAt, pathLengthIn(view, at));
   }
 
   /** @returns A copy of the data, or null. */
   copyDataOf(ref: ZnodeRef): Uint8Array | null {
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     const length = view.getInt32(at + dataLengthAt, true);
     if (length < 0) return null;
     const start = dataIn(view, at);
@@ -342,35 +342,35 @@ export class ZnodeStore {
   }
 
   setAclKey(ref: ZnodeRef, aclKey: number): void {
-    this.#records.ensure(ref, groups.guarded);
-    setAclKeyIn(this.#records.viewOf(ref), this.#records.atOf(ref), aclKey);
+    this.#records.ensureGroup(ref, groups.guarded);
+    setAclKeyIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), aclKey);
   }
 
   /** Replaces all persisted fields with the 60 bytes of StatPersisted at `stat[statStart]`. */
   setStat(ref: ZnodeRef, stat: Uint8Array, statStart: number): void {
-    for (const group of statGroups) this.#records.ensure(ref, group);
+    for (const group of statGroups) this.#records.ensureGroup(ref, group);
     this.#records.setStat(ref, stat, statStart);
   }
 
   setAversion(ref: ZnodeRef, aversion: number): void {
-    this.#records.ensure(ref, groups.guarded);
-    setAversionIn(this.#records.viewOf(ref), this.#records.atOf(ref), aversion);
+    this.#records.ensureGroup(ref, groups.guarded);
+    setAversionIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), aversion);
   }
 
   /** Sets the fields that change with the data: version, mzxid and mtime in ms. */
   setModified(ref: ZnodeRef, version: number, zxid: Zxid, timeMs: number): void {
-    this.#records.ensure(ref, groups.modified);
-    setModifiedIn(this.#records.viewOf(ref), this.#records.atOf(ref), version, zxid, timeMs);
+    this.#records.ensureGroup(ref, groups.modified);
+    setModifiedIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), version, zxid, timeMs);
   }
 
   setCversion(ref: ZnodeRef, cversion: number): void {
-    this.#records.ensure(ref, groups.lineage);
-    setCversionIn(this.#records.viewOf(ref), this.#records.atOf(ref), cversion);
+    this.#records.ensureGroup(ref, groups.lineage);
+    setCversionIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), cversion);
   }
 
   setPzxid(ref: ZnodeRef, zxid: Zxid): void {
-    this.#records.ensure(ref, groups.lineage);
-    setPzxidIn(this.#records.viewOf(ref), this.#records.atOf(ref), zxid);
+    this.#records.ensureGroup(ref, groups.lineage);
+    setPzxidIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), zxid);
   }
 
   /**
@@ -378,17 +378,17 @@ export class ZnodeStore {
    *   order.
    */
   firstChildOf(ref: ZnodeRef): ZnodeRef {
-    return firstChildIn(this.#records.viewOf(ref), this.#records.atOf(ref));
+    return firstChildIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));
   }
 
   nextSiblingOf(ref: ZnodeRef): ZnodeRef {
-    return this.#records.viewOf(ref).getInt32(this.#records.atOf(ref) + nextAt, true);
+    return this.#records.viewOf(ref).getInt32(this.#records.recordOffsetOf(ref) + nextAt, true);
   }
 
   /** Writes the path as a jute string; the root's is "/". */
   writePath(ref: ZnodeRef, writer: JuteWriter): void {
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     const length = pathLengthIn(view, at);
     writer.int(length);
     writer.rawRun(this.#records.bytesOf(ref), view, at + pathAt, length);
@@ -397,7 +397,7 @@ export class ZnodeStore {
   /** Writes the last part of the path as a jute string. */
   writeName(ref: ZnodeRef, writer: JuteWriter): void {
     const bytes = this.#records.bytesOf(ref);
-    const at = this.#records.atOf(ref) + pathAt;
+    const at = this.#records.recordOffsetOf(ref) + pathAt;
     const end = at + pathLengthIn(this.#records.viewOf(ref), at - pathAt);
     let start = end;
     while (start > at && bytes[start - 1] !== slash) start--;
@@ -407,25 +407,25 @@ export class ZnodeStore {
 
   /** Writes the data as a jute buffer. */
   writeData(ref: ZnodeRef, writer: JuteWriter): void {
-    this.#writeData(ref, this.#records.viewOf(ref), this.#records.atOf(ref), writer);
+    this.#writeData(ref, this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), writer);
   }
 
   /** Writes the 68 bytes of a Stat as clients see it. Containers and TTL znodes have no owner there. */
   writeStat(ref: ZnodeRef, writer: JuteWriter): void {
-    this.#writeStat(this.#records.viewOf(ref), this.#records.atOf(ref), writer);
+    this.#writeStat(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), writer);
   }
 
   /** Does {@link writeData} and {@link writeStat}, and looks for the record only once. */
   writeDataAndStat(ref: ZnodeRef, writer: JuteWriter): void {
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     this.#writeData(ref, view, at, writer);
     this.#writeStat(view, at, writer);
   }
 
   /** Copies the 60 bytes of a StatPersisted to `target[at]`. */
   copyStat(ref: ZnodeRef, target: DataView, at: number): void {
-    copyRecordStat(this.#records.viewOf(ref), this.#records.atOf(ref), target, at, "persisted");
+    copyRecordStat(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), target, at, "persisted");
   }
 
   /** Writes the 60 bytes of a StatPersisted. */
@@ -455,7 +455,7 @@ export class ZnodeStore {
     let child = this.firstChildOf(ref);
     while (child !== noZnode) {
       const view = this.#records.viewOf(child);
-      const at = this.#records.atOf(child);
+      const at = this.#records.recordOffsetOf(child);
       const length = pathLengthIn(view, at) - above;
       writer.int(length);
       writer.rawRun(this.#records.bytesOf(child), view, at + pathAt + above, length);
@@ -466,14 +466,14 @@ export class ZnodeStore {
   /** @returns CRC32 of the path, unsigned. */
   pathCrcOf(ref: ZnodeRef): number {
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     return pathCrc(view, at + pathAt, pathLengthIn(view, at)) >>> 0;
   }
 
   /** @returns CRC32 of path and data: the part of {@link digestOf} that does not depend on the stat. */
   contentCrcOf(ref: ZnodeRef): number {
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     const path = pathCrc(view, at + pathAt, pathLengthIn(view, at));
     return contentCrc(path, view, dataIn(view, at), view.getInt32(at + dataLengthAt, true));
   }
@@ -483,7 +483,7 @@ export class ZnodeStore {
    */
   digestOf(ref: ZnodeRef): number {
     const view = this.#records.viewOf(ref);
-    const at = this.#records.atOf(ref);
+    const at = this.#records.recordOffsetOf(ref);
     if (!isDigested(this.#records.bytesOf(ref), at + pathAt, pathLengthIn(view, at))) return 0;
     copyRecordStat(view, at, this.#scratchView, 0, "persisted");
     return znodeDigest(this.contentCrcOf(ref), this.#scratchView, 0);

@@ -48,7 +48,7 @@ export class WatchLimit {
    *
    * @param allBytes Of all watches, with these. @returns False if they do not fit.
    */
-  keepsRestored(own: WatcherPaths, allBytes: number): boolean {
+  admitsRestoredWatches(own: WatcherPaths, allBytes: number): boolean {
     const isWithinLimit = this.#isWithinLimit(allBytes);
     const unused = this.#unusedReserve(allBytes);
     own.bytesWithinLimit = own.bytes;

@@ -119,7 +119,7 @@ export class WatchManager {
   }
 
   /** Sets a watch, unless the limit refuses it. @returns False in that case. */
-  addWithin(limit: WatchLimit, watcher: Watcher, kind: AskedWatch, path: string): boolean {
+  addWithinLimit(limit: WatchLimit, watcher: Watcher, kind: AskedWatch, path: string): boolean {
     return this.#addModes(watcher, path, askedModes[kind], limit);
   }
 

@@ -31,7 +31,7 @@ export const groupWords: ReadonlySet<FourLetterWord> = new Set(
 );
 
 /** @returns The contribution of this process to the reply to `word`. */
-export function statusShare(view: StatusView, word: FourLetterWord): StatusShare {
+export function makeStatusShare(view: StatusView, word: FourLetterWord): StatusShare {
   const { connections, watches } = view.dataWatchCounts();
   return {
     connectionCount: view.connectionCount,
@@ -72,7 +72,7 @@ export function decodeStatusShare(text: string): StatusShare {
  * @returns The status of a server with several processes: that of the main process, and what the others
  *   contribute.
  */
-export function groupStatus(main: StatusView, shares: readonly StatusShare[]): StatusView {
+export function mergeStatusShares(main: StatusView, shares: readonly StatusShare[]): StatusView {
   const metrics = new ServerMetrics();
   metrics.copy(main.metrics);
   for (const share of shares) metrics.add(share.metrics);

@@ -28,7 +28,7 @@ export class Pieces {
    * @returns The whole answer, or null if more follows.
    * @throws {JuteError}
    */
-  take(reader: JuteReader): string | null {
+  addPiece(reader: JuteReader): string | null {
     const isLast = reader.bool();
     this.#parts.push(reader.bytes.slice(reader.position, reader.end));
     return isLast ? new TextDecoder().decode(concatBytes(this.#parts)) : null;

@@ -73,7 +73,7 @@ export class WorkerHub implements ServerWorkers {
   async serveAt(client: ClientAddress | undefined): Promise<void> {
     if (this.#listener === null) await this.#open();
     this.#client = client;
-    for (const worker of this.#serving) worker.tellServe(client);
+    for (const worker of this.#serving) worker.sendServe(client);
   }
 
   async #open(): Promise<void> {
@@ -104,7 +104,7 @@ export class WorkerHub implements ServerWorkers {
     this.onIdle(null);
     if (!(role instanceof LeaderRole) && !(role instanceof LearnerRole)) return;
     this.#role = role;
-    for (const worker of this.#workers) if (worker.phase === "waiting") this.#tellEpoch(worker);
+    for (const worker of this.#workers) if (worker.phase === "waiting") this.#sendEpoch(worker);
   }
 
   /** The main process serves no clients now: neither do the workers, until the next {@link onServing}. */
@@ -114,14 +114,14 @@ export class WorkerHub implements ServerWorkers {
     for (const worker of [...this.#workers]) {
       if (worker.phase === "hello" || worker.phase === "waiting" || worker.phase === "leaving") continue;
       if (heardMs === null) worker.link.close("the main process has stopped serving");
-      else worker.tellHold(this.#options.clock.monotonicMs() - heardMs);
+      else worker.sendHold(this.#options.clock.monotonicMs() - heardMs);
     }
   }
 
   /** The main process has written /zookeeper/config, which no txn carries. */
   setConfig(config: ConfigZnode): void {
     this.#config = config;
-    for (const worker of this.#serving) worker.tellConfig(config);
+    for (const worker of this.#serving) worker.sendConfig(config);
   }
 
   onBacklog(isFull: boolean): void {
@@ -159,7 +159,7 @@ export class WorkerHub implements ServerWorkers {
   }
 
   onRefused(from: unknown, request: RefusedRequest): void {
-    if (from instanceof WorkerLink) from.tellRefused(request);
+    if (from instanceof WorkerLink) from.sendRefused(request);
   }
 
   #onPacket(worker: WorkerLink, packet: QuorumPacket): void {
@@ -172,7 +172,7 @@ export class WorkerHub implements ServerWorkers {
         return this.#synchronize(worker, packet.zxid);
       case "syncing":
         if (packet.type !== PacketType.ack) break;
-        return this.#bringUp(worker);
+        return this.#startServing(worker);
       case "serving":
         return this.#onServingPacket(worker, packet);
       case "leaving":
@@ -198,10 +198,10 @@ export class WorkerHub implements ServerWorkers {
     worker.index = worker.link.peer = serverId;
     worker.holdsClients = (features & LearnerFeature.holdsClients) !== 0;
     worker.phase = "waiting";
-    if (this.#role !== null) this.#tellEpoch(worker);
+    if (this.#role !== null) this.#sendEpoch(worker);
   }
 
-  #tellEpoch(worker: WorkerLink): void {
+  #sendEpoch(worker: WorkerLink): void {
     const { link } = worker;
     const features = LeaderFeature.leases | (this.#role!.takesKeeperWrites ? LeaderFeature.keeperWrites : 0);
     const info = encodeLeaderInfo({ fieldBytesMax: link.fieldBytesMax, features });
@@ -251,11 +251,11 @@ export class WorkerHub implements ServerWorkers {
     });
   }
 
-  #bringUp(worker: WorkerLink): void {
+  #startServing(worker: WorkerLink): void {
     worker.phase = "serving";
     worker.link.send(PacketType.upToDate, -1, null);
-    if (this.#config !== null) worker.tellConfig(this.#config);
-    if (this.#client !== null) worker.tellServe(this.#client);
+    if (this.#config !== null) worker.sendConfig(this.#config);
+    if (this.#client !== null) worker.sendServe(this.#client);
     this.#options.logger.info("A worker serves", { worker: worker.index });
   }
 

@@ -44,23 +44,23 @@ export class WorkerLink implements SessionOwner {
   }
 
   onSessionTaken(session: Session): void {
-    this.tellSessionTaken(session.id);
+    this.sendSessionTaken(session.id);
   }
 
   /** The session now belongs to another connection: the worker closes the one that it has. */
-  tellSessionTaken(id: SessionId): void {
+  sendSessionTaken(id: SessionId): void {
     const out = this.#begin();
     out.long(id);
     this.link.send(WorkerPacketType.taken, -1, out.view());
   }
 
-  tellConfig(config: ConfigZnode): void {
+  sendConfig(config: ConfigZnode): void {
     const out = this.#begin();
     encodeConfigZnode(out, config);
     this.link.send(WorkerPacketType.config, -1, out.view());
   }
 
-  tellRefused(request: RefusedRequest): void {
+  sendRefused(request: RefusedRequest): void {
     const out = this.#begin();
     encodeRefused(out, request);
     this.link.send(WorkerPacketType.refused, -1, out.view());
@@ -70,7 +70,7 @@ export class WorkerLink implements SessionOwner {
    * The main process has no role. The worker holds its clients and connects again.
    * @param silentMs Since the leader was heard.
    */
-  tellHold(silentMs: number): void {
+  sendHold(silentMs: number): void {
     const out = this.#begin();
     out.int(Math.ceil(silentMs));
     this.link.send(WorkerPacketType.hold, -1, out.view());
@@ -78,7 +78,7 @@ export class WorkerLink implements SessionOwner {
   }
 
   /** Clients are to be served from now on. See WorkerHub.serveAt. */
-  tellServe(client: ClientAddress | undefined): void {
+  sendServe(client: ClientAddress | undefined): void {
     const out = this.#begin();
     out.string(client?.host ?? "");
     out.int(client?.port ?? noOrdinaryPort);

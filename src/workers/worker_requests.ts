@@ -5,7 +5,7 @@
  */
 import { OpCode } from "../protocol/op_code.ts";
 import { PacketType, type QuorumPacket } from "../protocol/quorum_packet.ts";
-import { type ForwardedRequest, forwardedRequest } from "../replication/leader/forwarded_request.ts";
+import { decodeForwardedRequest, type ForwardedRequest } from "../replication/leader/forwarded_request.ts";
 import type { LeaderRole } from "../replication/leader/leader_role.ts";
 import { sendRevalidated } from "../replication/leader/learner_requests.ts";
 import { LearnerRole } from "../replication/learner/learner_role.ts";
@@ -18,11 +18,11 @@ export type MainRole = LeaderRole | LearnerRole;
 
 /** REQUEST: a client's write or sync. @throws {JuteError} */
 export function onRequest(hub: ClientHub, role: MainRole, worker: WorkerLink, packet: QuorumPacket): void {
-  const request = forwardedRequest(worker, packet, hub.clients.global);
+  const request = decodeForwardedRequest(worker, packet, hub.clients.global);
   const { code, sessionId, body } = request;
   if (code === OpCode.sync) return onSync(hub, role, worker, request);
   if (role instanceof LearnerRole) {
-    return mayRelay(hub, role, worker, request) ? role.relay(packet) : worker.tellSessionTaken(sessionId);
+    return mayRelay(hub, role, worker, request) ? role.relay(packet) : worker.sendSessionTaken(sessionId);
   }
   if (code === OpCode.createSession) return role.createForwarded(sessionId, body.int(), worker);
   role.submitForwarded(request);
@@ -40,7 +40,7 @@ export function onRevalidate(role: MainRole, worker: WorkerLink, packet: QuorumP
     },
     onSessionReady: (_session, moveZxid) => sendRevalidated(worker.link, id, true, moveZxid),
     onSessionInvalid: () => sendRevalidated(worker.link, id, false),
-    close: () => worker.tellSessionTaken(id),
+    close: () => worker.sendSessionTaken(id),
   };
   role.revalidate(claimant, id, reader.int());
 }
@@ -51,10 +51,10 @@ function mayRelay(hub: ClientHub, role: LearnerRole, worker: WorkerLink, request
   const { clients, turn } = hub;
   const session = code === OpCode.createSession
     ? clients.global.add(sessionId, body.int(), turn.nowMs)
-    : request.session ?? clients.recall(sessionId);
+    : request.session ?? clients.findOrLoad(sessionId);
   // After an election a session has no owner until its client is heard.
   if (session !== undefined) session.owner ??= worker;
-  return session?.owner === worker && !role.sessions.isAsked(sessionId);
+  return session?.owner === worker && !role.sessions.isRevalidating(sessionId);
 }
 
 function onSync(hub: ClientHub, role: MainRole, worker: WorkerLink, forwarded: ForwardedRequest): void {

@@ -1,5 +1,5 @@
 import { answerFourLetter, type FourLetterWord, fourLetterWords } from "../admin/four_letter_words.ts";
-import { encodeStatusShare, statusShare } from "./group_status.ts";
+import { encodeStatusShare, makeStatusShare } from "./group_status.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import type { QuorumPacket } from "../protocol/quorum_packet.ts";
@@ -11,7 +11,7 @@ import {
 } from "../protocol/worker_packet.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import { Connection } from "../serving/connection.ts";
-import { agingTask, PeriodicTasks } from "../server/periodic/periodic_tasks.ts";
+import { makeMetricsAgingTask, PeriodicTasks } from "../server/periodic/periodic_tasks.ts";
 import type { WordRelay } from "../serving/word_answers.ts";
 import {
   type FollowerMembership,
@@ -88,7 +88,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     this.#periodicTasks = new PeriodicTasks(this.#core.pauses, [
       { everyMs, run: (nowMs) => this.#onRound(nowMs) },
       ...this.#core.commonTasks(),
-      agingTask(this.#core.metrics),
+      makeMetricsAgingTask(this.#core.metrics),
     ]);
   }
 
@@ -233,7 +233,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
       case WorkerPacketType.answer: {
         const number = reader.int();
         const pending = this.#words.get(number);
-        const text = pending?.pieces.take(reader) ?? null;
+        const text = pending?.pieces.addPiece(reader) ?? null;
         if (text === null) return;
         this.#words.delete(number);
         return pending!.done(text);
@@ -252,7 +252,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     // The main process has already checked the whitelist, which does not apply to HTTP commands.
     if (word === "crst") settings.actions.resetConnectionStats();
     if (word === "srst") this.#core.metrics.reset();
-    sendPieces(this.#main!.link!, number, encodeStatusShare(statusShare(status(), word)));
+    sendPieces(this.#main!.link!, number, encodeStatusShare(makeStatusShare(status(), word)));
   }
 
   #serveAt(client: ClientAddress | undefined): void {

@@ -1,5 +1,5 @@
 import { answerFourLetter, type FourLetterWord, fourLetterWords } from "../admin/four_letter_words.ts";
-import { decodeStatusShare, groupStatus, groupWords, type StatusShare } from "./group_status.ts";
+import { decodeStatusShare, groupWords, mergeStatusShares, type StatusShare } from "./group_status.ts";
 import type { StatusView } from "../admin/status_view.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { JuteReader } from "../jute/reader.ts";
@@ -57,7 +57,7 @@ export class WorkerWords {
     const isReset = word === "srst" || word === "crst";
     this.#askAll(
       word,
-      (shares) => done(isReset || shares.length === 0 ? status() : groupStatus(status(), shares)),
+      (shares) => done(isReset || shares.length === 0 ? status() : mergeStatusShares(status(), shares)),
     );
   }
 
@@ -108,7 +108,7 @@ export class WorkerWords {
   /** ANSWER of a worker. @throws {JuteError | SyntaxError} */
   onAnswer(worker: WorkerLink, reader: JuteReader): void {
     const pending = this.#open.get(reader.int());
-    const text = pending?.waitingFor.get(worker)?.take(reader) ?? null;
+    const text = pending?.waitingFor.get(worker)?.addPiece(reader) ?? null;
     if (pending === undefined || text === null) return;
     pending.answers.push(decodeStatusShare(text));
     this.#removeFrom(pending, worker);

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { silentLogger } from "../../src/base/log.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { counterOf } from "../../src/protocol/zxid.ts";
-import { type DatedFile, listDated } from "../../src/storage/file_names.ts";
+import { type DatedFile, listByZxid } from "../../src/storage/file_names.ts";
 import { LogFileReader } from "../../src/storage/log/log_file_reader.ts";
 import type { Member } from "../kit/ensemble.ts";
 import { type TakenTxns, TxnLogs } from "./txn_logs.ts";
@@ -80,8 +80,8 @@ export class LogKeeper {
       const present = new Map<string, KeptLog>();
       let previous: KeptLog | null = null;
       const exists = existsSync(place.logs);
-      const logs = exists ? listDated(nodeDisk, place.logs, "log") : [];
-      const snapshots = exists ? listDated(nodeDisk, place.logs, "snapshot").map(({ zxid }) => zxid) : [];
+      const logs = exists ? listByZxid(nodeDisk, place.logs, "log") : [];
+      const snapshots = exists ? listByZxid(nodeDisk, place.logs, "snapshot").map(({ zxid }) => zxid) : [];
       for (const log of logs) {
         let kept = before?.get(log.name) ?? null;
         // A server with a full disk removes the log that it has just created, and later creates another one

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
-import { systemFile } from "../../src/io/process/system_file.ts";
+import { readSystemFile } from "../../src/io/process/system_file.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
@@ -104,7 +104,7 @@ async function writeUntilLogThreadWorks(server: RunningServer): Promise<void> {
   const countSleeps = () => {
     for (const task of readdirSync(tasks)) {
       const found = /^Name:\tWorker$[^]*^voluntary_ctxt_switches:\t(\d+)/m
-        .exec(systemFile(`${tasks}/${task}/status`));
+        .exec(readSystemFile(`${tasks}/${task}/status`));
       if (found !== null) return Number(found[1]);
     }
     return NaN;

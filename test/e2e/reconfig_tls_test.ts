@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { connectionProblem } from "../../cli/lib/kit/connect/connection_problem.ts";
+import { findConnectionProblem } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { readyPattern } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
@@ -44,6 +44,6 @@ test("an observer gets a vote, opens a port without TLS, and closes it again", a
   await logs(3, "The client port has moved");
   await add(line(3));
   await logs(3, "The client port without TLS is closed");
-  expect(await connectionProblem("127.0.0.1", plain, untilMaxMs)).toBe("nothing listens there");
+  expect(await findConnectionProblem("127.0.0.1", plain, untilMaxMs)).toBe("nothing listens there");
   await Promise.all(servers.map((server) => server.stop()));
 });

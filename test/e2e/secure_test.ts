@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
-import { connectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
+import { findConnectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import type { RunningProcess } from "../kit/process.ts";
 import { readyPattern } from "../kit/server.ts";
@@ -166,7 +166,7 @@ portUnification=true\nssl.quorum.keyStore.location=${store}\nssl.quorum.trustSto
   expect((await secured.getData("/a")).text).toBe("kept");
   await secured.close();
   for (const id of ids) {
-    expect(await connectionProblem(hostOf(id), open, untilMaxMs)).toBe(nothingListensThere);
+    expect(await findConnectionProblem(hostOf(id), open, untilMaxMs)).toBe(nothingListensThere);
   }
   await Promise.all([...servers.values()].map((server) => server.stop()));
 });

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { existsSync, readdirSync } from "node:fs";
 import type { Report } from "../../cli/bench/report/report.ts";
-import { connectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
+import { findConnectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { untilMaxMs } from "../kit/wait.ts";
 import { patientFlags, startZoon, zoonBinary } from "../kit/zoon.ts";
@@ -32,7 +32,7 @@ test.each(["SIGINT", "SIGKILL"] as const)("%s leaves no server and no file", asy
   const [, host, port] = await run.line(/^(.+):(\d+)$/);
   await run.stop(signal);
   expect(run.files()).toEqual([]);
-  expect(await connectionProblem(host, Number(port), untilMaxMs)).toBe(nothingListensThere);
+  expect(await findConnectionProblem(host, Number(port), untilMaxMs)).toBe(nothingListensThere);
 });
 
 test("a server that cannot start has its log shown, and the command does not run", async () => {

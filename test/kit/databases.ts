@@ -142,7 +142,7 @@ export function logTxns(open: OpenDatabase, zxids: readonly Zxid[]): void {
   appendDurably(open, entries);
   for (const entry of entries) {
     tree.apply(entry.bytes, entry.start, entry.end, null, null);
-    database.remember(entry);
+    database.cacheCommittedTxn(entry);
   }
 }
 

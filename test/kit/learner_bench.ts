@@ -45,7 +45,7 @@ export function becomeLearner(
     link,
     database: {
       log: { append() {} },
-      remember() {},
+      cacheCommittedTxn() {},
       committedLog: new CommittedLog(0, 0),
       snapshots: { stop() {} } as never,
     },

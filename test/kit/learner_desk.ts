@@ -64,7 +64,7 @@ export class LearnerDesk {
       database: {
         log: { append: (_bytes, _start, _end, zxid) => this.logged.push(show(zxid)) },
         committedLog: new CommittedLog(0, 0),
-        remember: ({ zxid }) => this.remembered.push(show(zxid)),
+        cacheCommittedTxn: ({ zxid }) => this.remembered.push(show(zxid)),
         snapshots: { stop: () => this.snapshotsStopped++ } as never,
       },
       requestNumbers: this.#numbers,

@@ -52,7 +52,7 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "a leader ignores that a follower has newer data",
     file: leader,
-    from: "if (this.#isAhead(zxid, currentEpoch)) return this.#onAhead(learner, currentEpoch);",
+    from: "if (this.#isAhead(zxid, currentEpoch)) return this.#onLearnerAhead(learner, currentEpoch);",
     to: "",
     noticedBy: ["newer-than-its-leader", "test/unit/consensus/leader_protocol_test.ts"],
   },
@@ -81,7 +81,7 @@ export const consensus: readonly Mutation[] = [
     bug: "a leader commits what one server has on disk",
     file: "src/consensus/commit_tracker.ts",
     from: "return this.#quorum.reachedByQuorum(this.#acked);",
-    to: "return this.furthest();",
+    to: "return this.highestAckedZxid();",
     noticedBy: ["test/unit/consensus/commit_tracker_test.ts", "zookeeper-2845"],
   },
   {

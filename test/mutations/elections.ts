@@ -23,7 +23,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "clients are held after a leader that does not mark moves",
     file: followerPeer,
-    from: 'if (leaderHas(this.#link?.leaderInfo, "handOver")) return {',
+    from: 'if (leaderHasFeature(this.#link?.leaderInfo, "handOver")) return {',
     to: "return {",
     noticedBy: ["test/unit/replication/follower_peer_test.ts"],
   },
@@ -37,7 +37,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "writes are sent again while the same leader may still commit them",
     file: held,
-    from: "role.sync({ sessionId: noSession, authIds: [], onSyncDone }, ownSync());",
+    from: "role.sync({ sessionId: noSession, authIds: [], onSyncDone }, makeInternalSync());",
     to: "onSyncDone();",
     noticedBy: ["same-leader-again"],
   },

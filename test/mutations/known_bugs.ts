@@ -52,7 +52,7 @@ export const knownBugs: readonly Mutation[] = [
   {
     bug: "a follower that has accepted a later epoch cannot join (3481, 4040)",
     file: "src/consensus/leader_protocol.ts",
-    from: "    if (!this.#votes(learner) || info.acceptedEpoch <= this.epoch) return false;\n",
+    from: "    if (!this.#isVoter(learner) || info.acceptedEpoch <= this.epoch) return false;\n",
     to: "    if (info.acceptedEpoch >= 0) return false;\n",
     noticedBy: ["zookeeper-4040", "test/unit/consensus/leader_protocol_test.ts"],
   },

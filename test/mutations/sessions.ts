@@ -8,7 +8,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a follower forwards writes of a session's old connection while a new one asks for the session",
     file: "src/replication/learner/learner_role.ts",
-    from: "    if (this.sessions.isAsked(session.id)) return ErrorCode.sessionMoved;\n",
+    from: "    if (this.sessions.isRevalidating(session.id)) return ErrorCode.sessionMoved;\n",
     to: "",
     noticedBy: ["test/unit/replication/learner_sessions_test.ts"],
   },
@@ -22,7 +22,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a worker's write is relayed while its session is being moved",
     file: "src/workers/worker_requests.ts",
-    from: " && !role.sessions.isAsked(sessionId)",
+    from: " && !role.sessions.isRevalidating(sessionId)",
     to: "",
     noticedBy: ["test/unit/workers/member_test.ts"],
   },
@@ -43,7 +43,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a leader replies without a quorum's confirmation",
     file: leases,
-    from: "Math.min(session.heardMs, this.#followedFor(session))",
+    from: "Math.min(session.heardMs, this.#lastFollowedMs(session))",
     to: "session.heardMs",
     noticedBy: ["two-of-five-cut-off"],
   },

@@ -2,7 +2,7 @@ import type { TraceEvent } from "../../src/base/trace.ts";
 import { votersOf, weightOf } from "../../src/quorum/membership.ts";
 import { int32At } from "../../src/jute/int_at.ts";
 import { txnZxidOf } from "../../src/protocol/txn.ts";
-import { zxidOfName } from "../../src/storage/file_names.ts";
+import { parseZxidFromName } from "../../src/storage/file_names.ts";
 import {
   findWriteStart,
   logEntryContentOffset,
@@ -245,7 +245,7 @@ function dataFilesOf({ disk }: SimServer) {
 
 /** @returns The zxid in the name of a file of that kind; -1 for other files. */
 function zxidOfFile(path: string, kind: "log" | "snapshot"): number {
-  return zxidOfName(path.slice(dataDirectory.length + 1), kind) ?? -1;
+  return parseZxidFromName(path.slice(dataDirectory.length + 1), kind) ?? -1;
 }
 
 /**

@@ -9,7 +9,7 @@ import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { systemRandom } from "../../../src/io/system_random.ts";
 import type { SaslMechanism } from "../../../src/client/types.ts";
 import { bunTls, clientTls } from "../../lib/kit/connect/client_tls.ts";
-import { ownCredentials } from "../../lib/kit/connect/credentials.ts";
+import { readEnvironmentCredentials } from "../../lib/kit/connect/credentials.ts";
 import { FrameSplitter } from "../../../src/jute/frame.ts";
 import { int32At } from "../../../src/jute/int_at.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
@@ -361,7 +361,7 @@ export class BenchConnection {
     // One txn has opened the session, and one will close it.
     for (let txn = 0; txn < 2 && !hadSession; txn++) this.#options.written.add(bareBytes.session);
     this.#state = "loggingIn";
-    const begin = chooseMechanism(loginWorld, ownCredentials().sasl);
+    const begin = chooseMechanism(loginWorld, readEnvironmentCredentials().sasl);
     if (begin === undefined) this.#authenticate();
     else this.#logIn(this.#raw!, begin);
   }
@@ -390,7 +390,7 @@ export class BenchConnection {
    */
   #authenticate(): void {
     this.#login = null;
-    const { auth: all } = ownCredentials();
+    const { auth: all } = readEnvironmentCredentials();
     const syncs = this.#options.syncsFirst === true && this.#opened !== null;
     this.#repliesLeft = all.length + Number(syncs);
     for (const { scheme, auth } of all) {

@@ -15,10 +15,10 @@ const pauseMs = 50;
 export class ConnectLoad extends Load {
   /** Start times of the connections that are opening or closing a session. */
   readonly #busy = new Map<BenchConnection, number>();
-  readonly #options = this.optionsFor(1);
+  readonly #options = this.buildConnectionOptions(1);
 
   protected begin(): void {
-    for (const number of this.share.connections) void this.#client(number);
+    for (const number of this.share.connections) void this.#runClient(number);
   }
 
   protected oldestMs(): number {
@@ -33,14 +33,14 @@ export class ConnectLoad extends Load {
     return {};
   }
 
-  async #client(number: number): Promise<void> {
+  async #runClient(number: number): Promise<void> {
     for (let turn = number;; turn++) {
       const nowMs = performance.now();
       this.advance(nowMs);
       if (!this.maySend) return;
       this.left--;
       this.inFlight++;
-      const isDone = await this.#session(turn, nowMs);
+      const isDone = await this.#openAndCloseSession(turn, nowMs);
       this.inFlight--;
       this.settle();
       if (!isDone) await Bun.sleep(pauseMs);
@@ -48,7 +48,7 @@ export class ConnectLoad extends Load {
   }
 
   /** Opens and closes a session. @returns False if no session could be opened. */
-  async #session(turn: number, begunMs: number): Promise<boolean> {
+  async #openAndCloseSession(turn: number, begunMs: number): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<string | null>();
     const connection = new BenchConnection(turn, this.#options, {
       onExpired: () => resolve("SESSIONEXPIRED"),

@@ -18,7 +18,7 @@ const closeTimeoutMs = 3_000;
 const otherFilesMax = 50;
 
 /** @returns Why one process cannot open this number of connections; null if it can. */
-export function openFilesProblem(connections: number, openFilesMax: number): string | null {
+export function findOpenFilesProblem(connections: number, openFilesMax: number): string | null {
   if (openFilesMax <= 0 || connections + otherFilesMax <= openFilesMax) return null;
   return `${connections} connections in one process exceed the ${openFilesMax} files it may open (ulimit -n)`;
 }
@@ -37,7 +37,7 @@ export class Connections {
   async connect(diskWaitMs: number): Promise<void> {
     const { all } = this;
     const timeoutMs = connectTimeoutMs + diskWaitMs;
-    const tooMany = openFilesProblem(all.length, processStatus.openFilesMax());
+    const tooMany = findOpenFilesProblem(all.length, processStatus.openFilesMax());
     if (tooMany !== null) throw new Error(tooMany);
     let [missing, readyMs] = [all.length, performance.now()];
     this.#timer = setInterval(() => {

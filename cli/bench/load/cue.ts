@@ -8,7 +8,7 @@ export type Cue =
   /** To the first worker: all connections have set their watch. */
   | { readonly kind: "watching"; readonly round: number }
   /**
-   * To the first worker: all connections have their event, the last one at this time of {@link machineMs}.
+   * To the first worker: all connections have their event, the last one at this time of {@link machineClockMs}.
    */
   | { readonly kind: "told"; readonly round: number; readonly atMs: number }
   /** To the first worker: the round failed. */
@@ -20,6 +20,6 @@ export type Cue =
  * Converts a time of `performance.now()` into one that all processes of this machine share. In Bun that clock
  * starts with each process, and so does `process.hrtime`.
  */
-export function machineMs(nowMs: number): number {
+export function machineClockMs(nowMs: number): number {
   return performance.timeOrigin + nowMs;
 }

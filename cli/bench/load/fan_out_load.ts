@@ -4,7 +4,7 @@
  */
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { type Cue, machineMs } from "./cue.ts";
+import { type Cue, machineClockMs } from "./cue.ts";
 import { tagOf } from "./operations.ts";
 import { RequestFields } from "./request_fields.ts";
 import { anyVersion } from "./request_mix.ts";
@@ -102,19 +102,19 @@ export class FanOutLoad extends WatchLoad {
     if (--this.#missing > 0) return;
     // `--ops` did not count a round that began in the warm-up.
     if (this.share.ops === null || this.#roundMs >= this.beganMs) {
-      this.done(tagOf.watch, this.#changedMs, this.#toldMs - machineMs(0));
+      this.done(tagOf.watch, this.#changedMs, this.#toldMs - machineClockMs(0));
     }
-    this.#rest();
+    this.#becomeIdle();
     this.begin();
   }
 
   #onFailed(error: string): void {
     if (this.#step === "resting") return;
     this.failed(tagOf.watch, error, this.#roundMs, performance.now());
-    this.#rest();
+    this.#becomeIdle();
   }
 
-  #rest(): void {
+  #becomeIdle(): void {
     this.#step = "resting";
     this.inFlight = 0;
     this.settle();

@@ -5,7 +5,9 @@ import type { Distribution } from "./plan.ts";
 const zipfExponent = 0.99;
 
 export function keyPicker(distribution: Distribution, count: number, random: Random): () => number {
-  return distribution === "zipf" && count > 2 ? zipfPicker(count, random) : () => randomBelow(random, count);
+  return distribution === "zipf" && count > 2
+    ? createZipfPicker(count, random)
+    : () => randomBelow(random, count);
 }
 
 /**
@@ -13,7 +15,7 @@ export function keyPicker(distribution: Distribution, count: number, random: Ran
  *
  * @see Gray et al., Quickly Generating Billion-Record Synthetic Databases (SIGMOD 1994), section 3
  */
-function zipfPicker(count: number, random: Random): () => number {
+function createZipfPicker(count: number, random: Random): () => number {
   const firstTwo = 1 + 0.5 ** zipfExponent;
   let all = 0;
   for (let rank = 1; rank <= count; rank++) all += rank ** -zipfExponent;

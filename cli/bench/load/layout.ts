@@ -18,17 +18,17 @@ const createDirectories = 256;
 export const connectionsMax = 99_999;
 
 export function keyPath(root: string, depth: number, key: number): string {
-  return `${keyDirectory(root, depth, key)}/${digits(key % keysPerDirectory, 2)}`;
+  return `${keyDirectory(root, depth, key)}/${padDigits(key % keysPerDirectory, 2)}`;
 }
 
 export function keyDirectory(root: string, depth: number, key: number): string {
-  return `${root}/k${"/0".repeat(depth - 1)}/${digits(Math.floor(key / keysPerDirectory), 5)}`;
+  return `${root}/k${"/0".repeat(depth - 1)}/${padDigits(Math.floor(key / keysPerDirectory), 5)}`;
 }
 
 /** @returns Path of the nth znode that a connection creates. @param number n, at most 10^9. */
 export function createdPath(root: string, kind: "c" | "e", connection: number, number: number): string {
   const directory = createDirectory(root, kind, chooseDirectory(connection, number));
-  return `${directory}/${digits(connection, 5)}-${digits(number, 9)}`;
+  return `${directory}/${padDigits(connection, 5)}-${padDigits(number, 9)}`;
 }
 
 /** @returns Index of the directory for a connection's `number`th znode. */
@@ -37,7 +37,7 @@ export function chooseDirectory(connection: number, number: number): number {
 }
 
 export function createDirectory(root: string, kind: "c" | "e", index: number): string {
-  return `${root}/${kind}/${digits(index, 3)}`;
+  return `${root}/${kind}/${padDigits(index, 3)}`;
 }
 
 export function watchedPath(root: string): string {
@@ -49,7 +49,7 @@ export function lockPath(root: string): string {
 }
 
 /** @returns The directories that a load with these operations needs, parents before their children. */
-export function directoriesFor(
+export function listDirectories(
   root: string,
   operations: ReadonlySet<OperationName>,
   { keyCount, depth }: { keyCount: number; depth: number },
@@ -76,6 +76,6 @@ export function needsKeys(operations: ReadonlySet<OperationName>): boolean {
   return (["get", "exists", "children", "set", "multi"] as const).some((each) => operations.has(each));
 }
 
-function digits(value: number, width: number): string {
+function padDigits(value: number, width: number): string {
   return String(value).padStart(width, "0");
 }

@@ -58,7 +58,7 @@ export class Ledger {
     }
   }
 
-  share(): LedgerShare {
+  toShare(): LedgerShare {
     return { acknowledged: [...this.#acknowledged], unknown: this.#unknown };
   }
 }

@@ -10,7 +10,7 @@
 import { type Random, seededRandom } from "../../../src/base/random.ts";
 import { BenchConnection, type ConnectionHost, type ConnectionOptions } from "./bench_connection.ts";
 import { Connections } from "./connections.ts";
-import { type Cue, machineMs } from "./cue.ts";
+import { type Cue, machineClockMs } from "./cue.ts";
 import { isWrite, isWriteTag } from "./operations.ts";
 import { type BenchPlan, findDiskWaitMs, type Share } from "./plan.ts";
 import { Silences } from "./silences.ts";
@@ -135,7 +135,7 @@ export abstract class Load implements Worker {
     this.phase = "ended";
     const { user, system } = process.cpuUsage(this.#cpuAtBegin);
     this.#ended.resolve({
-      beganMs: machineMs(nowMs - elapsedMs),
+      beganMs: machineClockMs(nowMs - elapsedMs),
       // An open loop counts its last replies, so it includes the wait for them. Else the rate would be too
       // high.
       measuredMs: this.share.rate === null ? timedMs : Math.max(timedMs, doneMs),
@@ -161,7 +161,7 @@ export abstract class Load implements Worker {
     });
   }
 
-  protected optionsFor(inFlightMax: number): ConnectionOptions {
+  protected buildConnectionOptions(inFlightMax: number): ConnectionOptions {
     return {
       ...this.plan,
       inFlightMax,
@@ -173,7 +173,7 @@ export abstract class Load implements Worker {
 
   /** @returns New connections with these numbers, which {@link connect} will open. */
   protected addConnections(host: ConnectionHost, numbers = this.share.connections, inFlightMax = 1) {
-    const options = { ...this.optionsFor(inFlightMax), syncsFirst: true };
+    const options = { ...this.buildConnectionOptions(inFlightMax), syncsFirst: true };
     const added = numbers.map((number) => new BenchConnection(number, options, host));
     for (const connection of added) this.#connections.all.push(connection);
     return added;
@@ -197,7 +197,7 @@ export abstract class Load implements Worker {
 
   /** Counts a success. @returns False if it is not measured. */
   protected done(tag: number, sentMs: number, nowMs: number): boolean {
-    if (!this.#counts(sentMs)) return false;
+    if (!this.#shouldCount(sentMs)) return false;
     // In a closed loop, replies that arrive while draining do not count toward the rate.
     if (this.phase === "draining" && this.share.rate === null) this.counters.waited(tag, nowMs - sentMs);
     else this.counters.done(tag, nowMs - sentMs);
@@ -208,7 +208,7 @@ export abstract class Load implements Worker {
 
   /** Counts an error. @param nowMs Given if there was no reply: then the wait counts as a latency. */
   protected failed(tag: number, name: string, sentMs: number, nowMs?: number): void {
-    if (!this.#counts(sentMs)) return;
+    if (!this.#shouldCount(sentMs)) return;
     this.counters.failed(tag, name);
     if (nowMs !== undefined) this.counters.waited(tag, nowMs - sentMs);
     this.#addFailure(tag, sentMs, nowMs ?? performance.now());
@@ -262,7 +262,7 @@ export abstract class Load implements Worker {
    * code before the measurement, not in it. `--ops` counts only the requests that were sent after the
    * warm-up.
    */
-  #counts(sentMs: number): boolean {
+  #shouldCount(sentMs: number): boolean {
     return this.phase !== "ended" &&
       (this.share.ops === null || sentMs >= this.beganMs || this.phase === "warming");
   }

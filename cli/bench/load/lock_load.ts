@@ -68,7 +68,7 @@ export class LockLoad extends Load implements ConnectionHost {
     if (step === "watch" && code === ErrorCode.noNode) return this.#tryAgain(contender);
     if (code !== ErrorCode.ok) this.failed(this.#tag, errorName(code), contender.askedMs);
     if (step === "hold") this.#release(contender);
-    else if (code !== ErrorCode.ok || step === "release") this.#ask(contender, nowMs);
+    else if (code !== ErrorCode.ok || step === "release") this.#requestLock(contender, nowMs);
     else if (step === "list") this.#onList(contender, nowMs);
     else if (step === "sync" || (step === "create" && this.#isFair)) this.#tryAgain(contender);
     // After a lost connection, the znode that the contender watches may be its own.
@@ -90,7 +90,7 @@ export class LockLoad extends Load implements ConnectionHost {
   }
 
   protected begin(nowMs: number): void {
-    for (const contender of this.#contenders) this.#ask(contender, nowMs);
+    for (const contender of this.#contenders) this.#requestLock(contender, nowMs);
   }
 
   protected oldestMs(): number {
@@ -107,7 +107,7 @@ export class LockLoad extends Load implements ConnectionHost {
   }
 
   /** Ends the contender's turn, and begins its next one if the run goes on. */
-  #ask(contender: Contender, nowMs: number): void {
+  #requestLock(contender: Contender, nowMs: number): void {
     if (contender.askedMs !== Infinity) this.inFlight--;
     contender.askedMs = Infinity;
     if (!this.maySend) return this.settle();

@@ -149,14 +149,14 @@ export class MixLoad extends Load implements ConnectionHost {
         if (tag !== auxiliary) this.unanswered(tag, sentMs, nowMs);
       });
     }
-    if (!this.isCounting) return { ledger: this.#ledger?.share() ?? null };
+    if (!this.isCounting) return { ledger: this.#ledger?.toShare() ?? null };
     // A run that is stopped early does not blame the servers for requests that have only just become due.
     const dueBeforeMs = this.phase === "measuring" ? nowMs - overdueMs : nowMs;
     if (this.left > 0) { for (const client of this.#clients) this.#countUnsent(client, dueBeforeMs, nowMs); }
     return {
       silencesMs: this.#clients.map(({ silenceMs, doneMs }) => Math.max(silenceMs, endMs - doneMs)),
       nextNumber: this.#mix.nextNumber,
-      ledger: this.#ledger?.share() ?? null,
+      ledger: this.#ledger?.toShare() ?? null,
     };
   }
 

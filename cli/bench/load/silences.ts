@@ -5,11 +5,11 @@
  * time in which nobody asked for anything. So each worker also records when its requests waited, and a
  * silence counts only for that time.
  */
-import { machineMs } from "./cue.ts";
+import { machineClockMs } from "./cue.ts";
 
 /**
  * Periods in order of time: period `n` lasted from the number at `2 n` to the one after it. Times of
- * {@link machineMs}.
+ * {@link machineClockMs}.
  */
 export type PeriodTimes = readonly number[];
 
@@ -41,7 +41,7 @@ class Periods {
 
   get times(): PeriodTimes {
     const newest = this.#toMs - this.#fromMs >= this.#leastMs ? [this.#fromMs, this.#toMs] : [];
-    return [...this.#times, ...newest].map(machineMs);
+    return [...this.#times, ...newest].map(machineClockMs);
   }
 
   #keep(): void {

@@ -1,7 +1,7 @@
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
-import { type Cue, machineMs } from "./cue.ts";
+import { type Cue, machineClockMs } from "./cue.ts";
 import { watchedPath } from "./layout.ts";
 import { Load } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
@@ -47,7 +47,7 @@ export class WatchLoad extends Load implements ConnectionHost {
     this.served[connection.serverIndex]++;
     if (this.#step !== "watching" || !this.#missing.delete(connection) || this.#missing.size > 0) return;
     this.#step = "resting";
-    this.report({ kind: "told", round: this.round, atMs: machineMs(nowMs) });
+    this.report({ kind: "told", round: this.round, atMs: machineClockMs(nowMs) });
   }
 
   onLost(): void {

@@ -50,7 +50,7 @@ export function findAnswer(
 ): Pick<Presentation, "details" | "answer" | "decision"> {
   const rulings: Ruling[] = report?.stopped
     ? [["stopped", "The run was stopped early, so it neither passes nor fails."]]
-    : [...ruleOnRun(sides, method, report), ...ruleOnSlowdown(sides, verdicts, method)];
+    : [...judgeRun(sides, method, report), ...judgeSlowdown(sides, verdicts, method)];
   const decision = precedence.find((worst) => rulings.some(([each]) => each === worst));
   // The goal of a plain run is judged line by line, and one word sums that up.
   const checks = report?.results.length === 1 && !report.series && report.results[0].goal?.lines || [];
@@ -62,7 +62,7 @@ export function findAnswer(
   );
   const details: Line[][] = [
     report ? describeFaults(report, sides) : [],
-    describeDoubts(sides, verdicts, method).map((text) => ({ style: "yellow", text })),
+    describeCaveats(sides, verdicts, method).map((text) => ({ style: "yellow", text })),
     describeSides(sides, method, report).map((text) => ({ text })),
     verdicts.flatMap((verdict) => verdict ? { text: verdict.text } : []),
     others.map(formatRuling),
@@ -122,7 +122,7 @@ function describeMisses({ results, goal }: Report): string {
 }
 
 /** @returns Reasons to doubt a comparison, with their remedies. */
-function describeDoubts(sides: readonly Side[], verdicts: Verdicts, method: Method): string[] {
+function describeCaveats(sides: readonly Side[], verdicts: Verdicts, method: Method): string[] {
   if (sides.length === 1 || sides[0].stopped) return [];
   const doubts = verdicts.flatMap((verdict, at) =>
     verdict?.isDifferent && hasTrend(verdict)
@@ -145,7 +145,7 @@ function describeDoubts(sides: readonly Side[], verdicts: Verdicts, method: Meth
 }
 
 /** @returns Failures that do not depend on speed, and whether the run meets its goal. */
-function ruleOnRun(sides: readonly Side[], { figure, source }: Method, report?: Report): Ruling[] {
+function judgeRun(sides: readonly Side[], { figure, source }: Method, report?: Report): Ruling[] {
   const { goal, faults, results = [] } = report ?? {};
   const failures = sides.flatMap((side) => {
     const { name, total, results, stopped } = side;
@@ -176,7 +176,7 @@ function ruleOnRun(sides: readonly Side[], { figure, source }: Method, report?: 
 }
 
 /** PASS needs runs without a failed request, and an interval that lies within the limit. */
-function ruleOnSlowdown(
+function judgeSlowdown(
   sides: readonly Side[],
   verdicts: Verdicts,
   method: Method,

@@ -53,7 +53,7 @@ export function describeFaults(
     if (problem !== null) return { style: "red", text: `--fault ${fault} failed: ${problem}.` };
     // With one fault and one round, the report's answer already states the outage.
     const outage = hasRounds || events.length > 1 ? ` ${describeOutage([measureOutage([event])])}` : "";
-    return { text: eventText(event, durationMs!) + outage };
+    return { text: describeFaultEvent(event, durationMs!) + outage };
   });
   const lost = `Clients lost ${formatCount(lostConnections, "connection")} and ${
     formatCount(lostSessions, "session")
@@ -71,10 +71,13 @@ export function describeFaults(
       text: 'There is no row "after": end the fault earlier, as in pause:leader@3s+2s, or measure longer.',
     });
   }
-  return [...lines, { text: lost + unknown }, writesLine(writes)];
+  return [...lines, { text: lost + unknown }, describeMissingWrites(writes)];
 }
 
-function eventText({ fault, action, node, state, atMs, endedAtMs }: FaultEvent, durationMs: number): string {
+function describeFaultEvent(
+  { fault, action, node, state, atMs, endedAtMs }: FaultEvent,
+  durationMs: number,
+): string {
   if (action === "run") {
     return `The command of ${fault} began at ${secondsText(atMs)}${
       endedAtMs === null ? ", and is still running" : ""
@@ -85,7 +88,7 @@ function eventText({ fault, action, node, state, atMs, endedAtMs }: FaultEvent, 
   return `${hit}, and ${remedied[remedies[action]]} ${when}.`;
 }
 
-function writesLine({ acknowledged, missing, servers }: Writes): Line {
+function describeMissingWrites({ acknowledged, missing, servers }: Writes): Line {
   if (acknowledged === 0) return { text: "No write was acknowledged, so none can be missing." };
   const all = formatCount(acknowledged, "acknowledged write");
   if (missing === null) {

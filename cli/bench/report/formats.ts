@@ -15,7 +15,7 @@ import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
 
 /** @returns The text on one line, without terminal control characters. */
-export function oneLine(text: string): string {
+export function toSingleLine(text: string): string {
   return showText(text.replace(/\r?\n/g, " "));
 }
 
@@ -31,8 +31,8 @@ function joinBlocks(blocks: readonly (readonly string[])[]): string {
 function formatTable({ columns, rows, isComparison }: Table, options: Required<TableOptions>): string[] {
   const layOut = (places: readonly number[], width: number) =>
     tableLines(
-      places.map((at) => ({ ...columns[at], title: oneLine(columns[at].title) })),
-      rows.map((row) => places.map((at) => typeof row[at] === "string" ? oneLine(row[at]) : row[at])),
+      places.map((at) => ({ ...columns[at], title: toSingleLine(columns[at].title) })),
+      rows.map((row) => places.map((at) => typeof row[at] === "string" ? toSingleLine(row[at]) : row[at])),
       { ...options, width },
     );
   const fits = (places: readonly number[]) => Bun.stringWidth(layOut(places, Infinity)[0]) <= options.width;
@@ -50,7 +50,7 @@ export function formatText(
   { paint = plain, width = Infinity }: TableOptions = {},
 ): string {
   const labelRoom = maxOf(facts.map(([label]) => label.length)) + 2;
-  const wrap = (text: string, room = width) => wrapText(oneLine(text), Math.max(20, room));
+  const wrap = (text: string, room = width) => wrapText(toSingleLine(text), Math.max(20, room));
   const sentence = ({ text, style }: { text: string; style?: Style }) =>
     wrap(text).map((line) => style === undefined ? line : paint(style, line));
   const ending = [
@@ -86,7 +86,7 @@ export function markdownTable(columns: readonly Column[], rows: readonly (readon
 export function formatMarkdown(
   { head, tables, facts, remarks, details, answer, bottleneck }: Presentation,
 ): string {
-  const text = (raw: string) => oneLine(raw).replace(/[\\`*_[\]<>|&~$]|^[#+-](?=.)/g, "\\$&");
+  const text = (raw: string) => toSingleLine(raw).replace(/[\\`*_[\]<>|&~$]|^[#+-](?=.)/g, "\\$&");
   const isBold = (cell: Cell) => typeof cell !== "string" && cell.style === "bold";
   return joinBlocks([
     ...answer.map((line) => [`**${text(line.text)}**`]),

@@ -1,7 +1,7 @@
 /** A report as one page: no script, and nothing to fetch. */
 import type { Cell } from "../../lib/kit/text/table.ts";
 import { chartHtml } from "./charts.ts";
-import { cellText, oneLine } from "./formats.ts";
+import { cellText, toSingleLine } from "./formats.ts";
 import type { Line, Presentation } from "./presentation.ts";
 import type { Table } from "./tables.ts";
 
@@ -29,7 +29,7 @@ path { fill: none; stroke: currentcolor; stroke-width: 1.6; stroke-linejoin: rou
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; font-size: 12px; }
 `;
 
-const text = (raw: string) => Bun.escapeHTML(oneLine(raw));
+const text = (raw: string) => Bun.escapeHTML(toSingleLine(raw));
 const each = <T>(items: readonly T[], html: (item: T, at: number) => string) => items.map(html).join("\n");
 
 function tableHtml({ columns, rows: body }: Table): string {

@@ -5,7 +5,7 @@ import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { writeAll, writeErr } from "../../lib/kit/output.ts";
 import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
 import type { BenchFlags } from "../options.ts";
-import { formatMarkdown, formatText, oneLine } from "./formats.ts";
+import { formatMarkdown, formatText, toSingleLine } from "./formats.ts";
 import { formatHtml } from "./html.ts";
 import type { Presentation } from "./presentation.ts";
 
@@ -31,7 +31,7 @@ export function checkPage({ html }: OutputFlags): void {
  * @param other The report in the formats that are not made from the presentation.
  * @throws {CliError} The page cannot be written.
  */
-export function output(
+export function writeReport(
   flags: OutputFlags,
   presentation: Presentation,
   other: { readonly json: object; readonly csv?: string; readonly text?: Presentation },
@@ -48,7 +48,7 @@ export function output(
   else if (flags.markdown) write(formatMarkdown(presentation));
   else if (flags.csv) {
     for (const line of [...remarks, bottleneck, ...answer].filter(Boolean)) {
-      writeErr(`zoon: ${oneLine(line)}\n`);
+      writeErr(`zoon: ${toSingleLine(line)}\n`);
     }
     write(other.csv!);
   } else {

@@ -12,12 +12,12 @@ import {
   cpuFacts,
   describeLength,
   describeLoad,
+  describeLogGrowth,
   diskRemarks,
   fsyncFacts,
   machineFacts,
   type Presentation,
   serverFacts,
-  writtenFacts,
 } from "./presentation.ts";
 import type { Report, ReportedResult } from "./report.ts";
 import { type RequestRow, tabulateRequests, tabulateRounds, tabulateVariants } from "./tables.ts";
@@ -74,7 +74,7 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
     ],
     facts: [
       ...report.clusters.length === 1 ? serverFacts(report, "server") : [],
-      ...writtenFacts(report),
+      ...describeLogGrowth(report),
       ...fsyncFacts(report),
       ...cpuFacts(report.results),
       ...machineFacts(report),
@@ -94,7 +94,7 @@ function describePair(sides: readonly Side[], { files, figure }: Sources, report
     head: [...heads, describeLoad(sides[0].parameters, figure) + (files ? "" : "; A and B alternating")],
     facts: [
       ...sides.flatMap((side, at) => serverFacts(side, `server ${"AB"[at]}`)),
-      ...sides.flatMap((side, at) => writtenFacts(side, ` ${"AB"[at]}`)),
+      ...sides.flatMap((side, at) => describeLogGrowth(side, ` ${"AB"[at]}`)),
       ...report ? fsyncFacts(report) : [],
       ...files ? sides.flatMap((side, at) => machineFacts(side, ` ${"AB"[at]}`)) : machineFacts(sides[0]),
     ],

@@ -96,7 +96,7 @@ export function serverFacts({ clusters: [{ servers }], results }: SavedRun, labe
   });
 }
 
-export function writtenFacts({ clusters: [{ written, temporary }] }: SavedRun, side = ""): Fact[] {
+export function describeLogGrowth({ clusters: [{ written, temporary }] }: SavedRun, side = ""): Fact[] {
   if (temporary) return [[`data${side}`, `temporary, below ${temporary.directory}`]];
   if (written === undefined) return [];
   const log = `about ${bytesText(written.bytes)} of log on each server`;

@@ -6,7 +6,7 @@ import { takeMedians } from "../figures.ts";
 import type { Condition } from "../flags.ts";
 import { type Found, judge, type Judgement } from "../goal.ts";
 import type { LoadPlan } from "../load/plan.ts";
-import { thisMachine } from "../machine.ts";
+import { describeThisMachine } from "../machine.ts";
 import { Outcome } from "../outcome.ts";
 import type { Question } from "../question.ts";
 import { buildParameters, buildResult, type LoadParameters, type Result } from "../result.ts";
@@ -48,7 +48,7 @@ export type ReportedResult = Round["result"] & {
 export interface Report extends Partial<Comparison> {
   readonly event: "report";
   readonly date: string;
-  readonly machine: ReturnType<typeof thisMachine>;
+  readonly machine: ReturnType<typeof describeThisMachine>;
   /** Parameters of the first result. */
   readonly parameters: LoadParameters;
   readonly clusters: Cluster[];
@@ -136,7 +136,7 @@ export function buildReport(
   { stopped, hasFailover }: { stopped: boolean; hasFailover?: boolean },
 ): { report: Report; sides: Side[] } {
   const { list, goal, figure } = question;
-  const common = { date: new Date().toISOString(), machine: thisMachine(), stopped };
+  const common = { date: new Date().toISOString(), machine: describeThisMachine(), stopped };
   const sides = buildSides(variants, question).map((side) => ({ ...side, ...common }));
   const benches = [...new Set(variants.map(({ bench }) => bench))];
   const isSearch = figure === "highestRate";

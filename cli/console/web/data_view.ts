@@ -57,7 +57,7 @@ export async function readData(packed: Uint8Array<ArrayBuffer>): Promise<Readabl
   if (isText) {
     const json = jsonView(text);
     if (json !== null) views.push({ form: "json", text: json });
-    views.push({ form: "text", text: visibleLines(text) + dateNote(text) });
+    views.push({ form: "text", text: visibleLines(text) + formatDateNote(text) });
   }
   const number = isText ? null : numberView(bytes);
   if (number !== null) views.push({ form: "number", text: number });
@@ -78,12 +78,12 @@ function jsonView(text: string): string | null {
   if (/(?<![\w."])-?\d{16,}(?![\w"])/.test(text)) return null;
   return visibleLines(JSON.stringify(value, null, 2)).replace(
     /^(\s*(?:"(?:[^"\\]|\\.)*": )?)(\d{10}|\d{13}|"\d{13}")(,?)$/gm,
-    (line, _before, digits) => `${line}${dateNote(digits.replaceAll('"', ""))}`,
+    (line, _before, digits) => `${line}${formatDateNote(digits.replaceAll('"', ""))}`,
   );
 }
 
 /** @returns Two spaces and the date, if the number is a timestamp from 2001 to 2100; else "". */
-function dateNote(text: string): string {
+function formatDateNote(text: string): string {
   const digits = text.trim();
   if (!/^(?:\d{10}|\d{13})$/.test(digits)) return "";
   const ms = digits.length === 13 ? Number(digits) : Number(digits) * 1000;
@@ -93,7 +93,7 @@ function dateNote(text: string): string {
 /** A counter, with its date if it is a time. */
 function numberView(bytes: Uint8Array): string | null {
   const value = counterText(bytes);
-  return value === null ? null : value + dateNote(value);
+  return value === null ? null : value + formatDateNote(value);
 }
 
 /** @returns Lines of offset, 16 bytes and their characters. */

@@ -13,7 +13,7 @@ interface Texts {
 export function DiffText({ texts }: Texts) {
   return useMemo(() => {
     const lines = changedLines(...texts);
-    return lines.length === 0 ? <NoData /> : column(lines);
+    return lines.length === 0 ? <NoData /> : renderColumn(lines);
   }, texts);
 }
 
@@ -23,14 +23,14 @@ export function SideBySide({ texts }: Texts) {
     const pairs = linePairs(changedLines(...texts));
     return pairs.length === 0 ? <NoData /> : (
       <div class="beside">
-        {column(pairs.map(({ before }) => before))}
-        {column(pairs.map(({ after }) => after))}
+        {renderColumn(pairs.map(({ before }) => before))}
+        {renderColumn(pairs.map(({ after }) => after))}
       </div>
     );
   }, texts);
 }
 
-function column(lines: readonly (DiffLine | null)[]) {
+function renderColumn(lines: readonly (DiffLine | null)[]) {
   return (
     <pre class="diff">
       {lines.map((line, i) => <span key={i} class={chooseLineClass(line)}>{line === null ? " " : `${line.sign} ${line.text}`}</span>)}

@@ -18,7 +18,7 @@ const compareMaxMs = 500;
 
 /** @returns The changed lines in their order, with some lines around them. */
 export function changedLines(before: string, after: string): DiffLine[] {
-  const lines = allLines(splitLines(before), splitLines(after));
+  const lines = diffAllLines(splitLines(before), splitLines(after));
   const isChanged = ({ sign }: DiffLine) => sign !== " ";
   const first = lines.findIndex(isChanged);
   return first < 0
@@ -27,7 +27,7 @@ export function changedLines(before: string, after: string): DiffLine[] {
 }
 
 /** @returns The lines of both texts in their order. */
-export function allLines(old: readonly string[], now: readonly string[]): DiffLine[] {
+export function diffAllLines(old: readonly string[], now: readonly string[]): DiffLine[] {
   let start = 0;
   while (start < old.length && start < now.length && old[start] === now[start]) start++;
   let end = 0;

@@ -63,7 +63,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
     <ChangeForm
       key={change.op}
       change={change}
-      now={shown === null || problem !== null ? null : toPresent(shown)}
+      now={shown === null || problem !== null ? null : toCurrentState(shown)}
       onDone={() => {
         setChange(null);
         setReads((count) => count + 1);
@@ -134,7 +134,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
   );
 }
 
-function toPresent({ details: { stat, acl }, bytes }: Shown): Present {
+function toCurrentState({ details: { stat, acl }, bytes }: Shown): Present {
   return { data: bytes, version: stat.version, acl: acl.map(aclText), aclVersion: stat.aversion };
 }
 

@@ -67,7 +67,7 @@ async function runDoubleBarrier(
 ): Promise<number> {
   const round = await new DoubleBarrier(zk, path, count).enter({ timeoutMs: timeout, signal: run.signal });
   if (command.length === 0) return ExitCode.done;
-  const exitCode = await run.runAlone(command, { ZOON_BARRIER_PATH: path });
+  const exitCode = await run.runWithoutLock(command, { ZOON_BARRIER_PATH: path });
   await round.leave({ signal: run.signal });
   return exitCode;
 }

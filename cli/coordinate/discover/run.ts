@@ -124,10 +124,10 @@ function parseRegistration(
   if (address === undefined || Number(port) > 65535) {
     throw wrongUsage(`--register takes address:port, not "${register}"`);
   }
-  return { name, address, port: Number(port), payload: parsedPayload(payload) };
+  return { name, address, port: Number(port), payload: parsePayload(payload) };
 }
 
-function parsedPayload(payload: string | undefined): unknown {
+function parsePayload(payload: string | undefined): unknown {
   if (payload === undefined) return null;
   try {
     return JSON.parse(payload);
@@ -155,7 +155,9 @@ async function register(
   keeping.catch(registered.reject);
   await registered.promise;
   try {
-    if (command.length > 0) return await run.runAlone(command, { ZOON_SERVICE_NAME: registration.name });
+    if (command.length > 0) {
+      return await run.runWithoutLock(command, { ZOON_SERVICE_NAME: registration.name });
+    }
     await keeping;
     return ExitCode.done;
   } finally {

@@ -8,14 +8,14 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import {
-  asksToEnd,
   ChildCommand,
   type CommandSignal,
   exitCodeOf,
+  isTerminationSignal,
   SignalListener,
 } from "../../lib/kit/process/child_command.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
-import { openFlagged, reopenFlagged } from "../../lib/kit/connect/client_session.ts";
+import { openSessionFromFlags, reopenSessionFromFlags } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
@@ -77,10 +77,13 @@ class Watch {
   }
 
   async run(): Promise<number> {
-    const opened = await Promise.race([openFlagged(this.#flags, { forEver: true }), this.#end.promise]);
+    const opened = await Promise.race([
+      openSessionFromFlags(this.#flags, { forEver: true }),
+      this.#end.promise,
+    ]);
     // A signal or the timeout arrived while this command waited for a server.
     if (typeof opened === "number") process.exit(opened);
-    this.#use(opened);
+    this.#useClient(opened);
     try {
       const stopped = await Promise.race([this.#addWatch(), this.#end.promise]);
       if (typeof stopped === "number") return stopped;
@@ -93,9 +96,9 @@ class Watch {
   }
 
   onSignal(name: CommandSignal): void {
-    if (asksToEnd(name)) this.#isStopping = true;
+    if (isTerminationSignal(name)) this.#isStopping = true;
     if (this.#child !== null) this.#child.forward(name);
-    else if (asksToEnd(name)) this.#end.resolve(exitCodeOf(name));
+    else if (isTerminationSignal(name)) this.#end.resolve(exitCodeOf(name));
   }
 
   /** A command that is running is not cut off: the watch ends after it. */
@@ -109,7 +112,7 @@ class Watch {
     this.#end.resolve(ExitCode.timedOut);
   }
 
-  #use(client: ZooKeeper): void {
+  #useClient(client: ZooKeeper): void {
     this.#client = client;
     client.onState(({ state }) => {
       if (state === "expired" && !this.#hasEnded) void this.#reopen();
@@ -130,7 +133,7 @@ class Watch {
   async #reopen(): Promise<void> {
     try {
       writeErr("zoon: the session has expired; connecting again\n");
-      this.#use(await reopenFlagged(this.#flags));
+      this.#useClient(await reopenSessionFromFlags(this.#flags));
       await this.#addWatch();
       this.#onChange({ event: "Reconnected", path: this.#path, zxid: -1 });
     } catch (error) {

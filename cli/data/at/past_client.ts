@@ -35,7 +35,7 @@ type Reads = Pick<
 >;
 
 /** @returns A client of a tree that was loaded from files, for commands that only read. */
-export function pastClient(tree: DataTree): ZooKeeper {
+export function makePastClient(tree: DataTree): ZooKeeper {
   return new PastClient(tree) as Reads as ZooKeeper;
 }
 
@@ -82,13 +82,13 @@ class PastClient implements Reads {
   }
 
   multiRead(): Promise<never> {
-    return unimplemented("multiRead");
+    return rejectUnimplemented("multiRead");
   }
 
   /** Answers only the request for a znode's kind, as a server would. */
   async rawRequest(opCode: number, body: Uint8Array): Promise<RawReply> {
     const path = opCode === OpCode.getData ? new JuteReader(body).string() ?? "" : "";
-    if (!path.startsWith(kindFolder)) return await unimplemented("rawRequest");
+    if (!path.startsWith(kindFolder)) return await rejectUnimplemented("rawRequest");
     const ref = await this.#find("getData", path.slice(kindFolder.length));
     const kind = readZnodeContent(this.#tree, ref, "")?.kind ?? "ephemeral";
     this.#writer.reset(4096);
@@ -110,6 +110,6 @@ class PastClient implements Reads {
   }
 }
 
-function unimplemented(op: string): Promise<never> {
+function rejectUnimplemented(op: string): Promise<never> {
   return Promise.reject(new UnimplementedError(ErrorCode.unimplemented, { op, path: null }));
 }

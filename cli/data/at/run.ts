@@ -3,7 +3,7 @@ import { loadMoment } from "../../lib/server_files/load_moment.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { batchHost, runBatch } from "../../shell/batch.ts";
+import { createBatchHost, runBatch } from "../../shell/batch.ts";
 import { getAclCommand } from "../../shell/commands/acl.ts";
 import { getAllChildrenNumberCommand } from "../../shell/commands/ensemble.ts";
 import { duCommand } from "../../shell/commands/du.ts";
@@ -17,7 +17,7 @@ import { treeCommand } from "../../shell/commands/tree.ts";
 import { findCommand as commandNamed } from "../../shell/find_command.ts";
 import { Interpreter } from "../../shell/script/interpreter.ts";
 import { ShellState } from "../../shell/shell_state.ts";
-import { pastClient } from "./past_client.ts";
+import { makePastClient } from "./past_client.ts";
 
 /** The shell's commands that only read znodes. */
 const commands = [
@@ -58,7 +58,7 @@ export async function runAt(
   const moment = before.filter((word) => !isFlag(word)).join(" ");
   const tree = await loadMoment(dataDir, moment);
   if (isatty(2)) writeErr(`As of zxid 0x${zxidToHex(tree.lastProcessedZxid)}\n`);
-  const client = pastClient(tree);
+  const client = makePastClient(tree);
   const session = {
     servers: "",
     closed: false,
@@ -68,7 +68,7 @@ export async function runAt(
     close: () => Promise.resolve(),
     addAuth: () => Promise.resolve(),
   };
-  const host = batchHost("words", false);
+  const host = createBatchHost("words", false);
   const shell = new ShellState(commands, session, host);
   const command = [...words.slice(start), ...before.filter(isFlag)];
   return await runBatch(shell, host, () => new Interpreter(shell).runWords(command));

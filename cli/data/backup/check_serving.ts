@@ -2,7 +2,7 @@ import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
-import { reachInstalled } from "../../lib/server_files/installed_server.ts";
+import { locateInstalledServer } from "../../lib/server_files/installed_server.ts";
 import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
 import { isRunning, notRunning, staleText } from "../../lib/server_files/stale_data.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
@@ -17,7 +17,7 @@ const answerMaxMs = 5_000;
  */
 export async function checkServing(storage: ServerStorage, isRequired: boolean): Promise<void> {
   const { configFile } = storage.config;
-  const address = configFile && reachInstalled(configFile)?.own;
+  const address = configFile && locateInstalledServer(configFile)?.own;
   if (isRequired && !address) {
     throw wrongUsage(
       "--require-serving contacts the server: name its zoo.cfg, which must set the client port",

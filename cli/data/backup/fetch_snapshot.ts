@@ -40,7 +40,7 @@ export async function fetchSnapshot(servers: string, flags: CredentialFlags, fil
     ? (await lookUpSrv(readConnectionString(servers).servers)).map(formatServer)
     : servers.split(",").map((each) => each.trim());
   for (const server of list) {
-    const response = await ask(server, authorization);
+    const response = await requestSnapshot(server, authorization);
     if (typeof response !== "string") return await receive(server, response, authorization, file);
     problems.push(`  ${server}: ${response}`);
   }
@@ -69,7 +69,7 @@ async function receive(
       );
     }
     await Bun.sleep(pauseMs);
-    response = await ask(server, authorization);
+    response = await requestSnapshot(server, authorization);
   }
 }
 
@@ -93,7 +93,10 @@ async function copyBody(server: string, response: Response, file: NewFile): Prom
 }
 
 /** @returns The snapshot, or why there is none. */
-async function ask(server: string, authorization: string | undefined): Promise<Response | string> {
+async function requestSnapshot(
+  server: string,
+  authorization: string | undefined,
+): Promise<Response | string> {
   const tls = clientTls();
   let url: URL;
   try {

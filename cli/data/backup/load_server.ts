@@ -1,7 +1,7 @@
 import { nodeDisk } from "../../../src/io/node_disk.ts";
-import { certify } from "../../../src/storage/snapshots/backup.ts";
+import { recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import { type MergedCursor, mergeSnapshot } from "./merged_snapshot.ts";
-import { listDated } from "../../../src/storage/file_names.ts";
+import { listByZxid } from "../../../src/storage/file_names.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { loadData } from "../../lib/kit/files/load_data.ts";
 import { newTree } from "../../lib/kit/new_tree.ts";
@@ -12,7 +12,7 @@ import {
   requireLog,
   type ServerStorage,
 } from "../../lib/server_files/server_storage.ts";
-import { otherMember } from "./other_member.ts";
+import { suggestOtherMember } from "./other_member.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { nearbyHint } from "../../lib/server_files/data_near_config.ts";
 import { checkServing } from "./check_serving.ts";
@@ -51,10 +51,10 @@ export async function loadServer(source: string, mustServe: boolean): Promise<Lo
     const tree = loadData(config, dirs);
     if ("problem" in tree) {
       throw failure(
-        `${tree.problem}. Nothing was saved. ${otherMember(config)}`,
+        `${tree.problem}. Nothing was saved. ${suggestOtherMember(config)}`,
       );
     }
-    if (certify(tree)) return { tree, cursor };
+    if (recordTreeDigest(tree)) return { tree, cursor };
   }
   throw failure(
     `The txn log in ${storage.dirs.logs} ends before the newest snapshot was complete. ${
@@ -66,7 +66,7 @@ export async function loadServer(source: string, mustServe: boolean): Promise<Lo
 /** @throws {CliError} If there is no snapshot, or the txn log seems to be in another directory. */
 function requireData(source: string, storage: ServerStorage): void {
   const { dirs } = storage;
-  const snapshots = nodeDisk.exists(dirs.snapshots) ? listDated(nodeDisk, dirs.snapshots, "snapshot") : [];
+  const snapshots = nodeDisk.exists(dirs.snapshots) ? listByZxid(nodeDisk, dirs.snapshots, "snapshot") : [];
   if (snapshots.length === 0) {
     throw wrongUsage(
       `There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg${

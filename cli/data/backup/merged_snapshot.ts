@@ -26,12 +26,12 @@ import { openAclKey, unknownAclKey } from "../../../src/tree/acl_cache.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { TreeSnapshotCursor, type ZnodeChoice } from "../../../src/tree/tree_snapshot.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
-import { certify } from "../../../src/storage/snapshots/backup.ts";
+import { recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import { FileSource } from "../../../src/storage/byte_source.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { isDamage } from "../../../src/storage/errors.ts";
-import { type Compression, compressionOfName, listDated } from "../../../src/storage/file_names.ts";
-import { changesIn } from "../../lib/server_files/look_back/history.ts";
+import { type Compression, listByZxid, parseCompressionFromName } from "../../../src/storage/file_names.ts";
+import { listTxnChanges } from "../../lib/server_files/look_back/history.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { inspect, readSmallFiles } from "../../../src/storage/recovery/inspect.ts";
 import { type OnZnode, SnapshotCheck } from "../../../src/storage/snapshots/snapshot_check.ts";
@@ -57,7 +57,7 @@ export interface MergeOptions {
 export function mergeSnapshot({ disk, dirs, tree, fieldBytesMax }: MergeOptions): MergedCursor | null {
   try {
     const small = readSmallFiles(disk, dirs);
-    const newest = listDated(disk, dirs.snapshots, "snapshot").at(-1);
+    const newest = listByZxid(disk, dirs.snapshots, "snapshot").at(-1);
     const paths = newest && LoggedPaths.read(disk, dirs, newest.zxid, fieldBytesMax);
     if (!paths) return null;
     const { verdict, snapshot } = inspect({
@@ -71,7 +71,7 @@ export function mergeSnapshot({ disk, dirs, tree, fieldBytesMax }: MergeOptions)
       choice: paths,
       untilZxid: paths.lastZxid,
     }, small);
-    if (verdict.state === "damaged" || snapshot?.zxid !== newest.zxid || !certify(tree)) return null;
+    if (verdict.state === "damaged" || snapshot?.zxid !== newest.zxid || !recordTreeDigest(tree)) return null;
     return new MergedCursor(tree, paths, disk.open(snapshot.path, "read"), snapshot.path);
   } catch (error) {
     if (isDamage(error) || error instanceof DiskError || error instanceof JuteError) return null;
@@ -118,7 +118,7 @@ class LoggedPaths implements ZnodeChoice {
       const txn = decodeTxnBody(decodeTxnHeader(fields).type, fields);
       // Before 3.6, a txn that closes a session does not name its ephemerals.
       if (txn.type === OpCode.closeSession && txn.paths === null) return null;
-      for (const { path } of changesIn(txn)) {
+      for (const { path } of listTxnChanges(txn)) {
         for (let at = path; at !== "" && !paths.has(at); at = at.slice(0, at.lastIndexOf("/"))) {
           paths.add(at);
         }
@@ -167,7 +167,7 @@ export class MergedCursor extends TreeSnapshotCursor {
     super(tree);
     this.#paths = paths;
     this.#file = file;
-    this.#compression = compressionOfName(path);
+    this.#compression = parseCompressionFromName(path);
   }
 
   override close(): void {

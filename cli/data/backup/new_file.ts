@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import type { DiskFile, FileCall } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { packerFor } from "../../../src/io/packers.ts";
-import { compressionOfName, partialName } from "../../../src/storage/file_names.ts";
+import { parseCompressionFromName, partialName } from "../../../src/storage/file_names.ts";
 import type { SnapshotPacker } from "../../../src/storage/snapshots/snapshot_file.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { stopSignals } from "../../lib/kit/process/stop_signals.ts";
@@ -45,7 +45,7 @@ export class NewFile {
     process.umask(0o077);
     this.path = path;
     this.partialPath = join(directory, partialName(basename(path)));
-    this.#packer = packerFor(compressionOfName(path));
+    this.#packer = packerFor(parseCompressionFromName(path));
     this.#file = nodeDisk.open(this.partialPath, "create");
     for (const signal of stopSignals()) {
       process.once(signal, () => {

@@ -12,7 +12,7 @@ import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";
  * @param installed The zoo.cfg of the installed server.
  * @returns A sentence that says where a backup can come from instead.
  */
-export function otherMember(config: ServerConfig, installed: string = installedConfig): string {
+export function suggestOtherMember(config: ServerConfig, installed: string = installedConfig): string {
   const dataDir = resolve(config.storage.dataDir);
   const { ensemble, serverId } = config.ensemble === undefined
     ? findConfig(dataDir, installed) ?? config

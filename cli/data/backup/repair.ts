@@ -1,7 +1,7 @@
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { readRest } from "../../lib/server_files/read_rest.ts";
+import { readSurvivingData } from "../../lib/server_files/read_rest.ts";
 import {
   findDiscardedTxns,
   formatDiscardedTxns,
@@ -23,7 +23,7 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     [storage],
     "If they have a leader, just start this server: it will copy their data. If not, stop them first",
   );
-  const { tree, damages, old } = readRest(storage);
+  const { tree, damages, old } = readSurvivingData(storage);
   const { dataDir } = config.storage;
   const found = {
     directory: dataDir,

@@ -4,7 +4,7 @@ import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { refuseUsed } from "../../lib/server_files/data_user.ts";
+import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { readExactBackup } from "../../lib/server_files/read_backup.ts";
 import {
   findDiscardedTxns,
@@ -79,7 +79,7 @@ export async function restoreBackup(
  * @throws {CliError} If one of the servers or another member runs.
  */
 export async function refuseRunning(targets: readonly ServerStorage[], remedy: string): Promise<void> {
-  refuseUsed(targets);
+  refuseDataInUse(targets);
   const running = new Set((await Promise.all(targets.map(({ config }) => runningMembers(config)))).flat());
   if (running.size === 0) return;
   throw failure(`Other members of the ensemble are running: ${[...running].join(", ")}. ${remedy}`);

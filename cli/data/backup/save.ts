@@ -1,6 +1,6 @@
 import { setPriority } from "node:os";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { certify } from "../../../src/storage/snapshots/backup.ts";
+import { recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import { partsAfterTree, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
 import { TreeSnapshotCursor } from "../../../src/tree/tree_snapshot.ts";
 import { bytesText } from "../../lib/kit/text/quantities.ts";
@@ -64,7 +64,7 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
 }
 
 async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<Saved> {
-  certify(tree);
+  recordTreeDigest(tree);
   const bytes = new SnapshotBytes(
     cursor ?? new TreeSnapshotCursor(tree),
     () => partsAfterTree({ tree, withLastZxid: true }),

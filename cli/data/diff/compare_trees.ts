@@ -37,10 +37,10 @@ interface Pair {
  */
 export function* compareTrees(before: DataTree, after: DataTree, path: string): Generator<Difference> {
   const comparison = new Comparison(new Side(before), new Side(after));
-  const waiting = [comparison.pairAt(path)];
+  const waiting = [comparison.findPair(path)];
   for (let pair = waiting.pop(); pair !== undefined; pair = waiting.pop()) {
     if (pair.differs) yield comparison.buildDifference(pair);
-    for (const each of comparison.pairsBelow(pair)) waiting.push(each);
+    for (const each of comparison.listChildPairs(pair)) waiting.push(each);
   }
 }
 
@@ -53,7 +53,7 @@ class Comparison {
     this.#now = now;
   }
 
-  pairAt(path: string): Pair {
+  findPair(path: string): Pair {
     const [before, after] = [this.#old.tree.store.findPath(path), this.#now.tree.store.findPath(path)];
     return { path, before, after, differs: this.#differ(before, after) };
   }
@@ -66,7 +66,7 @@ class Comparison {
    * @returns Children that differ or have children, the last name first. The others, usually most, are not
    *   worth a path string.
    */
-  pairsBelow(parent: Pair): Pair[] {
+  listChildPairs(parent: Pair): Pair[] {
     const [old, now] = [this.#old.tree.store, this.#now.tree.store];
     const pairs: Pair[] = [];
     let shared = 0;

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type Acl, NoNodeError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
-import { listDated } from "../../../src/storage/file_names.ts";
+import { listByZxid } from "../../../src/storage/file_names.ts";
 import { decodeText } from "../../../src/base/text.ts";
 import { srvScheme } from "../../../src/client/connection_string.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
@@ -85,7 +85,8 @@ function isExportedDirectory(path: string): boolean {
   }
   try {
     const { snapshots, logs } = findStorage(path).dirs;
-    return listDated(nodeDisk, snapshots, "snapshot").length + listDated(nodeDisk, logs, "log").length === 0;
+    return listByZxid(nodeDisk, snapshots, "snapshot").length + listByZxid(nodeDisk, logs, "log").length ===
+      0;
   } catch {
     // The directory has no server data, or has an invalid zoo.cfg.
     return !existsSync(join(path, "version-2"));

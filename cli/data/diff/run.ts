@@ -70,10 +70,15 @@ function showValue(data: Uint8Array | null): string {
 
 function differenceToJson(difference: Difference) {
   const { path, before, after } = difference;
-  return { change: classifyDifference(difference), path, before: stateJson(before), after: stateJson(after) };
+  return {
+    change: classifyDifference(difference),
+    path,
+    before: stateToJson(before),
+    after: stateToJson(after),
+  };
 }
 
-function stateJson(state: ZnodeState | null) {
+function stateToJson(state: ZnodeState | null) {
   return state === null ? null : {
     data: state.data === null ? null : toBase64(state.data),
     acl: state.acl,

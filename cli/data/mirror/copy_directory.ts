@@ -25,7 +25,7 @@ const pathOf = (directory: string) => join(directory, ".zoon.mirror");
  * @returns The data of a copy. A zoo.cfg in the directory does not matter: it may name the data of another
  *   server.
  */
-export function copyStorage(directory: string): ServerStorage {
+export function makeMirrorStorage(directory: string): ServerStorage {
   const flags = { dataDir: directory, logLevel: "info", logFormat: "text" } as const;
   const { config } = loadServerConfig(configSources(undefined, flags));
   return { config, dirs: dataDirsOf(config), isConfigured: false };

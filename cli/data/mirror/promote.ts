@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { bracketIpv6 } from "../../../src/base/host.ts";
-import { commaList } from "../../../src/base/text.ts";
+import { splitCommaList } from "../../../src/base/text.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { type MemberLine, parseMemberLines } from "../../../src/quorum/member_lines.ts";
@@ -14,7 +14,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { findDataUser } from "../../lib/server_files/data_user.ts";
 import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
-import { copyStorage, readSource, removeSource } from "./copy_directory.ts";
+import { makeMirrorStorage, readSource, removeSource } from "./copy_directory.ts";
 import type { MirrorFlags } from "./run.ts";
 
 /**
@@ -35,7 +35,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     throw wrongUsage(`${zooCfg} exists: move it away, as the new ensemble gets one of its own`);
   }
   const servers = serverLines(flags.members);
-  const storage = copyStorage(directory);
+  const storage = makeMirrorStorage(directory);
   const user = findDataUser(storage);
   if (user !== undefined) {
     throw failure(`The copy in ${directory} is in use: ${user}. Stop that process first`);
@@ -54,7 +54,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   const copied = `0x${zxidToHex(tree.lastProcessedZxid)}`;
   const target = { ...storage, old: findOldData(nodeDisk, storage.dirs) };
   const oldData = replaceWithTree(tree, [target], { kind: "promote", keepsSessions: true });
-  writeFileSync(zooCfg, zooCfgText(resolve(directory), servers, tree, flags));
+  writeFileSync(zooCfg, formatZooCfg(resolve(directory), servers, tree, flags));
   removeSource(directory);
   const promoted = {
     directory,
@@ -70,7 +70,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
 
 /** @returns The server.N lines of the new ensemble; none for a single server. @throws {CliError} */
 function serverLines(members: string | undefined): MemberLine[] {
-  const lines = commaList(members ?? "").map((host, index) => ({
+  const lines = splitCommaList(members ?? "").map((host, index) => ({
     key: `server.${index + 1}`,
     value: /:[0-9]+:[0-9]+$/.test(host) ? host : `${bracketIpv6(host)}:2888:3888`,
   }));
@@ -79,7 +79,7 @@ function serverLines(members: string | undefined): MemberLine[] {
   throw wrongUsage(`--members ${members}: ${problem.line.value} ${problem.rule}`);
 }
 
-function zooCfgText(
+function formatZooCfg(
   dataDir: string,
   servers: readonly MemberLine[],
   { hasTtlZnodes }: DataTree,

@@ -1,5 +1,5 @@
 import type { MirrorStatus, StatusView } from "../../../src/admin/status_view.ts";
-import { mirrorText } from "../../../src/admin/words/mirror.ts";
+import { describeMirror } from "../../../src/admin/words/mirror.ts";
 import { describeDiskError } from "../../../src/base/disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { durationText, groupDigits } from "../../lib/kit/text/quantities.ts";
@@ -20,8 +20,8 @@ export function buildMirrorReport({ ensemble, lastZxid, znodeCount, diskError }:
 }
 
 /** @returns A line such as `Following server 2 (zk2:2888): zxid 0x500000012, 0 txns behind`. */
-export function reportLine(report: MirrorReport): string {
-  const state = mirrorText(report);
+export function formatReportLine(report: MirrorReport): string {
+  const state = describeMirror(report);
   const { phase, zxid, znodes, behindTxns = 0, behindMs, problem } = report;
   const facts = phase === "following"
     ? `: zxid ${zxid}, ${groupDigits(behindTxns)} txns behind`

@@ -15,14 +15,14 @@ import { progressLine } from "../../lib/kit/text/reading_progress.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { openSession } from "../../lib/kit/connect/session.ts";
 import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { onStopAsked } from "../../lib/kit/process/stop_signals.ts";
+import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
 import { isScreen } from "../../lib/kit/text/style.ts";
 import { startFailure } from "../../lib/servers/start_failure.ts";
-import { copyStorage, readSource, writeSource } from "./copy_directory.ts";
+import { makeMirrorStorage, readSource, writeSource } from "./copy_directory.ts";
 import { mirrorConfig } from "./mirror_config.ts";
-import { buildMirrorReport, type MirrorReport, reportLine } from "./report.ts";
+import { buildMirrorReport, formatReportLine, type MirrorReport } from "./report.ts";
 import { fetchMembers, requireSameEnsemble } from "./source.ts";
-import { requireFiles } from "../../lib/servers/open_files.ts";
+import { checkOpenFileLimit } from "../../lib/servers/open_files.ts";
 
 /** Values of the flags of `zoon mirror`. */
 export interface MirrorFlags {
@@ -52,15 +52,15 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
   }
   const [source, directory] = words;
   const stopped = Promise.withResolvers<string>();
-  onStopAsked(false, stopped.resolve);
-  const examined = await Promise.race([examine(source, directory), stopped.promise]);
+  onStopRequest(false, stopped.resolve);
+  const examined = await Promise.race([checkSourceAndDirectory(source, directory), stopped.promise]);
   if (typeof examined === "string") process.exit(ExitCode.done);
   const { membership } = examined;
   const client = port === undefined ? undefined : { host, port };
   const config = mirrorConfig({ directory, membership, file, client });
   writeSource(directory, source);
   const { logger, drain } = openStderrLog("error", "text");
-  requireFiles(config);
+  checkOpenFileLimit(config);
   const server = await serve(config, logger).catch((error) => {
     throw startFailure(error, config);
   });
@@ -89,7 +89,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
  *
  * @returns The members, if the source tells them. @throws {CliError} If the directory has other data.
  */
-async function examine(
+async function checkSourceAndDirectory(
   source: string,
   directory: string,
 ): Promise<{ readonly membership: Membership | undefined }> {
@@ -101,7 +101,7 @@ async function examine(
     throw wrongUsage(`${directory} is a file: name a directory for the copy`);
   }
   const earlier = readSource(directory);
-  const { config, dirs } = copyStorage(directory);
+  const { config, dirs } = makeMirrorStorage(directory);
   const known = earlier === undefined ? [] : readConnectionString(earlier).servers.map(formatServer);
   const isSameSource = servers.some((server) => known.includes(formatServer(server)));
   const hasData = findOldData(nodeDisk, dirs).files.length > 0;
@@ -129,12 +129,13 @@ async function showProgress(server: RunningServer, json: boolean): Promise<never
   let shownMs = -Infinity;
   for (;;) {
     const report = await fetchReport(server);
-    if (isLive) progressLine.update(() => reportLine(report).slice(0, (process.stdout.columns || 80) - 1));
-    else if (stepOf(report) !== shown || (json && performance.now() - shownMs >= jsonEveryMs)) {
+    if (isLive) {
+      progressLine.update(() => formatReportLine(report).slice(0, (process.stdout.columns || 80) - 1));
+    } else if (stepOf(report) !== shown || (json && performance.now() - shownMs >= jsonEveryMs)) {
       writeOut(
         json
           ? `${JSON.stringify({ time: new Date().toISOString(), ...report })}\n`
-          : `${reportLine(report)}\n`,
+          : `${formatReportLine(report)}\n`,
       );
       shown = stepOf(report);
       shownMs = performance.now();

@@ -8,10 +8,10 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { latin1, plainBytes } from "../../../src/base/text.ts";
+import { decodeLatin1, plainBytes } from "../../../src/base/text.ts";
 import type { EnsembleMember } from "../../../src/quorum/membership.ts";
 import { onlyMemberLines, withOnlyMember } from "../../../src/quorum/only_member.ts";
-import { movedName } from "../../../src/storage/recovery/moved_files.ts";
+import { makeOldFilesDirName } from "../../../src/storage/recovery/moved_files.ts";
 import { failure } from "../../lib/kit/errors.ts";
 
 /**
@@ -23,13 +23,13 @@ import { failure } from "../../lib/kit/errors.ts";
 export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
   try {
     const path = realpathSync(zooCfg);
-    const old = `${path}.${movedName("before", Date.now()).slice("version-2.".length)}`;
+    const old = `${path}.${makeOldFilesDirName("before", Date.now()).slice("version-2.".length)}`;
     const next = `${path}.tmp`;
     const { uid, gid } = statSync(path);
     // A copy keeps the permissions: the file may have passwords.
     copyFileSync(path, old, constants.COPYFILE_EXCL);
     copyFileSync(path, next);
-    writeFileSync(next, withOnlyMember(latin1(plainBytes(readFileSync(path))), member), {
+    writeFileSync(next, withOnlyMember(decodeLatin1(plainBytes(readFileSync(path))), member), {
       encoding: "latin1",
       flush: true,
     });

@@ -1,7 +1,7 @@
 import { isAnyAddress } from "../../../src/config/client_address.ts";
 import type { ClientAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import { connectionProblem } from "../../lib/kit/connect/connection_problem.ts";
+import { findConnectionProblem } from "../../lib/kit/connect/connection_problem.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
 import { findServerProblem } from "../../lib/servers/server_status.ts";
 
@@ -38,15 +38,19 @@ export async function probeMember(
     port,
   };
   if (clientPort !== undefined) ports.push(clientPort);
-  const problems = await Promise.all(ports.map((each) => connectionProblem(each.host, each.port, timeoutMs)));
+  const problems = await Promise.all(
+    ports.map((each) => findConnectionProblem(each.host, each.port, timeoutMs)),
+  );
   const open = ports.filter((_, at) => problems[at] === undefined);
   if (open.length === 0) return { id, host, answers: false, seen: [...new Set(problems)].join("; ") };
   const names = open.map(({ name, port }) => `${name} ${port}`).join(", ");
-  const state = clientPort !== undefined && open.includes(clientPort) ? await stateAt(clientPort) : undefined;
+  const state = clientPort !== undefined && open.includes(clientPort)
+    ? await fetchServerState(clientPort)
+    : undefined;
   return { id, host, answers: true, seen: `${names}${state === undefined ? "" : `: ${state}`}` };
 }
 
-async function stateAt(
+async function fetchServerState(
   address: { readonly host: string; readonly port: number },
 ): Promise<string | undefined> {
   const status = await readStatus(address, timeoutMs);

@@ -12,13 +12,13 @@ import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { refuseUsed } from "../../lib/server_files/data_user.ts";
+import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
 import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 import { makeOnlyMember } from "./list_only.ts";
 import { type OtherMember, probeMember } from "./other_member.ts";
 import { readSource, type Source } from "./sources.ts";
-import { foundText, nextText, planText, serversText } from "./texts.ts";
+import { formatFoundData, formatNextSteps, formatRecoveryPlan, formatServerIds } from "./texts.ts";
 
 /** Values of the flags of `zoon recover-quorum`. */
 export interface RecoverQuorumFlags {
@@ -40,26 +40,26 @@ export async function recoverQuorum(
 ): Promise<ExitCode> {
   const ids = readIds(lost);
   const target = findStorage(zooCfg);
-  const { own, membership } = ownMember(zooCfg, target);
+  const { own, membership } = findOwnMember(zooCfg, target);
   const old = findOldData(nodeDisk, target.dirs);
   // This server's disk may be new, and the data may come from another server's disk.
   const words = old.files.length === 0 && data.length > 0 ? data : [zooCfg, ...data];
   const sources = words.map(readSource);
-  refuseUsed([target, ...sources.map(({ storage }) => storage)]);
+  refuseDataInUse([target, ...sources.map(({ storage }) => storage)]);
   const best = chooseBestData(sources.map((source) => ({ ...source.survivor.data, source })))!.source;
 
-  const members = allMembers(membership, sources);
+  const members = listAllMembers(membership, sources);
   const here = new Set([own.id, ...sources.map(({ id }) => id)]);
   const others = await Promise.all(
     members.filter(({ id }) => !here.has(id)).map((member) => probeMember(member, target.config.client)),
   );
-  writeOut(foundText(sources, best, others));
+  writeOut(formatFoundData(sources, best, others));
   refuseIfOthersAlive(others, ids);
-  refuseQuorum(membership, sources);
-  refuseForeign(sources);
+  refuseIfQuorumSurvives(membership, sources);
+  refuseForeignData(sources);
 
   const gone = members.filter(({ id }) => id !== own.id).map(({ id }) => id);
-  writeOut(planText(own.id, gone, best, sources));
+  writeOut(formatRecoveryPlan(own.id, gone, best, sources));
   if (!yes && !/^y(es)?$/i.test(prompt("Go on? (yes/no)")?.trim() ?? "")) {
     throw failure("nothing was changed. Scripts need --yes");
   }
@@ -68,12 +68,12 @@ export async function recoverQuorum(
     seen: sources.map(({ survivor }) => survivor.old),
   });
   const oldConfig = makeOnlyMember(target.config.configFile!, own);
-  writeOut(nextText(own.id, gone, zooCfg, [...moved, oldConfig]));
+  writeOut(formatNextSteps(own.id, gone, zooCfg, [...moved, oldConfig]));
   return ExitCode.done;
 }
 
 /** @throws {CliError} If the server is in no ensemble, or its only member. */
-function ownMember(
+function findOwnMember(
   word: string,
   { isConfigured, config: { ensemble, serverId = -1 } }: ServerStorage,
 ): { own: EnsembleMember; membership: Membership } {
@@ -89,7 +89,7 @@ function ownMember(
 }
 
 /** @returns The servers that zoo.cfg lists, and those of newer memberships that the data names. */
-function allMembers(listed: Membership, sources: readonly Source[]): EnsembleMember[] {
+function listAllMembers(listed: Membership, sources: readonly Source[]): EnsembleMember[] {
   const newer = sources.flatMap(({ memberships }) => memberships)
     .filter(({ version }) => version > listed.version)
     .sort((one, other) => one.version - other.version);
@@ -111,7 +111,7 @@ function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<S
   const alive = others.filter(({ id, answers }) => answers && !lost.has(id)).map(({ id }) => id);
   if (alive.length === 0) return;
   throw failure([
-    `${serversText(alive)} may be alive, so nothing was changed.`,
+    `${formatServerIds(alive)} may be alive, so nothing was changed.`,
     "If enough servers are left for a quorum, start them all: then nothing is lost.",
     "If not, stop them, and continue with the one that has the newest txn.",
     `If another program uses the address: --lost ${alive.join()}`,
@@ -119,11 +119,11 @@ function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<S
 }
 
 /** @throws {CliError} If enough servers with whole data are left to form a quorum. */
-function refuseQuorum(membership: Membership, sources: readonly Source[]): void {
+function refuseIfQuorumSurvives(membership: Membership, sources: readonly Source[]): void {
   const whole = sources.filter(({ survivor }) => survivor.data.state === "whole").map(({ id }) => id ?? -1);
   if (!makeQuorum(membership).contains(new Set(whole))) return;
   throw failure(
-    `${serversText(whole)} are a quorum of the ${
+    `${formatServerIds(whole)} are a quorum of the ${
       votersOf(membership).length
     } voters, and their data is intact: start ` +
       "them, and nothing is lost",
@@ -131,7 +131,7 @@ function refuseQuorum(membership: Membership, sources: readonly Source[]): void 
 }
 
 /** @throws {CliError} If the data is of several ensembles. */
-function refuseForeign([first, ...rest]: readonly Source[]): void {
+function refuseForeignData([first, ...rest]: readonly Source[]): void {
   const own = first.survivor.data;
   // If two servers share one history, one of them is simply behind the other.
   const at = rest.findIndex(({ survivor: { data } }) =>

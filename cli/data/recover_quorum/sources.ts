@@ -3,7 +3,7 @@ import { MembershipTextError, parseMembershipText } from "../../../src/quorum/me
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import type { Survivor } from "../../../src/storage/recovery/survivor.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { readRest } from "../../lib/server_files/read_rest.ts";
+import { readSurvivingData } from "../../lib/server_files/read_rest.ts";
 import { findStorage, requireLog, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 
 /** A server whose data can be read here. */
@@ -20,7 +20,7 @@ export interface Source {
 export function readSource(word: string): Source {
   const storage = findStorage(word);
   const { ensemble, serverId: id } = storage.config;
-  const survivor = readRest(storage);
+  const survivor = readSurvivingData(storage);
   requireLog(word, storage);
   const listed = ensemble === undefined
     ? []

@@ -20,7 +20,11 @@ const columns = [
 ] as const;
 
 /** @returns A report of the local data, and of the state of the other members. */
-export function foundText(sources: readonly Source[], best: Source, others: readonly OtherMember[]): string {
+export function formatFoundData(
+  sources: readonly Source[],
+  best: Source,
+  others: readonly OtherMember[],
+): string {
   const rows = sources.map(({ id, survivor, memberships }) => {
     const { data, tree, newestMs } = survivor;
     const members = memberships.toSorted((one, other) => other.version - one.version)[0]?.servers ?? [];
@@ -37,7 +41,7 @@ export function foundText(sources: readonly Source[], best: Source, others: read
   const damages = sources.flatMap(({ id, survivor }) =>
     survivor.damages.map((damage) => `Server ${id ?? "?"}: ${damage}`)
   );
-  return linesText([
+  return joinLines([
     ...tableLines(columns, rows),
     ...(sources.length > 1 ? [`The best data is in ${best.storage.config.storage.dataDir}.`] : []),
     ...damages,
@@ -49,7 +53,7 @@ export function foundText(sources: readonly Source[], best: Source, others: read
 }
 
 /** @returns What will change, and what may be lost. */
-export function planText(
+export function formatRecoveryPlan(
   own: ServerId,
   gone: readonly ServerId[],
   best: Source,
@@ -61,7 +65,7 @@ export function planText(
   );
   const since = newestMs === null ? `txn 0x${zxidToHex(tree.lastProcessedZxid)}` : showTime(newestMs);
   const { size: sessions } = tree.sessions;
-  return linesText([
+  return joinLines([
     "If you continue:",
     `- Server ${own} is the only member, and serves alone. Its old data and zoo.cfg are kept.`,
     `- Writes after ${since} are lost, if there were any: only lost servers can have them.`,
@@ -80,39 +84,39 @@ export function planText(
     ...(sessions === 0 ? [] : [
       `- All sessions end (${sessions}), with their ephemeral znodes (${tree.ephemerals.count}). Clients reconnect automatically.`,
     ]),
-    `- ${neverText(gone)}`,
+    `- ${formatOldDataWarning(gone)}`,
   ]);
 }
 
 /** @returns What was done, and what to do next. */
-export function nextText(
+export function formatNextSteps(
   own: ServerId,
   gone: readonly ServerId[],
   zooCfg: string,
   kept: readonly string[],
 ): string {
-  return linesText([
+  return joinLines([
     `Server ${own} is the only member now.`,
     ...kept.map((path) => `Old files: ${path}`),
     `Next: start it, for example with: ${selfName()} server ${shellWord(zooCfg)}`,
     `Then add new servers: see "${selfName()} help guide members".`,
-    neverText(gone),
+    formatOldDataWarning(gone),
   ]);
 }
 
-function neverText(gone: readonly ServerId[]): string {
+function formatOldDataWarning(gone: readonly ServerId[]): string {
   return `Never start ${
-    serversText(gone).toLowerCase()
+    formatServerIds(gone).toLowerCase()
   } again with old data: clients could then be served both old and new data. ` +
     "Empty the data directories first.";
 }
 
 /** @returns For example `Servers 2 and 3`. */
-export function serversText(ids: readonly ServerId[]): string {
+export function formatServerIds(ids: readonly ServerId[]): string {
   if (ids.length === 1) return `Server ${ids[0]}`;
   return `Servers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
 }
 
-function linesText(lines: readonly string[]): string {
+function joinLines(lines: readonly string[]): string {
   return lines.map((line) => `${line}\n`).join("");
 }

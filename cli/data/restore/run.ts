@@ -2,7 +2,7 @@ import { withChroot } from "../../../src/client/connection_string.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { readExactBackup } from "../../lib/server_files/read_backup.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
-import { openFlagged, resolveServers } from "../../lib/kit/connect/client_session.ts";
+import { openSessionFromFlags, resolveServers } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { type PlanFlags, restorePath } from "../../lib/subtrees/restore_path.ts";
 import { isJsonFile } from "../../lib/subtrees/subtree_json.ts";
@@ -46,7 +46,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   if (tree.store.findPath(oldPath) === noZnode) {
     throw failure(`${file} has no znode ${oldPath}`);
   }
-  const client = await openFlagged(flags);
+  const client = await openSessionFromFlags(flags);
   try {
     await restorePath(client, tree, { servers, path, to }, {
       existing: flags.missing ? "keep" : "replace",

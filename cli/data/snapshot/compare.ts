@@ -34,7 +34,7 @@ export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
   const right = measure(flags.right, output);
   output.print(`${left.summary()}\n${right.summary()}\n`);
   const comparison = new Comparison(left, right, flags, output);
-  if (flags.interactive) await comparison.answer(decodeLines(process.stdin));
+  if (flags.interactive) await comparison.runInteractively(decodeLines(process.stdin));
   else comparison.printAll();
   output.end();
   return ExitCode.done;
@@ -134,7 +134,7 @@ class Comparison {
   }
 
   /** Prints what each line asks for, until the deepest layer was printed or the lines end. */
-  async answer(lines: AsyncIterator<string>): Promise<void> {
+  async runInteractively(lines: AsyncIterator<string>): Promise<void> {
     for (let depth = 0; depth < this.#depths;) {
       this.#print(`Current depth is ${depth}\n${interactiveHelp}`);
       this.#output.end();

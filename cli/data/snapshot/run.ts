@@ -4,7 +4,7 @@ import { nodeName } from "../../../src/protocol/path.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
-import { zxidOfName } from "../../../src/storage/file_names.ts";
+import { parseZxidFromName } from "../../../src/storage/file_names.ts";
 import { loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
@@ -37,7 +37,7 @@ function load(path: string): DataTree {
   const tree = newTree();
   const name = basename(path);
   try {
-    loadSnapshot(readDisk, { name, path, zxid: zxidOfName(name, "snapshot") ?? 0 }, tree);
+    loadSnapshot(readDisk, { name, path, zxid: parseZxidFromName(name, "snapshot") ?? 0 }, tree);
   } catch (error) {
     if (error instanceof DiskError && error.code === "ENOENT") {
       throw wrongUsage(`File '${path}' does not exist.`);
@@ -61,7 +61,7 @@ class SnapshotPrinter {
     const { store, sessions, ephemerals, lastProcessedZxid } = this.#tree;
     // Apache counts the root twice.
     this.#print(`ZNode Details (count=${store.size + 1}):\n`);
-    for (const ref of this.#below(store.root)) this.#printZnode(ref, withData);
+    for (const ref of this.#walkSubtree(store.root)) this.#printZnode(ref, withData);
     this.#print("----\nSession Details (sid, timeout, ephemeralCount):\n");
     for (const [id, timeoutMs] of sessions) {
       this.#print(`${sessionIdToHex(id)}, ${timeoutMs}, ${ephemerals.refsOf(id).size}\n`);
@@ -106,7 +106,7 @@ class SnapshotPrinter {
     if (level > depth || store.firstChildOf(ref) === noZnode) return;
     let count = -1;
     let bytes = 0;
-    for (const each of this.#below(ref)) {
+    for (const each of this.#walkSubtree(ref)) {
       count++;
       bytes += Math.max(store.dataLengthOf(each), 0);
     }
@@ -137,7 +137,7 @@ class SnapshotPrinter {
   }
 
   /** Yields the znode and its descendants, parents first. */
-  *#below(top: ZnodeRef): Generator<ZnodeRef> {
+  *#walkSubtree(top: ZnodeRef): Generator<ZnodeRef> {
     const { store } = this.#tree;
     const waiting = [top];
     for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {

@@ -13,7 +13,7 @@ import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { damageRemedy, findStorage } from "../../lib/server_files/server_storage.ts";
 import { readZxid } from "../../lib/kit/text/times.ts";
-import { txnLine } from "./txn_text.ts";
+import { formatTxnLine } from "./txn_text.ts";
 import { callNow } from "../../../src/base/file_calls.ts";
 
 export interface TxnLogFlags {
@@ -138,7 +138,7 @@ function formatEntry({ bytes, start, end }: LogFileReader): string {
   const reader = new JuteReader(bytes, start, end);
   const header = decodeTxnHeader(reader);
   try {
-    return txnLine(header, decodeTxnBody(header.type, reader));
+    return formatTxnLine(header, decodeTxnBody(header.type, reader));
   } catch (error) {
     if (!(error instanceof JuteError) && !(error instanceof UnknownTxnError)) throw error;
     return `txn 0x${header.zxid.toString(16)} of type ${header.type} cannot be read: ${error.message}`;

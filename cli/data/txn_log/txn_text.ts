@@ -13,12 +13,14 @@ const times = new Intl.DateTimeFormat("en-US", { dateStyle: "short", timeStyle: 
  * @returns The line that Apache's TxnLogToolkit prints for a txn. An ACL has a newline in it, there and here.
  *   Characters that a terminal would act on are escaped.
  */
-export function txnLine(header: TxnHeader, txn: TxnBody): string {
+export function formatTxnLine(header: TxnHeader, txn: TxnBody): string {
   const { timeMs, clientId, cxid, zxid, type } = header;
   const ids = `session ${sessionIdToHex(clientId)} cxid 0x${(cxid >>> 0).toString(16)} zxid 0x${
     zxidToHex(zxid)
   }`;
-  return `${times.format(timeMs).replaceAll("\u202f", " ")} ${ids} ${formatTxnType(type)} ${bodyText(txn)}`;
+  return `${times.format(timeMs).replaceAll("\u202f", " ")} ${ids} ${formatTxnType(type)} ${
+    formatTxnBody(txn)
+  }`;
 }
 
 function formatTxnType(type: number): string {
@@ -33,29 +35,31 @@ const records: ReadonlySet<number> = new Set([
   OpCode.closeSession,
 ]);
 
-function bodyText(txn: TxnBody): string {
+function formatTxnBody(txn: TxnBody): string {
   // Apache prints the raw bytes of each part.
   if (txn.type === OpCode.multi) {
-    return txn.txns.map((part) => `${formatTxnType(part.type)}:${bodyText(part)}`).join(";");
+    return txn.txns.map((part) => `${formatTxnType(part.type)}:${formatTxnBody(part)}`).join(";");
   }
-  const values = txn as unknown as Readonly<Record<string, Parameters<typeof valueText>[0]>>;
-  return typeOfTxn(txn.type)!.fields.map(([name]) => valueText(values[name], records.has(txn.type))).join(
-    ",",
-  );
+  const values = txn as unknown as Readonly<Record<string, Parameters<typeof formatFieldValue>[0]>>;
+  return typeOfTxn(txn.type)!.fields.map(([name]) => formatFieldValue(values[name], records.has(txn.type)))
+    .join(
+      ",",
+    );
 }
 
-function valueText(
+function formatFieldValue(
   value: string | number | boolean | null | Uint8Array | readonly unknown[],
   isRecord: boolean,
 ): string {
-  if (typeof value === "string") return isRecord ? recordText(value) : showText(value);
+  if (typeof value === "string") return isRecord ? formatJuteString(value) : showText(value);
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   // A null value is null data, or the missing path list of a closeSession.
   if (value === null) return isRecord ? "v{}" : "";
   if (value instanceof Uint8Array) return showData(value);
-  if (!isRecord) return aclText(value as readonly Acl[]);
+  if (!isRecord) return formatAclEntries(value as readonly Acl[]);
   return `v{${
-    value.map((each) => isAcl(each) ? `s{${aclFields(each)}}` : recordText(each as string | null)).join(",")
+    value.map((each) => isAcl(each) ? `s{${formatAclFields(each)}}` : formatJuteString(each as string | null))
+      .join(",")
   }}`;
 }
 
@@ -63,16 +67,16 @@ function isAcl(value: unknown): value is Acl {
   return typeof value === "object" && value !== null;
 }
 
-function aclText(list: readonly Acl[]): string {
-  return `[${list.map((acl) => `${aclFields(acl)}\n`).join(", ")}]`;
+function formatAclEntries(list: readonly Acl[]): string {
+  return `[${list.map((acl) => `${formatAclFields(acl)}\n`).join(", ")}]`;
 }
 
-function aclFields({ perms, scheme, id }: Acl): string {
-  return `${perms},s{${recordText(scheme)},${recordText(id)}}`;
+function formatAclFields({ perms, scheme, id }: Acl): string {
+  return `${perms},s{${formatJuteString(scheme)},${formatJuteString(id)}}`;
 }
 
 /** A string as Jute's records print it (ToStringOutputArchive). */
-function recordText(text: string | null): string {
+function formatJuteString(text: string | null): string {
   const escaped = (text ?? "").replace(
     /[\0\n\r%,}]/g,
     (unit) => `%${unit.charCodeAt(0).toString(16).padStart(2, "0").toUpperCase()}`,

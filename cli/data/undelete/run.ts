@@ -3,7 +3,7 @@ import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
-import { openFlagged } from "../../lib/kit/connect/client_session.ts";
+import { openSessionFromFlags } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { chooseTargetData } from "../../lib/server_files/target_data.ts";
 import { findPastFiles, loadMoment, momentText } from "../../lib/server_files/load_moment.ts";
@@ -37,7 +37,7 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   const top = tree.store.findPath(oldPath);
   if (top === noZnode) throw failure(`${oldPath} did not exist at ${flags.at}`);
   if (readZnodeContent(tree, top, "") === null) throw ephemeralError(oldPath);
-  const client = await openFlagged(flags);
+  const client = await openSessionFromFlags(flags);
   try {
     await restorePath(client, tree, { servers, path, to }, { existing: "keep" }, flags);
   } finally {

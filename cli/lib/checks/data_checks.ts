@@ -5,8 +5,8 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
-import { listDated } from "../../../src/storage/file_names.ts";
-import { hasTxns, misplacedData } from "../../../src/storage/recovery/nearby_data.ts";
+import { listByZxid } from "../../../src/storage/file_names.ts";
+import { describeMisplacedData, hasTxns } from "../../../src/storage/recovery/nearby_data.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { type Subtree, SubtreeSearch } from "../../../src/tree/subtree_search.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
@@ -95,7 +95,9 @@ function checkLimits(
 /** @returns Why a standalone server that has data would not start; undefined if there is no such problem. */
 export function findMisplacedData(config: ServerConfig): string | undefined {
   const dirs = dataDirsOf(config);
-  return config.ensemble !== undefined || hasTxns(nodeDisk, dirs) ? undefined : misplacedData(nodeDisk, dirs);
+  return config.ensemble !== undefined || hasTxns(nodeDisk, dirs)
+    ? undefined
+    : describeMisplacedData(nodeDisk, dirs);
 }
 
 /** After a start as root, the server's own user can no longer write its files. */
@@ -103,7 +105,7 @@ function checkOwners(directory: string, data: string, add: AddFinding): void {
   const owner = statSync(directory).uid;
   const paths = [
     data,
-    ...[...listDated(nodeDisk, data, "log"), ...listDated(nodeDisk, data, "snapshot")].map(({ path }) =>
+    ...[...listByZxid(nodeDisk, data, "log"), ...listByZxid(nodeDisk, data, "snapshot")].map(({ path }) =>
       path
     ),
   ];

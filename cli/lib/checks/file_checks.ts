@@ -1,11 +1,11 @@
 import { readdirSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { shownValue } from "../../../src/config/config_error.ts";
+import { maskIfSecret } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { membershipLines } from "../../../src/quorum/membership.ts";
-import { zxidOfName } from "../../../src/storage/file_names.ts";
+import { parseZxidFromName } from "../../../src/storage/file_names.ts";
 import { configSources } from "../server_files/config_sources.ts";
 import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
@@ -95,7 +95,7 @@ export function checkConfig(
       where,
       seen: key === undefined
         ? rule
-        : `${key}${value === undefined ? "" : `=${shownValue(key, value)}`} ${rule}`,
+        : `${key}${value === undefined ? "" : `=${maskIfSecret(key, value)}`} ${rule}`,
       advice: "correct that; otherwise the server will not start",
     }));
     return { findings };
@@ -214,8 +214,8 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
 function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
   let count = 0, bytes = 0, newestBytes = 0, newest = -1;
   const place = join(directory, "version-2");
-  for (const name of namesIn(place)) {
-    const zxid = zxidOfName(name, kind);
+  for (const name of listDirectory(place)) {
+    const zxid = parseZxidFromName(name, kind);
     if (zxid === null) continue;
     const { size } = statSync(join(place, name), { throwIfNoEntry: false }) ?? { size: 0 };
     count++;
@@ -227,14 +227,14 @@ function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
 
 /** @returns Directories of moved files that are so old that a server would have purged them. */
 function findOldMovedDirectories(directory: string): string[] {
-  return namesIn(directory).filter((name) => /^version-2\.(before|replaced)-/.test(name))
+  return listDirectory(directory).filter((name) => /^version-2\.(before|replaced)-/.test(name))
     .map((name) => join(directory, name))
     .filter((path) =>
       (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < Date.now() - movedKeptMs
     );
 }
 
-function namesIn(directory: string): string[] {
+function listDirectory(directory: string): string[] {
   try {
     return readdirSync(directory);
   } catch {

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { sicknessCauses, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
-import { foreignProtocol } from "../../../src/serving/foreign_protocol.ts";
+import { detectForeignProtocol } from "../../../src/serving/foreign_protocol.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import type { Finding } from "../servers/finding.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
@@ -30,7 +30,7 @@ const signs: readonly {
     pattern: /(?:advertised length of|Len error) (\d{9,10})/,
     severity: "warning",
     seen: ([, length]) => {
-      const protocol = foreignProtocol(Number(length));
+      const protocol = detectForeignProtocol(Number(length));
       return protocol && `clients speak ${protocol} to a port for ZooKeeper's own protocol`;
     },
     advice:

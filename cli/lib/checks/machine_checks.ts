@@ -9,7 +9,7 @@ import { loadCall } from "../../../src/io/libc.ts";
 import { lockName, missingLocks, missingLockWarning, systemLine } from "../../../src/storage/data_lock.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { AddFinding } from "../servers/finding.ts";
-import { systemFile } from "../../../src/io/process/system_file.ts";
+import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import { existingPart } from "../server_files/emptied_directory.ts";
 
 const fsyncsMeasured = 40;
@@ -19,7 +19,7 @@ const slowFsyncMs = 10;
 
 /** Measures how long the disk of the txn log takes for a small write. */
 export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfig, add: AddFinding): void {
-  const times = fsyncTimes(dataLogDir);
+  const times = measureFsyncs(dataLogDir);
   if (times.length > 0) {
     judgeDisk(times, statSync(existingPart(dataDir)).dev === statSync(dataLogDir).dev, dataLogDir, add);
   }
@@ -45,7 +45,7 @@ export function judgeDisk(
 }
 
 /** @returns Times of small writes in ms; none if the directory cannot be written. */
-function fsyncTimes(directory: string): number[] {
+function measureFsyncs(directory: string): number[] {
   const path = join(directory, `.zoon-doctor.${process.pid}`);
   const times: number[] = [];
   try {
@@ -80,7 +80,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
     const report = (reason: string, advice: string) =>
       add("warning", `${missingLockWarning}: ${reason}`, advice, directory);
     // Apache's servers write no such file.
-    const lines = systemFile(join(directory, lockName)).split("\n");
+    const lines = readSystemFile(join(directory, lockName)).split("\n");
     if (pid === undefined) {
       if (process.platform !== "win32" && !loadCall("flock")) report(noFfi.reason, noFfi.remedy);
     } else if (Number.parseInt(lines[0]) === pid && !lines.includes(systemLine)) {
@@ -112,7 +112,7 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
     );
   }
   if (pid === undefined) return;
-  const swapped = swappedBytes(systemFile(`/proc/${pid}/status`));
+  const swapped = swappedBytes(readSystemFile(`/proc/${pid}/status`));
   if (swapped > swapBytesMin) {
     add(
       "warning",
@@ -120,7 +120,7 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
       "run swapoff -a, or add memory",
     );
   }
-  const heap = heapBytes(systemFile(`/proc/${pid}/cmdline`));
+  const heap = heapBytes(readSystemFile(`/proc/${pid}/cmdline`));
   if (heap > memory) {
     add(
       "error",

@@ -5,7 +5,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { chooseListenAddress, isOwnAddress, sortAddresses } from "../../../src/io/network/address.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import type { EnsembleAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
-import { connectionProblem } from "../kit/connect/connection_problem.ts";
+import { findConnectionProblem } from "../kit/connect/connection_problem.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { quorumPortFinding } from "./quorum_port_check.ts";
 import { explainTimeout } from "../kit/text/timeouts.ts";
@@ -102,7 +102,7 @@ async function checkMemberPorts(
   add: AddFinding,
 ): Promise<void> {
   const { host, electionPort } = address;
-  const problem = await connectionProblem(host, electionPort, timeoutMs);
+  const problem = await findConnectionProblem(host, electionPort, timeoutMs);
   if (problem !== undefined) {
     return add(
       "warning",

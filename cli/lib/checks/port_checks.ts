@@ -3,7 +3,7 @@ import { hostAndPort } from "../../../src/base/host.ts";
 import { noAddress } from "../../../src/base/host_names.ts";
 import { namedPorts, settingsOfPort } from "../../../src/config/named_ports.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { addressToBind } from "../../../src/io/network/bun_network.ts";
+import { chooseBindAddress } from "../../../src/io/network/bun_network.ts";
 import { useIpVersions } from "../../../src/io/network/system_names.ts";
 import type { ClientAddress } from "../../../src/quorum/membership.ts";
 import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
@@ -54,7 +54,7 @@ export async function checkPorts(
     if (address === undefined) continue;
     const { host, port } = address;
     const severity = ofHttp.test(key) ? "warning" : "error";
-    const code = await listenProblem(address);
+    const code = await findListenProblem(address);
     if (code === "EADDRINUSE") {
       const owner = findPortOwner(port);
       // The owner is probably this server: an Apache server leaves no lock for `runningServer` to find.
@@ -82,8 +82,8 @@ export async function checkPorts(
 }
 
 /** @returns The system's error code; undefined if it can listen there. */
-async function listenProblem({ host, port }: ClientAddress): Promise<string | undefined> {
-  const address = host === "" ? undefined : await addressToBind(host, port).catch(() => null);
+async function findListenProblem({ host, port }: ClientAddress): Promise<string | undefined> {
+  const address = host === "" ? undefined : await chooseBindAddress(host, port).catch(() => null);
   if (address === null) return noAddress;
   const server = createServer();
   return await new Promise((resolve) => {

@@ -6,7 +6,7 @@ import { hostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { type EnsembleAddress, isWildcard, votersOf } from "../../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { connectionProblem, nothingListensThere } from "../kit/connect/connection_problem.ts";
+import { findConnectionProblem, nothingListensThere } from "../kit/connect/connection_problem.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
@@ -22,7 +22,7 @@ export async function checkQuorumPorts(
   const at = servers.findIndex(({ members = [] }) => members.length > 0);
   if (at < 0) return [];
   const findings = await Promise.all(
-    votersIn(servers[at].members!).flatMap(({ id, addresses: listed }) => {
+    parseVoters(servers[at].members!).flatMap(({ id, addresses: listed }) => {
       const asked = servers.find(({ conf }) => conf?.get("serverId") === String(id));
       // The leader has already probed that port, and has its own finding about it.
       if (servers.some(({ figures }) => figures?.has(`blocked_quorum_port_${id}`))) return [];
@@ -48,7 +48,7 @@ export async function quorumPortFinding(
   kind: "Zoon" | "leader" | "other",
   timeoutMs: number,
 ): Promise<Omit<Finding, "where"> | undefined> {
-  const probe = (port: number) => connectionProblem(host, port, Math.min(timeoutMs, probeMaxMs));
+  const probe = (port: number) => findConnectionProblem(host, port, Math.min(timeoutMs, probeMaxMs));
   const problem = await probe(quorumPort);
   if (problem === undefined ? kind !== "Zoon" : problem === nothingListensThere && kind === "other") {
     return undefined;
@@ -73,7 +73,7 @@ export async function quorumPortFinding(
   };
 }
 
-function votersIn(members: readonly string[]) {
+function parseVoters(members: readonly string[]) {
   try {
     return votersOf(parseMembershipText(members.join("\n")));
   } catch (error) {

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { unlessDiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
-import { type FileKind, listDated } from "../../../src/storage/file_names.ts";
+import { type FileKind, listByZxid } from "../../../src/storage/file_names.ts";
 import { dataDirsOf } from "../kit/files/load_data.ts";
 import { existingPart } from "../server_files/emptied_directory.ts";
 import type { AddFinding } from "../servers/finding.ts";
-import { tooFewFiles } from "../servers/open_files.ts";
+import { findOpenFileLimitProblem } from "../servers/open_files.ts";
 import { isWritable } from "./user_checks.ts";
 
 /** Reports directories and limits that would stop a start by this user, from this shell. */
@@ -58,10 +58,10 @@ export function checkStart(config: ServerConfig, add: AddFinding): void {
       `correct dataDir, or touch ${marker}`,
     );
   }
-  const files = tooFewFiles(config);
+  const files = findOpenFileLimitProblem(config);
   if (files !== undefined) add("error", files.seen, files.advice);
 }
 
 function hasFiles(directory: string, kind: FileKind): boolean {
-  return unlessDiskError(() => listDated(nodeDisk, directory, kind).length > 0) === true;
+  return unlessDiskError(() => listByZxid(nodeDisk, directory, kind).length > 0) === true;
 }

@@ -89,7 +89,7 @@ const remedies: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** @returns `KeeperErrorCode = ConnectionLoss for /a`, Java's message of an error. */
-export function keeperSentence(error: ZkError): string {
+export function formatKeeperException(error: ZkError): string {
   return `KeeperErrorCode = ${codeMessage(error.code)}${
     error.path === null || error.path === "" ? "" : ` for ${error.path}`
   }`;
@@ -99,13 +99,13 @@ export function keeperSentence(error: ZkError): string {
 export function zkErrorSentence(error: ZkError): string {
   const sentence = sentences.get(error.code);
   if (sentence !== undefined) return `${sentence}${error.path ?? ""}`;
-  const known = sentencesWithoutPath.get(error.code) ?? keeperSentence(error);
+  const known = sentencesWithoutPath.get(error.code) ?? formatKeeperException(error);
   const more = explained.has(error.code) ? error.message : remedies.get(error.code);
   return more === undefined ? known : `${known}\n${more}`;
 }
 
 /** @returns The error for a missing znode, for commands that learn of it without a failed request. */
-export function noNode(path: string): CliError {
+export function noNodeError(path: string): CliError {
   return failure(`Node does not exist: ${path}`, { code: "NONODE", path });
 }
 

@@ -19,7 +19,7 @@ const lookTimeoutMs = 1_000;
  */
 export async function explainRefusal(error: unknown, client: ZooKeeper | null): Promise<unknown> {
   if (!(error instanceof ZkError) || error instanceof MultiError) return error;
-  const look = client === null ? null : lookAtServer(error, client).catch(() => null);
+  const look = client === null ? null : explainByAskingServer(error, client).catch(() => null);
   const sentence = await within(look, lookTimeoutMs) ?? explainLocally(error);
   if (sentence === null) return error;
   return failure(sentence, {
@@ -31,7 +31,7 @@ export async function explainRefusal(error: unknown, client: ZooKeeper | null): 
 }
 
 /** @returns An explanation that needs a request to the server; null if it would add nothing. */
-async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string | null> {
+async function explainByAskingServer(error: ZkError, client: ZooKeeper): Promise<string | null> {
   const { op, path } = error;
   if (path === null) return null;
   switch (error.code) {
@@ -54,7 +54,7 @@ async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string |
         : `${path} is at version ${stat.version}, not at the one given: read it again with get -s`;
     }
     case ErrorCode.quotaExceeded: {
-      const owner = await quotaAbove(client, path);
+      const owner = await findQuotaOwner(client, path);
       return owner === null
         ? null
         : `${path} would exceed the quota of ${owner}; listquota ${owner} prints limits and use`;
@@ -74,7 +74,7 @@ export function quotaLimitsPath(path: string): string {
   return `${quotaRoot}${path}/${limitsName}`;
 }
 
-async function quotaAbove(client: ZooKeeper, path: string): Promise<string | null> {
+async function findQuotaOwner(client: ZooKeeper, path: string): Promise<string | null> {
   for (let at = path; at !== "/"; at = parentPath(at)) {
     if (await client.exists(quotaLimitsPath(at)) !== null) return at;
   }

@@ -12,7 +12,7 @@ export function warnOfRepeats(command: CommandUnknownOpts): void {
       const key = /=value]?>$/.test(option.flags) ? ` ${text.split("=")[0].trim()}` : "";
       const earlier = given.get(key) ?? text;
       given.set(key, text);
-      if (earlier === text || (key === "" && hasCollected(command, option, text))) return;
+      if (earlier === text || (key === "" && accumulatesValues(command, option, text))) return;
       writeErr(
         `zoon: warning: ${option.long}${key} is given more than once, and only the last value counts\n`,
       );
@@ -21,13 +21,13 @@ export function warnOfRepeats(command: CommandUnknownOpts): void {
 }
 
 /** @returns True if the flag accumulates repeated values instead of keeping only the last. */
-function hasCollected(command: CommandUnknownOpts, option: Option, text: string): boolean {
+function accumulatesValues(command: CommandUnknownOpts, option: Option, text: string): boolean {
   const alone = option.parseArg?.(text, undefined) ?? text;
   return !Bun.deepEquals(alone, command.getOptionValue(option.attributeName()));
 }
 
 /** Gives a subcommand the flags that precede its name, as in `bench -s HOST check`. */
-export function takeParentFlags(command: CommandUnknownOpts): void {
+export function inheritParentFlags(command: CommandUnknownOpts): void {
   const parent = command.parent!;
   for (const option of parent.options) {
     const name = option.attributeName();

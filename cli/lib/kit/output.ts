@@ -19,7 +19,7 @@ export function hasOutputFailed(): boolean {
 }
 
 /** For commands that change something: they run to their end even if their output cannot be written. */
-export function outputIsOnlyReport(): void {
+export function continueIfOutputFails(): void {
   isOnlyReport = true;
 }
 
@@ -66,7 +66,7 @@ export function writeAll(descriptor: number, text: string): boolean {
   return true;
 }
 
-/** Writes to stdout. If that fails, the process ends: see {@link outputIsOnlyReport} for the exception. */
+/** Writes to stdout. If that fails, the process ends: see {@link continueIfOutputFails} for the exception. */
 export function writeOut(text: string): void {
   if (!writeAll(1, text) && !isOnlyReport) process.exit(ExitCode.failed);
 }

@@ -6,8 +6,8 @@ import {
   type Option,
 } from "@commander-js/extra-typings";
 import { CliError, ExitCode, wrongUsage } from "./errors.ts";
-import { refusalOfFile } from "./files/file_reason.ts";
-import { refuseDash, takeParentFlags, warnOfRepeats } from "./flag_checks.ts";
+import { describeFileSystemError } from "./files/file_reason.ts";
+import { inheritParentFlags, refuseDash, warnOfRepeats } from "./flag_checks.ts";
 import { writeErr, writeOut } from "./output.ts";
 import { selfName } from "./self.ts";
 import { versionText } from "./version.ts";
@@ -82,11 +82,11 @@ export function buildProgram(
     .helpOption("-h, --help", "print this help, or that of a command")
     // Flags after a command belong to it. In `zoon shell ls -R`, `-R` belongs to `ls`.
     .enablePositionalOptions()
-    // Commander's own message only counts excess arguments; refuseExcess() names them.
+    // Commander's own message only counts excess arguments; refuseExcessArguments() names them.
     .allowExcessArguments()
     .hook("preAction", (_program, command) => {
-      refuseExcess(command);
-      takeParentFlags(command);
+      refuseExcessArguments(command);
+      inheritParentFlags(command);
       refuseDash(command);
     })
     .showHelpAfterError("(-h prints the help)")
@@ -157,7 +157,7 @@ function refuseHelpWithValue(words: readonly string[], command: CommandUnknownOp
 }
 
 /** Refuses arguments that a command does not take. */
-function refuseExcess(command: CommandUnknownOpts): void {
+function refuseExcessArguments(command: CommandUnknownOpts): void {
   const { args, registeredArguments, commands } = command;
   if (registeredArguments.at(-1)?.variadic === true) return;
   const excess = args.slice(registeredArguments.length);
@@ -179,7 +179,7 @@ function inheritSettings(command: CommandUnknownOpts, parent: CommandUnknownOpts
  *   error.
  */
 function fileProblem(error: unknown): string | undefined {
-  const reason = refusalOfFile(error);
+  const reason = describeFileSystemError(error);
   if (reason === undefined) return undefined;
   // The error of a call on an open file has no path.
   const { path = "" } = error as { readonly path?: string };

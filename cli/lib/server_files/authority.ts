@@ -58,7 +58,7 @@ export class Authority {
     const certificate = await X509CertificateGenerator.createSelfSigned({
       name: [{ CN: [name] }],
       keys,
-      ...period(until),
+      ...validityPeriod(until),
       signingAlgorithm: chooseSigningAlgorithm(keys.privateKey),
       extensions: [
         new BasicConstraintsExtension(true, undefined, true),
@@ -103,7 +103,7 @@ export class Authority {
     const certificate = await X509CertificateGenerator.createSelfSigned({
       name: subjectName,
       keys: this.#keys,
-      ...period(until),
+      ...validityPeriod(until),
       signingAlgorithm: chooseSigningAlgorithm(this.#keys.privateKey),
       extensions,
     });
@@ -119,7 +119,7 @@ export class Authority {
       publicKey: keys.publicKey,
       signingKey: this.#keys.privateKey,
       signingAlgorithm: chooseSigningAlgorithm(this.#keys.privateKey),
-      ...period(until < this.expires ? until : this.expires),
+      ...validityPeriod(until < this.expires ? until : this.expires),
       extensions: [
         new BasicConstraintsExtension(false, undefined, true),
         new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
@@ -166,7 +166,7 @@ export class Authority {
   }
 }
 
-function period(until: Date) {
+function validityPeriod(until: Date) {
   return { notBefore: new Date(Date.now() - clockSkewMs), notAfter: until };
 }
 

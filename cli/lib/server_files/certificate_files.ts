@@ -24,7 +24,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { plainText } from "../../../src/base/text.ts";
-import { tlsErrorText } from "../../../src/tls/library_error.ts";
+import { describeTlsError } from "../../../src/tls/library_error.ts";
 import { tidyPem } from "../../../src/tls/pem.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
 import { passwordVariable } from "../kit/connect/tls_flags.ts";
@@ -94,7 +94,7 @@ export class CertificateFiles {
     if (missing.length === 2) {
       const { Authority } = await signing();
       const { authority, files } = await Authority.make(`Zoon CA ${randomName()}`, until);
-      make(directory);
+      makeDirectory(directory);
       write(keyPath, files.key, 0o600);
       write(path, files.certificate, 0o644);
       return new CertificateFiles(
@@ -159,10 +159,10 @@ export class CertificateFiles {
     const path = this.#pathOf(name);
     if (!existsSync(path)) throw wrongUsage(`there is no ${path} to revoke`);
     const list = join(this.#directory, "revoked.pem"), away = join(this.#directory, "revoked");
-    const certificate = certificateIn(read(path), path);
+    const certificate = parseCertificate(read(path), path);
     const before = existsSync(list) ? read(list) : undefined;
     write(list, await this.#signer.revoke(certificate.toString(), before), 0o644);
-    make(away);
+    makeDirectory(away);
     renameSync(path, join(away, `${fileName(name)}-${certificate.serialNumber.toLowerCase()}.pem`));
     return list;
   }
@@ -178,7 +178,7 @@ export class CertificateFiles {
 
 async function openAuthority(path: string, keyPath: string): Promise<Authority> {
   const files: Issued = { certificate: read(path), key: read(keyPath) };
-  const certificate = certificateIn(files.certificate, path);
+  const certificate = parseCertificate(files.certificate, path);
   if (!certificate.ca) throw failure(`${path} is not a CA certificate`);
   const passphrase = process.env[passwordVariable] ?? "";
   const { Authority } = await signing();
@@ -187,7 +187,7 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
       return await Authority.open(files, passphrase);
     }
   } catch (error) {
-    const message = tlsErrorText(error);
+    const message = describeTlsError(error);
     const reason = message.includes("password")
       ? `its password is wrong or missing: give it in ${passwordVariable}`
       : message;
@@ -212,7 +212,7 @@ function describeCertificateFile(
   text: string,
   state: CertificateFile["state"],
 ): CertificateFile {
-  const certificate = certificateIn(text, path);
+  const certificate = parseCertificate(text, path);
   const [, name = path] = /^CN=(.*)$/m.exec(certificate.subject) ?? [];
   const hosts = certificate.subjectAltName?.split(", ").map((each) =>
     each.replace(/^(?:DNS|IP Address):/, "").toLowerCase()
@@ -235,7 +235,7 @@ function daysFromNow(days: number): Date {
 }
 
 /** Parses a certificate. @throws {CliError} If the text has none, or a damaged one. */
-function certificateIn(text: string, path: string): X509Certificate {
+function parseCertificate(text: string, path: string): X509Certificate {
   try {
     return new X509Certificate(text);
   } catch {
@@ -253,7 +253,7 @@ function read(path: string): string {
 }
 
 /** Creates a directory and its parents. @throws {CliError} */
-function make(directory: string): void {
+function makeDirectory(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true });
   } catch (error) {

@@ -6,7 +6,7 @@ import { realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { CliError, failure } from "../kit/errors.ts";
-import { systemFile } from "../../../src/io/process/system_file.ts";
+import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import { findPortOwner, listProcEntries, portOwnerText, readProcLink } from "../kit/process/port_owner.ts";
 import { findStorage, type ServerStorage } from "./server_storage.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
@@ -40,7 +40,7 @@ export function findDataUser(
     );
     const file = files.find((path) => directories.some((directory) => path.startsWith(`${directory}/`)));
     if (file !== undefined) {
-      return `process ${pid} (${systemFile(`${procDirectory}/${pid}/comm`).trim()}) has ${file} open`;
+      return `process ${pid} (${readSystemFile(`${procDirectory}/${pid}/comm`).trim()}) has ${file} open`;
     }
     if (apacheDirectories(`${procDirectory}/${pid}`).some((directory) => directories.includes(directory))) {
       return `process ${pid} is an Apache ZooKeeper server of this directory`;
@@ -54,7 +54,7 @@ export function findDataUser(
 }
 
 /** @throws {CliError} If a server uses some of this data. */
-export function refuseUsed(storages: readonly ServerStorage[]): void {
+export function refuseDataInUse(storages: readonly ServerStorage[]): void {
   for (const storage of storages) {
     const user = findDataUser(storage);
     if (user === undefined) continue;
@@ -64,7 +64,7 @@ export function refuseUsed(storages: readonly ServerStorage[]): void {
 
 /** @param process Its directory in /proc. @returns Where it keeps its data, if it is an Apache server. */
 function apacheDirectories(process: string): string[] {
-  const [, server] = apacheMain.exec(systemFile(join(process, "cmdline"))) ?? [];
+  const [, server] = apacheMain.exec(readSystemFile(join(process, "cmdline"))) ?? [];
   if (server === undefined) return [];
   try {
     return resolveDirectories(findStorage(resolve(readProcLink(join(process, "cwd")), server)).dirs);
@@ -92,8 +92,8 @@ function realPath(path: string): string {
  *   zkServer.sh's file.
  */
 export function runningServer(dataDir: string): number | undefined {
-  const identity = systemFile(join(dataDir, ".zoon.lock")).split("\n")[0];
+  const identity = readSystemFile(join(dataDir, ".zoon.lock")).split("\n")[0];
   if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);
-  const pid = Number(systemFile(join(dataDir, "zookeeper_server.pid")).trim());
-  return pid > 0 && systemFile(`/proc/${pid}/cmdline`).includes("zookeeper") ? pid : undefined;
+  const pid = Number(readSystemFile(join(dataDir, "zookeeper_server.pid")).trim());
+  return pid > 0 && readSystemFile(`/proc/${pid}/cmdline`).includes("zookeeper") ? pid : undefined;
 }

@@ -6,7 +6,7 @@ import { readEnvFiles } from "../../../src/config/env_files.ts";
 import { resolveText } from "../../../src/config/shell_script.ts";
 import type { KnownValues } from "../../../src/config/keys.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { type ConfigSources, lenientValues, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { type ConfigSources, loadServerConfig, readValuesLeniently } from "../../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { configSources } from "./config_sources.ts";
 import { writeErr } from "../kit/output.ts";
@@ -15,8 +15,8 @@ const logging = { logLevel: "info", logFormat: "text" } as const;
 const bitnami = "/opt/bitnami/zookeeper/conf";
 
 /** @returns The directory above `bin`. */
-export function installation(): string {
-  return absolute(`${process.env.ZOOBINDIR || dirname(process.argv0)}/..`);
+export function findInstallationRoot(): string {
+  return toAbsolutePath(`${process.env.ZOOBINDIR || dirname(process.argv0)}/..`);
 }
 
 export const sampleName = "zoo_sample.cfg";
@@ -26,7 +26,7 @@ export const sampleName = "zoo_sample.cfg";
  * would hide a configuration in /etc.
  */
 export function hasOwnConf(): boolean {
-  const conf = join(installation(), "conf");
+  const conf = join(findInstallationRoot(), "conf");
   return existsSync(join(conf, sampleName)) ? readdirSync(conf).length > 1 : existsSync(conf);
 }
 
@@ -34,7 +34,7 @@ export function hasOwnConf(): boolean {
 export function configDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string {
   const { ZOOCFGDIR } = process.env;
   if (ZOOCFGDIR === "/conf" && !existsSync("/conf/zoo.cfg") && existsSync(bitnami)) return bitnami;
-  const [conf, etc] = ["conf", "etc/zookeeper"].map((name) => join(installation(), name));
+  const [conf, etc] = ["conf", "etc/zookeeper"].map((name) => join(findInstallationRoot(), name));
   if (ZOOCFGDIR || hasOwnConf()) return ZOOCFGDIR || conf;
   if (existsSync(etc) && !existsSync(join(etc, "conf"))) return etc;
   if (file.includes("/")) return dirname(file);
@@ -44,15 +44,15 @@ export function configDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string 
 /** @param given A path, or the name of a file in the configuration directory. */
 export function configPath(given?: string): string {
   const file = given || process.env.ZOOCFG || "zoo.cfg";
-  return absolute(file.includes("/") ? file : `${configDirectory(file)}/${file}`);
+  return toAbsolutePath(file.includes("/") ? file : `${configDirectory(file)}/${file}`);
 }
 
 /** Keeps the links in a path, unless `..` after a link would then lead elsewhere. */
-export function absolute(path: string): string {
+export function toAbsolutePath(path: string): string {
   const [, before, after] = /^(.+?)\/\.\.(\/.*|)$/s.exec(path) ?? [];
   if (before === undefined || !existsSync(before)) return resolve(path);
   const [named, real] = [resolve(before), realpathSync(before)].map((each) => dirname(each));
-  return absolute((realpathSync(named) === real ? named : real) + after);
+  return toAbsolutePath((realpathSync(named) === real ? named : real) + after);
 }
 
 /**
@@ -96,7 +96,7 @@ export function loadZooCfg(zooCfg: string): ServerConfig {
  * @throws {CliError} If the file cannot be read.
  */
 export function readZooCfgValues(zooCfg: string): KnownValues {
-  return readConfig(zooCfg, lenientValues);
+  return readConfig(zooCfg, readValuesLeniently);
 }
 
 /** @throws {CliError} If `dataDir` is missing or wrong. */

@@ -10,7 +10,7 @@ import { readNamedFile } from "../kit/files/read_named_file.ts";
 
 /** @returns The servers that `status`, `top` and `doctor` ask by default. */
 export async function hostsToAsk(): Promise<string> {
-  const findOthers = () => reachInstalled()?.all ?? "127.0.0.1:2181";
+  const findOthers = () => locateInstalledServer()?.all ?? "127.0.0.1:2181";
   return (await chooseTarget({}, { isVerbose: true, findOthers })).servers;
 }
 
@@ -18,7 +18,7 @@ export async function hostsToAsk(): Promise<string> {
  * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this
  * process connects with the server's own from now on, as `zkServer.sh status` does.
  */
-export function reachInstalled(zooCfg = findInstalledZooCfg()): InstalledAddresses | undefined {
+export function locateInstalledServer(zooCfg = findInstalledZooCfg()): InstalledAddresses | undefined {
   if (zooCfg === undefined) return undefined;
   const hasFlags = clientTls() !== undefined;
   const addresses = installedAddresses(zooCfg, hasFlags);
@@ -34,18 +34,18 @@ export function reachInstalled(zooCfg = findInstalledZooCfg()): InstalledAddress
 }
 
 /**
- * As {@link reachInstalled}, for a zoo.cfg on the command line.
+ * As {@link locateInstalledServer}, for a zoo.cfg on the command line.
  *
  * @param server The value of `-s`.
  * @throws {CliError} The file cannot be read or has no client port, or `-s` is given, too.
  */
-export function reachNamed(zooCfg: string, server: string | undefined): InstalledAddresses {
+export function locateServerByZooCfg(zooCfg: string, server: string | undefined): InstalledAddresses {
   if (server !== undefined) throw wrongUsage(`${zooCfg} and -s both name the servers: give only one of them`);
   if (/(^|:)\d+$/.test(zooCfg)) {
     throw wrongUsage(`${zooCfg} is not a zoo.cfg. To name servers, write -s ${zooCfg}`);
   }
   readNamedFile(zooCfg);
-  const addresses = reachInstalled(zooCfg);
+  const addresses = locateInstalledServer(zooCfg);
   if (addresses === undefined) throw wrongUsage(`${zooCfg} has no client port: name the server with -s`);
   return addresses;
 }

@@ -12,7 +12,7 @@ import { storageFailure } from "./storage_failure.ts";
  * Reads all that is left of a server's data, also behind damage.
  * @throws {CliError} If there is none, or it cannot be read.
  */
-export function readRest({ config, dirs }: ServerStorage): Survivor {
+export function readSurvivingData({ config, dirs }: ServerStorage): Survivor {
   if (findOldData(nodeDisk, dirs).files.length === 0) {
     throw wrongUsage(`There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg`);
   }

@@ -5,9 +5,9 @@ import { processIdentity } from "../../../src/io/process/process_identity.ts";
 import type { History } from "../../../src/protocol/data_summary.ts";
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
 import { lockDataDirs } from "../../../src/storage/data_lock.ts";
-import { movedName } from "../../../src/storage/recovery/moved_files.ts";
+import { makeOldFilesDirName } from "../../../src/storage/recovery/moved_files.ts";
 import {
-  decide,
+  applyOperatorDecision,
   type DecisionOptions,
   type OldData,
   replaceData,
@@ -34,13 +34,15 @@ export function replaceWithTree(
 ): string[] {
   const wallMs = Date.now();
   try {
-    const history = decide(tree, {
+    const history = applyOperatorDecision(tree, {
       kind,
       seen: [...seen, ...targets.map(({ old }) => old)],
       wallMs,
       keepsSessions,
     });
-    return targets.flatMap((target) => restoreTo(target, tree, history, movedName("before", wallMs)));
+    return targets.flatMap((target) =>
+      restoreTo(target, tree, history, makeOldFilesDirName("before", wallMs))
+    );
   } catch (error) {
     throw storageFailure(error);
   }

@@ -1,6 +1,6 @@
 import { hostAndPort } from "../../../src/base/host.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { connectionProblem } from "../kit/connect/connection_problem.ts";
+import { findConnectionProblem } from "../kit/connect/connection_problem.ts";
 
 const timeoutMs = 1_000;
 
@@ -13,7 +13,7 @@ export async function runningMembers({ ensemble, serverId }: ServerConfig): Prom
   const others = ensemble?.membership.servers.filter(({ id }) => id !== serverId) ?? [];
   const answers = others.flatMap(({ id, addresses }) =>
     addresses.map(async ({ host, electionPort }) => {
-      const problem = await connectionProblem(host, electionPort, timeoutMs);
+      const problem = await findConnectionProblem(host, electionPort, timeoutMs);
       return problem === undefined ? [`server.${id} (${hostAndPort(host, electionPort)})`] : [];
     })
   );

@@ -4,7 +4,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
-import { joinPath, listDated, nextLogName } from "../../../src/storage/file_names.ts";
+import { joinPath, listByZxid, nextLogName } from "../../../src/storage/file_names.ts";
 import { readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
 import { detectOtherFormat } from "../../../src/storage/snapshots/snapshot_format.ts";
 import { CliError, wrongUsage } from "../kit/errors.ts";
@@ -104,10 +104,10 @@ export function noDataError(directory: string, config: ServerConfig): CliError {
  */
 export function requireLog(word: string, { dirs, isConfigured }: ServerStorage): void {
   if (isConfigured) return;
-  const snapshot = listDated(nodeDisk, dirs.snapshots, "snapshot").at(-1);
+  const snapshot = listByZxid(nodeDisk, dirs.snapshots, "snapshot").at(-1);
   if (snapshot === undefined || snapshot.zxid === 0) return;
   const hasLog = nodeDisk.exists(joinPath(dirs.logs, nextLogName)) ||
-    listDated(nodeDisk, dirs.logs, "log").length > 0;
+    listByZxid(nodeDisk, dirs.logs, "log").length > 0;
   if (hasLog || isUnusedSinceDecision(dirs, snapshot)) return;
   throw wrongUsage(`${dirs.logs} has snapshots and no txn log. ${adviseOnDataLogDir(word)}`);
 }

@@ -5,7 +5,7 @@ import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { decodeTxnHeader } from "../../../src/protocol/txn.ts";
 import { isDamage } from "../../../src/storage/errors.ts";
-import { listDated } from "../../../src/storage/file_names.ts";
+import { listByZxid } from "../../../src/storage/file_names.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { writeErr } from "../kit/output.ts";
 import { durationText } from "../kit/text/quantities.ts";
@@ -41,7 +41,7 @@ function lastTxnMs({ dirs: { logs }, config }: ServerStorage): number | undefine
     using reader = new LogReader({
       disk: nodeDisk,
       directory: logs,
-      fromZxid: listDated(nodeDisk, logs, "log").at(-1)?.zxid ?? 0,
+      fromZxid: listByZxid(nodeDisk, logs, "log").at(-1)?.zxid ?? 0,
       logger: silentLogger,
       entryBytesMax: config.limits.fieldBytesMax,
     });

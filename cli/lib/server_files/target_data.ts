@@ -13,7 +13,12 @@ import { clientTls } from "../kit/connect/client_tls.ts";
 import { installedAddresses } from "../kit/connect/installed_addresses.ts";
 import { namedServers } from "../kit/connect/named_servers.ts";
 import { lookUpSrv, readConnectionString } from "../kit/connect/server_addresses.ts";
-import { chooseEnsemble, chooseTarget, type TargetFlags, tellEnsemble } from "../kit/connect/target.ts";
+import {
+  chooseEnsemble,
+  chooseTarget,
+  printEnsembleNotice,
+  type TargetFlags,
+} from "../kit/connect/target.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
 import { namedDataDir } from "../kit/local_ensemble.ts";
@@ -62,7 +67,7 @@ export async function chooseTargetData({ server, dataDir }: TargetFlags): Promis
   const { servers, findEnsemble } = await chooseTarget({ server }, { isVerbose: true });
   const ensemble = await findEnsemble();
   if (ensemble === undefined) return { servers, dataDir: await findSingleServer(servers) };
-  tellEnsemble(ensemble);
+  printEnsembleNotice(ensemble);
   return { servers, dataDir: chooseNode(ensemble) };
 }
 

@@ -11,7 +11,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { latin1, plainBytes } from "../../../src/base/text.ts";
+import { decodeLatin1, plainBytes } from "../../../src/base/text.ts";
 import { windowsLockName } from "../../../src/io/system_lock.ts";
 import { parseProperties } from "../../../src/quorum/properties.ts";
 import { failure } from "../kit/errors.ts";
@@ -65,7 +65,7 @@ export function isEnsemble(directory: string): boolean {
  * @throws {CliError} If it holds something else, which stays untouched.
  */
 export function readLayout(directory: string): Layout | undefined {
-  const names = namesIn(directory);
+  const names = listDirectory(directory);
   if (names === undefined || names.every((name) => launcherFiles.includes(name))) return undefined;
   if (!names.includes(layoutName)) {
     const some = names.slice(0, 3).join(", ") + (names.length > 3 ? ", …" : "");
@@ -74,7 +74,7 @@ export function readLayout(directory: string): Layout | undefined {
     );
   }
   const path = join(directory, layoutName);
-  const layout = layoutSchema.safeParse(jsonIn(path));
+  const layout = layoutSchema.safeParse(readJsonFile(path));
   if (layout.success) return layout.data;
   throw failure(
     `${path} is not in the format that zoon writes (${
@@ -83,7 +83,7 @@ export function readLayout(directory: string): Layout | undefined {
   );
 }
 
-function namesIn(directory: string): string[] | undefined {
+function listDirectory(directory: string): string[] | undefined {
   try {
     // A file manager writes these into any directory that it shows.
     return readdirSync(directory).filter((name) => !/^(?:\.DS_Store|desktop\.ini|Thumbs\.db)$/.test(name));
@@ -95,7 +95,7 @@ function namesIn(directory: string): string[] | undefined {
   }
 }
 
-function jsonIn(path: string): unknown {
+function readJsonFile(path: string): unknown {
   try {
     return JSON.parse(readFileSync(path, "utf8"));
   } catch {
@@ -137,13 +137,13 @@ export function writeEnsemble(
 ): void {
   // This file is written first, so that after a crash the next start knows the ensemble and writes the
   // missing files.
-  writeWhole(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
+  writeAtomically(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
   for (const node of layout.nodes) {
     const { home, config } = nodePaths(directory, node.id);
     const planned = plannedConfig(directory, layout, node, settings, before);
     writeMissingFiles(directory, layout, node, settings);
-    for (const path of dynamicFilesIn(home)) rewrite(path, (text) => withPorts(text, before, layout));
-    if (readFileSync(config, "latin1") !== planned) writeWhole(config, planned);
+    for (const path of listDynamicFiles(home)) rewrite(path, (text) => withPorts(text, before, layout));
+    if (readFileSync(config, "latin1") !== planned) writeAtomically(config, planned);
   }
 }
 
@@ -157,8 +157,8 @@ export function writeMissingFiles(
   const { config, data } = nodePaths(directory, node.id);
   mkdirSync(data, { recursive: true });
   const myid = join(data, "myid");
-  if (!existsSync(myid)) writeWhole(myid, `${node.id}\n`);
-  if (!existsSync(config)) writeWhole(config, newNodeConfig(layout, node, data, settings));
+  if (!existsSync(myid)) writeAtomically(myid, `${node.id}\n`);
+  if (!existsSync(config)) writeAtomically(config, newNodeConfig(layout, node, data, settings));
 }
 
 /** @returns The text that {@link writeEnsemble} would write to a node's zoo.cfg. */
@@ -194,7 +194,7 @@ function editedConfig(text: string, { before, layout, home, data, settings }: Ed
 }
 
 /** @returns The dynamic files, to which reconfigurations move the server list (QuorumPeerConfig). */
-function dynamicFilesIn(home: string): string[] {
+function listDynamicFiles(home: string): string[] {
   return readdirSync(home).filter((name) => name.startsWith("zoo.cfg.dynamic")).map((name) =>
     join(home, name)
   );
@@ -203,19 +203,19 @@ function dynamicFilesIn(home: string): string[] {
 function rewrite(path: string, edit: (text: string) => string): void {
   const text = configText(path);
   const edited = edit(text);
-  if (edited !== text) writeWhole(path, edited);
+  if (edited !== text) writeAtomically(path, edited);
 }
 
 /**
- * Reads a file so that it can be edited and written back by {@link writeWhole} without a change to other
+ * Reads a file so that it can be edited and written back by {@link writeAtomically} without a change to other
  * bytes.
  */
 function configText(path: string): string {
-  return latin1(plainBytes(readFileSync(path)));
+  return decodeLatin1(plainBytes(readFileSync(path)));
 }
 
 /** Writes a file atomically: a reader never sees half of it, and a full disk keeps the old one. */
-function writeWhole(path: string, text: string): void {
+function writeAtomically(path: string, text: string): void {
   const partial = `${path}.part`;
   writeFileSync(partial, text, "latin1");
   renameSync(partial, path);

@@ -8,12 +8,12 @@ import type { ControlReply, ControlRequest } from "./control_protocol.ts";
 import { readLayout } from "./ensemble_directory.ts";
 import type { NodeAction } from "./node_actions.ts";
 import { nodeTable } from "./node_table.ts";
-import { leaderOf } from "./node_view.ts";
+import { findLeaderId } from "./node_view.ts";
 import type { ServersAnswer } from "./servers_answer.ts";
 
 /** @returns The state of the launcher and its nodes. */
 export async function askState(dataDir: string): Promise<Extract<ControlReply, { kind: "status" }>> {
-  const reply = await order(dataDir, { command: "status" });
+  const reply = await sendCommand(dataDir, { command: "status" });
   if (reply.kind !== "status") throw unexpectedReplyError(reply);
   return reply;
 }
@@ -21,7 +21,7 @@ export async function askState(dataDir: string): Promise<Extract<ControlReply, {
 /** Runs `ensemble status`, which succeeds if there is a leader. */
 export async function showEnsemble(dataDir: string): Promise<ServersAnswer> {
   const { nodes, pid, upMs } = await askState(dataDir);
-  const leader = leaderOf(nodes) ?? null;
+  const leader = findLeaderId(nodes) ?? null;
   const connectionString = nodes.map(({ client }) => client).join(",");
   return {
     text: (options) =>
@@ -44,13 +44,13 @@ export async function showEnsemble(dataDir: string): Promise<ServersAnswer> {
  * @param nodes Ids, or `leader`.
  * @param delayMs For `slow`.
  */
-export async function orderNodes(
+export async function runNodeAction(
   dataDir: string,
   action: NodeAction,
   nodes: readonly string[],
   delayMs?: number,
 ): Promise<ServersAnswer> {
-  const reply = await order(dataDir, { command: action, nodes: [...nodes], delayMs });
+  const reply = await sendCommand(dataDir, { command: action, nodes: [...nodes], delayMs });
   if (reply.kind !== "results") throw unexpectedReplyError(reply);
   const { results } = reply;
   const problems = results.filter(({ done }) => !done).map(({ message }) => message);
@@ -64,7 +64,7 @@ export async function orderNodes(
 
 /** Runs `ensemble down`. */
 export async function takeDown(dataDir: string): Promise<ServersAnswer> {
-  const reply = await order(dataDir, { command: "down" });
+  const reply = await sendCommand(dataDir, { command: "down" });
   if (reply.kind !== "down") throw unexpectedReplyError(reply);
   return {
     text: () => `the ensemble in ${dataDir} is down\n`,
@@ -73,7 +73,7 @@ export async function takeDown(dataDir: string): Promise<ServersAnswer> {
   };
 }
 
-async function order(dataDir: string, request: ControlRequest): Promise<ControlReply> {
+async function sendCommand(dataDir: string, request: ControlRequest): Promise<ControlReply> {
   const reply = await askLauncher(dataDir, request);
   if (reply?.kind === "refused") throw failure(reply.message);
   if (reply !== undefined) return reply;

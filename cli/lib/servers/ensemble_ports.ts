@@ -4,7 +4,7 @@ import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { ownCredentials } from "../kit/connect/credentials.ts";
+import { readEnvironmentCredentials } from "../kit/connect/credentials.ts";
 import { askWord } from "../kit/connect/four_letter_word.ts";
 import type { ServerPort } from "./port_probes.ts";
 import { parsePairs } from "./server_report.ts";
@@ -124,7 +124,7 @@ async function fetchMembership(
   const [, listed] = conf.split("membership: \n");
   if (listed !== undefined) return parseMembershipText(listed);
   await using client = await connect(formatServer(address), {
-    ...ownCredentials(),
+    ...readEnvironmentCredentials(),
     tls: tls ?? undefined,
     connectTimeoutMs: timeoutMs,
   });

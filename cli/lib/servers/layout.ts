@@ -41,18 +41,18 @@ export function planLayout(
   const nodes = Array.from({ length: voters + observers }, (_, index): NodePlan => ({
     id: index + 1,
     role: index < voters ? "participant" : "observer",
-    ...portsOf(basePort, index),
+    ...computeNodePorts(basePort, index),
   }));
   return { zoonEnsemble: 1, basePort, nodes };
 }
 
 /** @returns The same nodes with another base port. */
 export function movedLayout(layout: Layout, basePort: number): Layout {
-  const nodes = layout.nodes.map((node, index) => ({ ...node, ...portsOf(basePort, index) }));
+  const nodes = layout.nodes.map((node, index) => ({ ...node, ...computeNodePorts(basePort, index) }));
   return { ...layout, basePort, nodes };
 }
 
-function portsOf(basePort: number, index: number) {
+function computeNodePorts(basePort: number, index: number) {
   const clientPort = basePort + index;
   return { clientPort, quorumPort: clientPort + portStride, electionPort: clientPort + 2 * portStride };
 }

@@ -1,5 +1,5 @@
 /** What `status` and `doctor` say about data and clients that are near a limit. */
-import { limitTable, type LimitUse, warningLevelOf } from "../../../src/admin/limit_table.ts";
+import { computeWarningLevel, limitTable, type LimitUse } from "../../../src/admin/limit_table.ts";
 import { type TreeSizeStatus, treeWarningPart } from "../../../src/admin/status_view.ts";
 import { type HighCounter, sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
 import { bytesText } from "../kit/text/quantities.ts";
@@ -87,7 +87,7 @@ export function limitFindings(
     }
   }
   for (const { server, limits = [] } of servers) {
-    const near = limits.filter((limit) => limit.used >= warningLevelOf(limit));
+    const near = limits.filter((limit) => limit.used >= computeWarningLevel(limit));
     findings.push(...near.map((limit) => ({ ...clientLimitFinding(limit), where: server })));
   }
   return findings;

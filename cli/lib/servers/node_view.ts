@@ -66,7 +66,7 @@ export function isLeading(state: NodeState): boolean {
 }
 
 /** @returns The state of a running node, by its answer to `srvr`. */
-export function stateOfFinding(finding: ServerFinding): NodeState {
+export function toNodeState(finding: ServerFinding): NodeState {
   switch (finding.kind) {
     case "serving":
       return finding.report.mode;
@@ -83,7 +83,7 @@ export function stateOfFinding(finding: ServerFinding): NodeState {
  * @returns The id of the leader; undefined if there is none. One that was just deposed may not know it yet,
  *   and has an older zxid.
  */
-export function leaderOf(nodes: readonly NodeView[]): number | undefined {
+export function findLeaderId(nodes: readonly NodeView[]): number | undefined {
   return nodes.filter(({ state }) => isLeading(state)).sort((a, b) => Number(b.zxid) - Number(a.zxid))[0]?.id;
 }
 

@@ -7,7 +7,9 @@ import { failure } from "../kit/errors.ts";
 const clientsMin = 8;
 
 /** @returns A finding if the limit on open files is too low for a server; otherwise undefined. */
-export function tooFewFiles({ ensemble }: ServerConfig): { seen: string; advice: string } | undefined {
+export function findOpenFileLimitProblem(
+  { ensemble }: ServerConfig,
+): { seen: string; advice: string } | undefined {
   const limit = processStatus.openFilesMax();
   // A leader has an election and a quorum connection for each member.
   const needed = filesReserved + 2 * (ensemble?.membership.servers.length ?? 0) + clientsMin;
@@ -18,8 +20,8 @@ export function tooFewFiles({ ensemble }: ServerConfig): { seen: string; advice:
   };
 }
 
-/** @throws {CliError} See {@link tooFewFiles}. */
-export function requireFiles(config: ServerConfig): void {
-  const problem = tooFewFiles(config);
+/** @throws {CliError} See {@link findOpenFileLimitProblem}. */
+export function checkOpenFileLimit(config: ServerConfig): void {
+  const problem = findOpenFileLimitProblem(config);
   if (problem !== undefined) throw failure(`${problem.seen}: ${problem.advice}`);
 }

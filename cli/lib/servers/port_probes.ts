@@ -5,7 +5,7 @@
 import { connect } from "node:net";
 import { hostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { dialProblem, isRefused } from "../../../src/client/dial_problem.ts";
+import { describeDialError, isRefused } from "../../../src/client/dial_problem.ts";
 import { makeDialOptions } from "../../../src/io/network/node_network.ts";
 import { loginProbe, type PortProbe, portProbes, probeName } from "../../../src/protocol/port_probe.ts";
 import { explainTimeout } from "../kit/text/timeouts.ts";
@@ -98,7 +98,7 @@ function attempt(
     socket.on("error", (error: NodeJS.ErrnoException) => {
       speaksTls ||= /alert/i.test(`${error.code} ${error.message}`);
       settle(
-        isConnected ? {} : { problem: dialProblem(error), nothingListens: isRefused(error) },
+        isConnected ? {} : { problem: describeDialError(error), nothingListens: isRefused(error) },
       );
     });
     socket.on("close", () => settle({}));

@@ -7,7 +7,7 @@ import { openStderrLog } from "../../../src/io/log_sink.ts";
 import { chooseListenAddress } from "../../../src/io/network/address.ts";
 import { answersOnLoopback } from "../../../src/io/network/loopback_probe.ts";
 import { systemNames } from "../../../src/io/network/system_names.ts";
-import { findMemory } from "../../../src/io/process/memory_limit.ts";
+import { findMemoryLimit } from "../../../src/io/process/memory_limit.ts";
 import type { Notify } from "../../../src/io/process/service_manager.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import { type RunningServer, serve } from "../../../src/io/serve.ts";
@@ -17,11 +17,11 @@ import { emptiedDirectories } from "../server_files/emptied_directory.ts";
 import { ExitCode, wrongUsage } from "../kit/errors.ts";
 import { writeAll } from "../kit/output.ts";
 import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
-import { nothingToReload, onStopAsked } from "../kit/process/stop_signals.ts";
+import { nothingToReload, onStopRequest } from "../kit/process/stop_signals.ts";
 import type { ServerFlags } from "../server_files/server_flags.ts";
 import { startFailure } from "./start_failure.ts";
 import { dataNearConfig } from "../server_files/data_near_config.ts";
-import { requireFiles } from "./open_files.ts";
+import { checkOpenFileLimit } from "./open_files.ts";
 
 /** How long a process may take to end by itself after a failed start, ms. */
 const halfStartedMs = 500;
@@ -33,12 +33,12 @@ const halfStartedMs = 500;
  */
 export async function runServer(file: string | undefined, flags: ServerFlags): Promise<void> {
   const { logger, drain } = openStderrLog(flags.logLevel, flags.logFormat);
-  const stopAsked = stopRequest(flags.exitWithParent === true, logger);
+  const stopAsked = waitForStopRequest(flags.exitWithParent === true, logger);
   const { config, notices } = load(file, flags);
-  requireFiles(config);
+  checkOpenFileLimit(config);
   const workers = readWorkers(flags, config);
   logger.info("Starting", { version: processStatus.version, pid: process.pid, config: file ?? "none" });
-  const memory = findMemory(config.memoryBytesMax);
+  const memory = findMemoryLimit(config.memoryBytesMax);
   logger.info("Memory for this server", { MiB: Math.floor(memory.bytes / 2 ** 20), source: memory.source });
   for (const { level, message, fields } of notices) logger[level](message, fields);
   warnOfManyWorkers(workers, logger);
@@ -209,10 +209,10 @@ function load(file: string | undefined, flags: ServerFlags): LoadedConfig {
 }
 
 /** Resolves with the reason once the process is asked to stop. When it is asked again, it ends at once. */
-function stopRequest(exitWithParent: boolean, logger: Logger): Promise<string> {
+function waitForStopRequest(exitWithParent: boolean, logger: Logger): Promise<string> {
   return new Promise((resolve) => {
     let isAsked = false;
-    onStopAsked(exitWithParent, (reason) => {
+    onStopRequest(exitWithParent, (reason) => {
       if (isAsked) process.exit(ExitCode.failed);
       isAsked = true;
       resolve(reason);

@@ -1,6 +1,6 @@
 /** The faults that a single server can have. Each row has the test, severity, cause and remedy of one. */
 import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.ts";
-import { hasFallenBehind, sicknessRemedy, sicknessText } from "../../../src/admin/sickness_text.ts";
+import { describeSickness, hasFallenBehind, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { describeDiskError } from "../kit/connect/diagnosis.ts";
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
 import { bytesText, formatCount } from "../kit/text/quantities.ts";
@@ -9,7 +9,7 @@ import { limitFindings } from "./limit_findings.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import {
   type FollowerFault,
-  followerFaultsOf,
+  parseFollowerFaults,
   parseHighestCounter,
   parseLimits,
   parseTreeSize,
@@ -58,7 +58,7 @@ const table: readonly Row[] = [
     find: ({ sickness }) =>
       sickness && {
         severity: sickness.cause === "port" || hasFallenBehind(sickness) ? "error" : "warning",
-        seen: sicknessText(sickness),
+        seen: describeSickness(sickness),
         advice: sicknessRemedy(sickness),
       },
   },
@@ -97,7 +97,7 @@ const table: readonly Row[] = [
   {
     isUrgent: true,
     find: (server) => {
-      const recent = figure(server, "recent_fsync_ms");
+      const recent = readMntrNumber(server, "recent_fsync_ms");
       return server.sickness?.cause === "disk" || recent <= slowFsyncMs ? undefined : {
         severity: "warning",
         seen: `its disk is slow: an fsync takes ${Math.round(recent)} ms`,
@@ -107,9 +107,12 @@ const table: readonly Row[] = [
   },
   {
     find: (server) => {
-      const average = figure(server, "avg_fsynctime"), worst = figure(server, "max_fsynctime");
+      const average = readMntrNumber(server, "avg_fsynctime"),
+        worst = readMntrNumber(server, "max_fsynctime");
       if (server.sickness?.cause === "disk") return undefined;
-      const recent = server.figures?.has("recent_fsync_ms") ? figure(server, "recent_fsync_ms") : undefined;
+      const recent = server.figures?.has("recent_fsync_ms")
+        ? readMntrNumber(server, "recent_fsync_ms")
+        : undefined;
       if ((recent ?? 0) > slowFsyncMs || (average <= fsyncAverageMs && worst <= fsyncWorstMs)) {
         return undefined;
       }
@@ -131,8 +134,8 @@ const table: readonly Row[] = [
   },
   {
     find: (server) => {
-      const open = figure(server, "open_file_descriptor_count"),
-        most = figure(server, "max_file_descriptor_count");
+      const open = readMntrNumber(server, "open_file_descriptor_count"),
+        most = readMntrNumber(server, "max_file_descriptor_count");
       if (!(most > 0 && open / most > filesUsedPart)) return undefined;
       return {
         severity: "warning",
@@ -143,7 +146,7 @@ const table: readonly Row[] = [
   },
   {
     find: (server) => {
-      const waiting = figure(server, "outstanding_requests");
+      const waiting = readMntrNumber(server, "outstanding_requests");
       return waiting <= outstandingMax ? undefined : {
         severity: "warning",
         seen: `${waiting} requests are waiting`,
@@ -154,7 +157,7 @@ const table: readonly Row[] = [
   {
     isUrgent: true,
     find: (server) => {
-      const mismatches = figure(server, "digest_mismatches_count");
+      const mismatches = readMntrNumber(server, "digest_mismatches_count");
       // If the server is healing or has healed, the mismatches were in the data that it replaces.
       const isOld = server.figures?.has("healing_reason") || server.figures?.has("healed_reason");
       if (isOld || !(mismatches > 0)) return undefined;
@@ -201,7 +204,7 @@ const table: readonly Row[] = [
   },
   {
     find: (server) => {
-      const refused = figure(server, "connection_rejected");
+      const refused = readMntrNumber(server, "connection_rejected");
       return !(refused > 0) ? undefined : {
         severity: "warning",
         seen: `${refused} connections were refused since its start`,
@@ -211,8 +214,8 @@ const table: readonly Row[] = [
   },
   {
     find: (server) => {
-      const largest = figure(server, "max_client_response_size"),
-        rejected = figure(server, "large_requests_rejected");
+      const largest = readMntrNumber(server, "max_client_response_size"),
+        rejected = readMntrNumber(server, "large_requests_rejected");
       if (!(largest > largeReplyBytes || rejected > 0)) return undefined;
       return {
         severity: "warning",
@@ -278,7 +281,7 @@ export function findUrgentFaults(servers: readonly ServerEvidence[]): Finding[] 
 
 export function findFollowerFaults(servers: readonly ServerEvidence[]): Finding[] {
   return servers.flatMap(({ server, figures = new Map() }) =>
-    (followerFaultsOf(figures) ?? []).map((fault) => ({ ...followerFinding(fault), where: server }))
+    (parseFollowerFaults(figures) ?? []).map((fault) => ({ ...followerFinding(fault), where: server }))
   );
 }
 
@@ -334,7 +337,7 @@ function lookupFinding(lookups: readonly FailedLookup[] = []): Fault | undefined
 }
 
 /** @returns A number from `mntr`; 0 if the server does not report it. */
-function figure({ figures }: ServerEvidence, name: string): number {
+function readMntrNumber({ figures }: ServerEvidence, name: string): number {
   return Number(figures?.get(name) ?? 0);
 }
 

@@ -38,7 +38,7 @@ export type ServerFinding =
   | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
 
 /** @param zxid As `srvr` prints it. */
-export function epochIn(zxid: string): number {
+export function parseEpoch(zxid: string): number {
   return Number(BigInt(zxid) >> 32n);
 }
 
@@ -71,7 +71,9 @@ export function readSrvr(text: string): ServerFinding {
     return { kind: "unreachable", problem, nothingListens: false };
   }
   const count = (name: string) => Number(/^[0-9]{1,15}/.exec(fields.get(name) ?? "")?.[0] ?? 0);
-  const [min = 0, avg = 0, max = 0] = (fields.get("Latency min/avg/max") ?? "").split("/").map(finite);
+  const [min = 0, avg = 0, max = 0] = (fields.get("Latency min/avg/max") ?? "").split("/").map(
+    parseFiniteNumber,
+  );
   return {
     kind: "serving",
     report: {
@@ -89,7 +91,7 @@ export function readSrvr(text: string): ServerFinding {
   };
 }
 
-function finite(text: string): number {
+function parseFiniteNumber(text: string): number {
   const value = Number(text);
   return Number.isFinite(value) ? value : 0;
 }
@@ -171,7 +173,7 @@ export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | n
     treeSize: parseTreeSize(values),
     limits: parseLimits(values),
     recentFsyncMs: number("recent_fsync_ms"),
-    followerFaults: followerFaultsOf(values),
+    followerFaults: parseFollowerFaults(values),
   };
 }
 
@@ -181,7 +183,7 @@ export type FollowerFault =
   | { readonly serverId: number; readonly lateAckMs: number };
 
 /** Reads from a leader's `mntr` the faults of its followers. @returns Undefined if there are none. */
-export function followerFaultsOf(figures: ReadonlyMap<string, string>): FollowerFault[] | undefined {
+export function parseFollowerFaults(figures: ReadonlyMap<string, string>): FollowerFault[] | undefined {
   const faults = [...figures].flatMap(([name, value]): FollowerFault[] => {
     const [, kind, id] = /^(blocked_quorum_port|late_ack_ms)_(\d+)$/.exec(name) ?? [];
     if (kind === undefined) return [];

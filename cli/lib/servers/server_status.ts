@@ -1,5 +1,5 @@
 /** The state of a server, as `status`, `health` and the console name it. */
-import { sicknessRemedy, sicknessText } from "../../../src/admin/sickness_text.ts";
+import { describeSickness, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
@@ -15,13 +15,13 @@ export function stateOf(
 }
 
 /** @returns Null if the server does not serve, or is not allowed to answer `mntr`. */
-export function monitorOf({ report, figures }: ServerEvidence): MonitorReport | null {
+export function readMonitorReport({ report, figures }: ServerEvidence): MonitorReport | null {
   return report === undefined || figures === undefined ? null : readMntr(figures);
 }
 
 /** @returns The cause and the remedy. */
 export function sicknessAdvice(sickness: SicknessStatus): string {
-  return `${sicknessText(sickness)}. Next: ${sicknessRemedy(sickness)}`;
+  return `${describeSickness(sickness)}. Next: ${sicknessRemedy(sickness)}`;
 }
 
 export const frozenRemedy =
@@ -29,7 +29,7 @@ export const frozenRemedy =
   "an exhausted CPU quota or swapping";
 
 /** @returns Leaders and standalone servers. More than one means that there are several ensembles. */
-export function leadersOf(servers: readonly ServerEvidence[]): readonly ServerEvidence[] {
+export function findLeaders(servers: readonly ServerEvidence[]): readonly ServerEvidence[] {
   return servers.filter((each) => {
     const mode = each.report?.mode;
     return mode === "leader" || mode === "standalone";
@@ -55,7 +55,7 @@ export function findServerProblem(
   }
   const waiting = explainWaiting(server, all);
   if (report !== undefined) {
-    return waiting && monitorOf(server) ? `serves only reads: ${waitingText(waiting)}` : null;
+    return waiting && readMonitorReport(server) ? `serves only reads: ${waitingText(waiting)}` : null;
   }
   if (waiting !== undefined) return `runs, but serves no clients: ${waitingText(waiting)}`;
   const cause = leader === undefined

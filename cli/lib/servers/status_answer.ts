@@ -1,7 +1,13 @@
 import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { explainWaiting, readStatus, type ServerEvidence } from "./server_evidence.ts";
 import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
-import { findServerProblem, isServingLearner, leadersOf, monitorOf, stateOf } from "./server_status.ts";
+import {
+  findLeaders,
+  findServerProblem,
+  isServingLearner,
+  readMonitorReport,
+  stateOf,
+} from "./server_status.ts";
 import { statusText } from "./status_text.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
@@ -26,7 +32,7 @@ export async function askStatus(
   return {
     text: ({ paint, width }) => statusText(servers, paint, width, voters) + formatOpenPorts(open ?? []),
     json: { ...statusJson(servers), ...(open && { openPorts: open }) },
-    isGood: leadersOf(servers).length === 1,
+    isGood: findLeaders(servers).length === 1,
     areAllLearners: servers.every(isServingLearner),
     nothingListens: servers.every(({ nothingListens }) => nothingListens),
   };
@@ -66,13 +72,13 @@ function formatOpenPorts(ports: readonly TriedPort[]): string {
 
 /** @returns What `--json` prints. Values that a server does not report are left out. */
 function statusJson(servers: readonly ServerEvidence[]) {
-  const leaders = leadersOf(servers);
+  const leaders = findLeaders(servers);
   return {
     leader: leaders.length === 1 ? leaders[0].server : null,
     servers: servers.map((status) => {
       const { server, sickness, failedLookups } = status;
       const { mode: _mode, ...report } = status.report ?? {};
-      const monitor = monitorOf(status);
+      const monitor = readMonitorReport(status);
       return {
         server,
         state: stateOf(status),

@@ -7,7 +7,13 @@ import type { ServerEvidence } from "./server_evidence.ts";
 import { findUrgentFaults } from "./server_findings.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
-import { findServerProblem, isServingLearner, leadersOf, monitorOf, stateOf } from "./server_status.ts";
+import {
+  findLeaders,
+  findServerProblem,
+  isServingLearner,
+  readMonitorReport,
+  stateOf,
+} from "./server_status.ts";
 import { parseWaiting } from "./waiting.ts";
 
 const columns: readonly Column[] = [
@@ -42,7 +48,7 @@ export function statusText(
   voters?: readonly string[],
 ): string {
   const lines = tableLines(columns, servers.map(formatRow), { width, paint });
-  const [leader] = leadersOf(servers);
+  const [leader] = findLeaders(servers);
   const problems = servers.flatMap((each) => {
     const problem = findServerProblem(each, servers, leader);
     return problem === null ? [] : wrapText(`${each.server}: ${showText(problem)}`, width);
@@ -51,14 +57,16 @@ export function statusText(
   const say = (text: string, style: Style | null) =>
     lines.push(...wrapText(text, width).map((line) => style === null ? line : paint(style, line)));
   lines.push("");
-  const { text, style } = verdict(servers, voters);
+  const { text, style } = describeLeadership(servers, voters);
   say(text, style);
   // Skip the figures of a server that serves no clients: its problem is already printed above.
-  const current = servers.map((each) => monitorOf(each) === null ? { ...each, figures: undefined } : each);
+  const current = servers.map((each) =>
+    readMonitorReport(each) === null ? { ...each, figures: undefined } : each
+  );
   for (const { severity, where, seen, advice } of findUrgentFaults(current)) {
     say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
   }
-  const silent = servers.filter((each) => each.report !== undefined && monitorOf(each) === null);
+  const silent = servers.filter((each) => each.report !== undefined && readMonitorReport(each) === null);
   if (silent.length > 0) {
     const names = silent.map(({ server }) => server).join(", ");
     say(
@@ -76,7 +84,7 @@ function formatRow(status: ServerEvidence): Cell[] {
   const { report } = status;
   if (report === undefined) return [...first, ...columns.slice(first.length).map(() => "")];
   const { min, avg, max } = report.latencyMs;
-  const uptimeMs = monitorOf(status)?.uptimeMs;
+  const uptimeMs = readMonitorReport(status)?.uptimeMs;
   return [
     ...first,
     report.zxid,
@@ -90,12 +98,12 @@ function formatRow(status: ServerEvidence): Cell[] {
 }
 
 /** @returns A sentence about the leader, with a style if something is wrong. */
-function verdict(
+function describeLeadership(
   servers: readonly ServerEvidence[],
   voters?: readonly string[],
 ): { text: string; style: Style | null } {
-  const leaders = leadersOf(servers);
-  const { server } = servers[0], monitor = monitorOf(servers[0]);
+  const leaders = findLeaders(servers);
+  const { server } = servers[0], monitor = readMonitorReport(servers[0]);
   if (servers.length === 1 && monitor?.mirror !== undefined) {
     const { mirror, mirrorBehindTxns: count } = monitor;
     const behind = count === undefined ? "" : `, ${count} ${nounFor(count, "txn")} behind`;
@@ -113,10 +121,10 @@ function verdict(
       ? { text: `${leader.server} serves, standalone.`, style: null }
       : { text: `${leader.server} is standalone: it forms no ensemble with the others.`, style: "yellow" };
   }
-  const learners = learnersText(monitorOf(leader));
+  const learners = learnersText(readMonitorReport(leader));
   // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
   const isOneBehind = servers.some((each) => hasFallenBehind(each.sickness)) ||
-    monitorOf(leader)?.followerFaults?.some((fault) => "lateAckMs" in fault);
+    readMonitorReport(leader)?.followerFaults?.some((fault) => "lateAckMs" in fault);
   const inStep = isOneBehind || countsDisconnectedLearner(leader, servers) ? "" : " in step";
   return {
     text: `${leader.server} leads${learners === null ? "" : `, with ${learners}${inStep}`}.`,
@@ -126,7 +134,7 @@ function verdict(
 
 /** A leader notices only after `syncLimit` that a learner is cut off. The learner knows it sooner. */
 function countsDisconnectedLearner(leader: ServerEvidence, servers: readonly ServerEvidence[]): boolean {
-  const monitor = monitorOf(leader);
+  const monitor = readMonitorReport(leader);
   const states = servers.map(stateOf);
   const learners = states.filter((state) => state === "follower" || state === "observer").length;
   return states.includes("looking") &&

@@ -107,7 +107,7 @@ export function findLockout(acl: readonly Acl[], oldAcl?: readonly Acl[]): strin
 }
 
 /** @returns The syntax that every server requires for this scheme, if the entry does not match it. */
-export function findMissedForm({ scheme, id }: Acl): string | undefined {
+export function findViolatedIdSyntax({ scheme, id }: Acl): string | undefined {
   if (scheme === "world" && id !== "anyone") return "world:anyone:PERMS";
   if (scheme === "digest" && !hasUserAndHash(id ?? "")) return "digest:USER:HASH:PERMS";
   if (scheme === "ip" && !new IpAuth().isValidAclId(id ?? "")) return "ip:ADDRESS[/BITS]:PERMS";

@@ -169,14 +169,16 @@ class Apply {
 
   async #cleanUp(): Promise<void> {
     if (this.#step === "interimAcls") await this.#acls.restoreOld();
-    if (this.#step !== "multi") await this.#acls.limitUnneeded(this.#plan.changes.slice(0, this.#done));
+    if (this.#step !== "multi") {
+      await this.#acls.removeUnneededEntries(this.#plan.changes.slice(0, this.#done));
+    }
   }
 
   #stop(): ApplyState {
     this.#report();
     this.#hasStopped = true;
     const isMultiUnanswered = this.#step === "multi";
-    const left = this.#acls.listLeft(isMultiUnanswered ? this.#newParents : []);
+    const left = this.#acls.listLeftoverAcls(isMultiUnanswered ? this.#newParents : []);
     return { ...left, done: this.#done, written: this.#written, isMultiUnanswered };
   }
 

@@ -24,9 +24,9 @@ import { CliError, failure, wrongUsage } from "../kit/errors.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 import { showText } from "../kit/text/show.ts";
 import { type Fact, hashFacts } from "./plan_id.ts";
-import { listSome } from "./plan_text.ts";
+import { formatShortList } from "./plan_text.ts";
 import { countChildren, joinSubtreePath, type ZnodeContent } from "./subtree.ts";
-import { dataFile, type FileOptions, filesPerTurn, takeBreak } from "./subtree_directory.ts";
+import { dataFile, type FileOptions, filesPerTurn, pausePeriodically } from "./subtree_directory.ts";
 
 /** Names that Windows reads as a path or a device, or alters. */
 const notOnWindows = /[\\:*?"<>|]|[. ]$|^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
@@ -102,10 +102,10 @@ export async function planDirectory(
       else if (data !== null && !hasData(directory + path, data)) {
         changes.push(describe("setData", path, false));
       }
-      if (++count % filesPerTurn === 0) await takeBreak(count, options);
+      if (++count % filesPerTurn === 0) await pausePeriodically(count, options);
     }
     const plan = { directory, root, files, changes };
-    if (!options.deleteOthers) refuseOthers(plan, others, znodes);
+    if (!options.deleteOthers) refuseUnknownFiles(plan, others, znodes);
     else if (znodes.length === 1 && others.length > 0) throw refuseEmptySource(plan);
     return plan;
   } catch (error) {
@@ -238,7 +238,7 @@ function hasData(file: string, data: Uint8Array): boolean {
 }
 
 /** A data file that is no longer needed is part of a change of data. Only other files need `--delete`. */
-function refuseOthers(
+function refuseUnknownFiles(
   { root }: DirectoryPlan,
   others: readonly FileChange[],
   znodes: readonly ZnodeContent[],
@@ -252,7 +252,7 @@ function refuseOthers(
     ? ""
     : ". --delete would delete all of that, and --delete --dry-run lists each file";
   throw failure(
-    `${listSome(paths, namedMax)} ${paths.length === 1 ? "is" : "are"} not in ${showText(root)}. ` +
+    `${formatShortList(paths, namedMax)} ${paths.length === 1 ? "is" : "are"} not in ${showText(root)}. ` +
       `Nothing was written; name an empty directory${advice}`,
   );
 }
@@ -285,7 +285,7 @@ async function writeFiles(staging: string, plan: DirectoryPlan, options: FileOpt
       if (code === "ENAMETOOLONG") throw refuseName(root, path, "its name or path is too long");
       throw error;
     }
-    if (++count % filesPerTurn === 0) await takeBreak(count, options);
+    if (++count % filesPerTurn === 0) await pausePeriodically(count, options);
   }
 }
 

@@ -73,8 +73,8 @@ export class LimitedParents {
    */
   async makeInterimAcl(before: readonly Acl[], after: readonly Acl[]): Promise<readonly Acl[]> {
     const both = [
-      ...after.filter((entry) => letsRead(before, entry)),
-      ...before.filter((entry) => letsRead(after, entry)),
+      ...after.filter((entry) => grantsRead(before, entry)),
+      ...before.filter((entry) => grantsRead(after, entry)),
       // If the server will refuse the final ACL, it must refuse this one, before the data is written.
       ...after.filter(({ scheme }) => !checkedSchemes.includes(scheme)).map((entry) => ({
         ...entry,
@@ -193,7 +193,7 @@ function isOwnEntry(acl: readonly Acl[], { id, perms: own }: Acl): boolean {
 }
 
 /** @returns True if the ACL grants READ to the clients that an entry of another ACL names. */
-function letsRead(acl: readonly Acl[], { scheme, id }: Acl): boolean {
+function grantsRead(acl: readonly Acl[], { scheme, id }: Acl): boolean {
   return acl.some((entry) =>
     (entry.perms & Perms.read) !== 0 &&
     (entry.scheme === "world" || entry.scheme === scheme && entry.id === id)

@@ -8,7 +8,7 @@ import { checkRequestSize } from "../kit/connect/large_requests.ts";
 import { type CliError, failure } from "../kit/errors.ts";
 import { hasHiddenHash } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
-import { findMissedForm, hiddenHashProblem, isAuthEntry } from "./acls.ts";
+import { findViolatedIdSyntax, hiddenHashProblem, isAuthEntry } from "./acls.ts";
 import { LimitedParents, withOwnEntries } from "./limited_parents.ts";
 import type { TargetZnode } from "./pending_writes.ts";
 import { type Counter, planCounters } from "./sequence_counters.ts";
@@ -84,7 +84,7 @@ export function isDrift(change: Change): boolean {
 }
 
 /** @param znodes Parents before their children. */
-export function placeAll(target: string, znodes: readonly ZnodeContent[]): SourceZnode[] {
+export function placeAtTarget(target: string, znodes: readonly ZnodeContent[]): SourceZnode[] {
   const children = countChildren(znodes);
   return znodes.map((znode) => ({
     path: joinSubtreePath(target, znode.relativePath),
@@ -109,7 +109,7 @@ export function planCreation(
   znodes: readonly ZnodeContent[],
   deletes: readonly Change[] = [],
 ): Promise<Plan> {
-  const sources = placeAll(target, znodes);
+  const sources = placeAtTarget(target, znodes);
   const changes = sources.map(planCreate).concat(deletes);
   return completePlan(client, { changes, ...planCounters(sources, changes, new Map()) });
 }
@@ -148,7 +148,7 @@ export function refuseAcl({ path }: Change, problem: string): CliError {
 
 async function findUnusableAcl(changes: readonly Change[], parents: LimitedParents) {
   for (const change of changes) {
-    const form = findWrittenAcl(change).map(findMissedForm).find((each) => each !== undefined);
+    const form = findWrittenAcl(change).map(findViolatedIdSyntax).find((each) => each !== undefined);
     if (form !== undefined) {
       return refuseAcl(
         change,

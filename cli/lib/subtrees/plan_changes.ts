@@ -8,7 +8,7 @@ import { type CliError, failure, wrongUsage } from "../kit/errors.ts";
 import { isReservedPath } from "../kit/explain_refusal.ts";
 import { hasHiddenHash, isOpenAcl } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
-import { fetchAcl, findLockout, findMissedForm, isAuthEntry, isSameAcl } from "./acls.ts";
+import { fetchAcl, findLockout, findViolatedIdSyntax, isAuthEntry, isSameAcl } from "./acls.ts";
 import { type Exposure, exposures, findExposed } from "./exposed_data.ts";
 import { hasOwnEntries, LimitedParents, withoutOwnEntries } from "./limited_parents.ts";
 import type { Logins } from "./logins.ts";
@@ -17,13 +17,13 @@ import {
   type Change,
   completePlan,
   findWrittenAcl,
-  placeAll,
+  placeAtTarget,
   type Plan,
   planCreate,
   refuseAcl,
   type SourceZnode,
 } from "./plan.ts";
-import { listSome } from "./plan_text.ts";
+import { formatShortList } from "./plan_text.ts";
 import { createReadBatches, type ReadBatches } from "./read_batches.ts";
 import { planCounters } from "./sequence_counters.ts";
 import {
@@ -123,7 +123,7 @@ class Planner {
 
   async plan(znodes: readonly ZnodeContent[]): Promise<Plan> {
     const { deleteOthers, acls, signal } = this.#options;
-    const sources = placeAll(this.#target, znodes).filter(({ path }) => !this.#isSpared(path));
+    const sources = placeAtTarget(this.#target, znodes).filter(({ path }) => !this.#isSpared(path));
     this.#batches = createReadBatches(this.#client, sources.length);
     // Read the users before any other read is in flight.
     if (znodes.some(({ acl }) => acl.some(isAuthEntry))) this.#users = await this.#parents.readUsers();
@@ -239,7 +239,7 @@ class Planner {
         `Everybody can read the data of these znodes, since ${exposures[kind]}`,
         paths,
       ])),
-    }).filter(([, paths]) => paths.length > 0).map(([text, paths]) => `${text}: ${listSome(paths)}`);
+    }).filter(([, paths]) => paths.length > 0).map(([text, paths]) => `${text}: ${formatShortList(paths)}`);
   }
 
   #isSpared(path: string): boolean {
@@ -342,7 +342,7 @@ class Planner {
       }
       return { oldAcl: acl, aclVersion: stat.aversion };
     } catch (error) {
-      if (!(error instanceof NoAuthError) || acls === "replace") return ifMissing(error) ?? undefined;
+      if (!(error instanceof NoAuthError) || acls === "replace") return nullIfMissing(error) ?? undefined;
       if (acls === "compare") this.#hiddenAcls.push(path);
     }
   }
@@ -351,7 +351,7 @@ class Planner {
   async #peekAcl(path: string): Promise<readonly Acl[] | undefined> {
     return this.#options.pending?.findAcl(path) ?? await fetchAcl(this.#client, path).then(
       ({ acl }) => acl,
-      (error: unknown) => error instanceof NoAuthError ? undefined : ifMissing(error) ?? undefined,
+      (error: unknown) => error instanceof NoAuthError ? undefined : nullIfMissing(error) ?? undefined,
     );
   }
 
@@ -389,7 +389,7 @@ class Planner {
     const { signal, pending } = this.#options;
     const closed: string[] = [];
     const onError = collectForbidden(closed);
-    const listed = await listSubtree(this.#client, this.#target, { signal, onError }).catch(ifMissing);
+    const listed = await listSubtree(this.#client, this.#target, { signal, onError }).catch(nullIfMissing);
     for (const path of closed) {
       if (this.#isSpared(path) || this.#isHidden(path) || this.#closed.has(path)) continue;
       if (await this.#parents.isBelowUnfinished(path)) continue;
@@ -452,16 +452,16 @@ async function readZnode(client: ZooKeeper, path: string, withData: boolean): Pr
       : { data: undefined, stat: await client.exists(path) };
     return stat && toTargetZnode(stat, data);
   } catch (error) {
-    return error instanceof NoAuthError ? { ...newZnode, version: -1, refusal: error } : ifMissing(error);
+    return error instanceof NoAuthError ? { ...newZnode, version: -1, refusal: error } : nullIfMissing(error);
   }
 }
 
-function ifMissing(error: unknown): null {
+function nullIfMissing(error: unknown): null {
   if (error instanceof NoNodeError) return null;
   throw error;
 }
 
 function letsNobodyIn(entry: Acl): boolean {
-  return entry.scheme === "digest" && findMissedForm(entry) === undefined &&
+  return entry.scheme === "digest" && findViolatedIdSyntax(entry) === undefined &&
     findIdProblem(entry) !== undefined;
 }

@@ -97,7 +97,7 @@ export class ApplyReport {
 }
 
 /** @returns A list such as `a, b, c and 2 more`. */
-export function listSome(names: readonly string[], max = namedMax): string {
+export function formatShortList(names: readonly string[], max = namedMax): string {
   const more = names.length - max;
   return names.slice(0, max).map(showText).join(", ") + (more > 0 ? ` and ${groupDigits(more)} more` : "");
 }

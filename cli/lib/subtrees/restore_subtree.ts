@@ -35,14 +35,14 @@ export async function planRestore(
     if (error instanceof NoNodeError && error.op === "create") {
       throw failure(`${target} cannot be created: its parent ${parentPath(target)} does not exist`);
     }
-    throw await explainRead(client, error);
+    throw await explainReadError(client, error);
   }
 }
 
 /** The last step of a dry run. @throws {CliError} An apply would refuse the plan. */
 export function checkRestore(client: ZooKeeper, plan: Plan): Promise<void> {
   return checkPlan(client, plan).catch(async (error: unknown) => {
-    throw await explainRead(client, error);
+    throw await explainReadError(client, error);
   });
 }
 
@@ -61,7 +61,7 @@ export async function applyRestore(
   }
 }
 
-async function explainRead(client: ZooKeeper, error: unknown): Promise<unknown> {
+async function explainReadError(client: ZooKeeper, error: unknown): Promise<unknown> {
   return error instanceof ZkError
     ? failure(`${await describeRefusal(client, error)}. Nothing was written`)
     : error;

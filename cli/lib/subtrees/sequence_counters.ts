@@ -110,7 +110,7 @@ export function planCounters(
   const counters = gaps.filter(({ from, to }) => (stepsLeft -= to - from) >= 0);
   const losses = gaps.slice(counters.length)
     .map((gap) => describeLoss(gap, `one command advances counters by ${groupDigits(stepsMax)} at most`));
-  return { counters, warnings: shorten(losses) };
+  return { counters, warnings: shortenLossList(losses) };
 }
 
 /**
@@ -135,7 +135,7 @@ export async function advanceCounters(
       if (!(cause instanceof NoNodeError)) losses.push(describeLoss(counter, cause.reason));
     }
   });
-  return shorten(losses);
+  return shortenLossList(losses);
 }
 
 function describeLoss({ path, from, to }: Counter, reason: string): string {
@@ -143,7 +143,7 @@ function describeLoss({ path, from, to }: Counter, reason: string): string {
     "create -s there reuses old numbers, and fails if the name already exists";
 }
 
-function shorten(losses: string[]): string[] {
+function shortenLossList(losses: string[]): string[] {
   const more = losses.length - namedMax;
   return more > 1
     ? [...losses.slice(0, namedMax), `The same holds for ${groupDigits(more)} more znodes`]

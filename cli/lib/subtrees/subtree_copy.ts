@@ -102,7 +102,7 @@ export function dropEphemerals(nodes: readonly ZnodeCopy[]): ZnodeCopy[] {
 export async function copySubtree(client: ZooKeeper, copy: Copy, options: ApplyOptions): Promise<void> {
   const plan = await planCreation(client, copy.to, copy.nodes);
   await write(client, plan, options, { remedy: describeCompletion(copy) }).catch((error: unknown) => {
-    throw explainTarget(error, copy.to, "");
+    throw explainTargetError(error, copy.to, "");
   });
 }
 
@@ -132,7 +132,7 @@ export async function moveSubtree(
   // The copy gets its counters and final ACLs before anything is deleted.
   const first = isAtomic ? whole : await planCreation(client, to, nodes);
   await write(client, first, options, advice).catch((error: unknown) => {
-    throw explainTarget(error, to, "; nothing was moved");
+    throw explainTargetError(error, to, "; nothing was moved");
   });
   if (isAtomic) return;
   await write(client, await completePlan(client, { changes: deletes, counters: [], warnings: [] }), options, {
@@ -171,7 +171,7 @@ async function write(
 }
 
 /** Explains a refusal of the first create: nothing was written, and the destination is at fault. */
-function explainTarget(error: unknown, to: string, more: string): unknown {
+function explainTargetError(error: unknown, to: string, more: string): unknown {
   const stop = (error as Error).cause;
   if (!(stop instanceof ApplyError) || !(stop.cause instanceof MultiError) || stop.refusal?.path !== to) {
     return error;

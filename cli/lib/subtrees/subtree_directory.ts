@@ -67,7 +67,7 @@ export async function readDirectory(directory: string, options: FileOptions): Pr
       else if (!type.isFile()) throw new Error("it is not a regular file");
       else if (entry.name === dataFile) own.data = readFileSync(real);
       else znodes.push({ relativePath: path, data: readFileSync(real), acl: [] });
-      if (znodes.length % filesPerTurn === 0) await takeBreak(znodes.length, options);
+      if (znodes.length % filesPerTurn === 0) await pausePeriodically(znodes.length, options);
     }
   };
   try {
@@ -95,7 +95,7 @@ function followEntry(entry: Dirent, above: readonly string[]): { real: string; t
   return { real, type: statSync(real) };
 }
 
-export async function takeBreak(count: number, { signal, onProgress }: FileOptions): Promise<void> {
+export async function pausePeriodically(count: number, { signal, onProgress }: FileOptions): Promise<void> {
   onProgress?.(count);
   await pause();
   if (signal.aborted) throw interrupted();

@@ -23,7 +23,7 @@ import { closeSync, openSync, readSync, statSync } from "node:fs";
 import * as z from "zod/mini";
 import { openAcl } from "../../../mod.ts";
 import { decodeText, LineError } from "../../../src/base/text.ts";
-import { nearest } from "../../../src/base/nearest.ts";
+import { findClosestWord } from "../../../src/base/nearest.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { pathProblem } from "../../../src/protocol/path.ts";
 import { isOpenAcl, parseAclEntry, permsText } from "../kit/text/acl_text.ts";
@@ -166,7 +166,7 @@ function parseWithSchema<S extends z.ZodMiniObject>(schema: S, value: unknown, k
   if (issue.code !== "unrecognized_keys") throw new WrongValue([...keys, ...issue.path], issue.message);
   const [key] = issue.keys;
   const known = issue.path.length === 0 ? Object.keys(schema.shape) : ["base64"];
-  const near = nearest(key, known);
+  const near = findClosestWord(key, known);
   const advice = near === null ? `the keys are ${known.join(", ")}` : `did you mean "${near}"?`;
   throw new WrongValue([...keys, ...issue.path, key], `unknown key ${JSON.stringify(key)}; ${advice}`);
 }

@@ -110,7 +110,7 @@ export class TemporaryAcls {
   }
 
   /** Removes the entries for this client, unless a second run needs them to continue after these changes. */
-  async limitUnneeded(committed: readonly Change[]): Promise<void> {
+  async removeUnneededEntries(committed: readonly Change[]): Promise<void> {
     const [parent] = this.#extended.keys();
     if (parent === undefined || this.#interim.size > 0) return;
     const written = committed.flatMap((change) =>
@@ -125,7 +125,7 @@ export class TemporaryAcls {
   }
 
   /** @param newParents Parents that an unanswered multi may have created with entries for this client. */
-  listLeft(newParents: readonly Change[]): LeftAcls {
+  listLeftoverAcls(newParents: readonly Change[]): LeftAcls {
     const interim = [...this.#interim.keys()];
     const extended = [
       ...this.#extended.keys(),

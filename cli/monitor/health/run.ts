@@ -7,7 +7,7 @@ import { readStatus } from "../../lib/servers/server_evidence.ts";
 import { findServerProblem, sicknessAdvice, stateOf } from "../../lib/servers/server_status.ts";
 import { namedServers } from "../../lib/kit/connect/named_servers.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { reachInstalled, reachNamed } from "../../lib/server_files/installed_server.ts";
+import { locateInstalledServer, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
 
 /**
  * Asks one server for its state and prints it in one line.
@@ -20,7 +20,7 @@ export async function runHealth(
   mustServe: boolean,
   timeoutMs: number,
 ): Promise<ExitCode> {
-  const address = zooCfg === undefined ? server ?? ownServer() : reachNamed(zooCfg, server).own;
+  const address = zooCfg === undefined ? server ?? ownServer() : locateServerByZooCfg(zooCfg, server).own;
   if (address === undefined) {
     throw wrongUsage(
       `the dataDir of ${zooCfg} has no readable myid that matches one of its servers: name the server with -s`,
@@ -46,7 +46,7 @@ export async function runHealth(
 function ownServer(): string {
   const named = namedServers();
   if (named !== undefined && !named.includes(",") && !named.startsWith(srvScheme)) return named;
-  return reachInstalled()?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
+  return locateInstalledServer()?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
 }
 
 /**

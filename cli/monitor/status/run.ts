@@ -2,7 +2,7 @@ import { namedServers } from "../../lib/kit/connect/named_servers.ts";
 import type { ExitCode } from "../../lib/kit/errors.ts";
 import { howToStart } from "../../lib/kit/files/installed_config.ts";
 import { writeErr } from "../../lib/kit/output.ts";
-import { hostsToAsk, reachNamed } from "../../lib/server_files/installed_server.ts";
+import { hostsToAsk, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
 import { printAnswer } from "../../lib/servers/servers_answer.ts";
 import { askStatus } from "../../lib/servers/status_answer.ts";
 
@@ -15,7 +15,7 @@ export interface StatusFlags {
 
 /** Asks the servers and prints a table. @throws {CliError} The connection string is not valid. */
 export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags): Promise<ExitCode> {
-  const listed = zooCfg === undefined ? undefined : reachNamed(zooCfg, server);
+  const listed = zooCfg === undefined ? undefined : locateServerByZooCfg(zooCfg, server);
   const answer = await askStatus(listed?.all ?? server ?? await hostsToAsk(), timeout, listed?.voters);
   const exitCode = printAnswer(answer, json === true);
   const isNoneHere = (zooCfg ?? server ?? namedServers()) === undefined && answer.nothingListens;

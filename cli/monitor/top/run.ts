@@ -4,7 +4,7 @@ import { ExitCode } from "../../lib/kit/errors.ts";
 import { hostsToAsk } from "../../lib/server_files/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { onStopAsked } from "../../lib/kit/process/stop_signals.ts";
+import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
 import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
 import { type EnsembleLoad, loadBetween, type Measurement } from "./load.ts";
 import { loadLines } from "./load_text.ts";
@@ -40,8 +40,8 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
   const times = count ?? (isLive || json === true ? Infinity : 1);
   const stopped = Promise.withResolvers<"stopped">();
   const pause = () => Promise.race([stopped.promise, Bun.sleep(Math.max(interval, shortestIntervalMs))]);
-  onStopAsked(false, () => stopped.resolve("stopped"));
-  const release = isLive ? takeScreen(() => stopped.resolve("stopped")) : () => {};
+  onStopRequest(false, () => stopped.resolve("stopped"));
+  const release = isLive ? enterFullScreen(() => stopped.resolve("stopped")) : () => {};
   try {
     let earlier = await measure();
     if (isLive) draw(loadBetween(undefined, earlier));
@@ -69,7 +69,7 @@ function draw(load: EnsembleLoad): void {
 }
 
 /** Takes over the terminal's screen and keys. @returns A function that gives them back. */
-function takeScreen(stop: () => void): () => void {
+function enterFullScreen(stop: () => void): () => void {
   writeOut(enterScreen);
   const hasKeys = isatty(0);
   if (hasKeys) {

@@ -56,7 +56,7 @@ function parseMinorVersion(version = ""): number {
 }
 
 /** @param versions The versions of the Apache servers that are replaced. */
-function changesFrom(versions: readonly string[]): string[] {
+function listChangesFromApache(versions: readonly string[]): string[] {
   const minors = versions.map(parseMinorVersion);
   const untested = versions.find((version) => parseMinorVersion(version) > tested.newest);
   return [
@@ -106,7 +106,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
     (report?.mode !== "standalone" && (members?.join().includes(":observer") ?? true))
   );
   const changes = apacheVersions.length > 0
-    ? [...changesFrom(apacheVersions), ...(mayHaveObservers ? [observerMasterAdvice] : [])]
+    ? [...listChangesFromApache(apacheVersions), ...(mayHaveObservers ? [observerMasterAdvice] : [])]
     : [];
   const hasApacheMember = order.some(({ state, version }) =>
     state !== "standalone" && !version.includes("-zoon-")

@@ -51,7 +51,7 @@ async function planForServers(hosts: string, timeoutMs: number): Promise<Upgrade
 const logging = { logLevel: "info", logFormat: "text" } as const;
 
 /** @returns The file that zkServer.sh would use. `ZOOCFG` in zookeeper-env.sh may name it. */
-function zooCfgIn(directory: string): string {
+function findZooCfg(directory: string): string {
   const usual = join(directory, "zoo.cfg");
   try {
     const { apache } = readEnvFiles(usual, {}, configSources(usual, logging)).main;
@@ -65,7 +65,7 @@ function zooCfgIn(directory: string): string {
 }
 
 function planForFiles(path: string): UpgradePlan {
-  const zooCfg = statSync(path).isDirectory() ? zooCfgIn(path) : path;
+  const zooCfg = statSync(path).isDirectory() ? findZooCfg(path) : path;
   const isDataDir = !existsSync(zooCfg) && existsSync(join(path, "version-2"));
   if (!existsSync(zooCfg) && !isDataDir) {
     throw wrongUsage(`${path} has neither a zoo.cfg nor data (version-2)`);

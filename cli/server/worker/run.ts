@@ -22,7 +22,7 @@ export async function runServerWorker(): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
   // `systemctl kill` sends SIGHUP to all processes. Only the main process acts on it.
   process.on("SIGHUP", () => {});
-  const orders = await take(() => {
+  const orders = await readAndCheckOrders(() => {
     isOver = true;
     end();
   });
@@ -42,7 +42,7 @@ export async function runServerWorker(): Promise<void> {
   process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
 }
 
-async function take(onEnd: () => void): Promise<WorkerOrders> {
+async function readAndCheckOrders(onEnd: () => void): Promise<WorkerOrders> {
   try {
     const orders = await readOrders(onEnd);
     if (orders.version === processStatus.version) return orders;

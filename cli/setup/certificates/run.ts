@@ -33,7 +33,7 @@ export async function runCertificates(
 ): Promise<ExitCode> {
   const owners: Owner[] = [
     ...hosts.map(parseServerNames),
-    ...(client ?? []).map((name) => ({ name: clientName(name) })),
+    ...(client ?? []).map((name) => ({ name: checkClientName(name) })),
   ];
   checkNames([...owners.map(({ name }) => name), ...revoke]);
   const terms = { days, renew };
@@ -60,7 +60,7 @@ export async function runCertificates(
   const touched: CertificateFile[] = [];
   for (const owner of owners) touched.push(await files.ensure(owner, terms));
   const kept = there.filter(({ path }) => !touched.some((each) => each.path === path));
-  writeOut(`${reportText(directory, files.authority, [...touched, ...kept])}\n`);
+  writeOut(`${formatCertificateReport(directory, files.authority, [...touched, ...kept])}\n`);
   return ExitCode.done;
 }
 
@@ -78,12 +78,12 @@ export function parseServerNames(text: string): Owner {
 }
 
 /** @throws {CliError} If the name cannot be used as a file name. */
-function clientName(name: string): string {
+function checkClientName(name: string): string {
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_ .@-]{0,62}$/u.test(name)) return name;
   throw wrongUsage(`a client name may contain only letters, digits, spaces and . _ @ -, not "${name}"`);
 }
 
-function reportText(
+function formatCertificateReport(
   directory: string,
   authority: CertificateFile,
   files: readonly CertificateFile[],

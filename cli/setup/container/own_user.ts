@@ -29,14 +29,14 @@ export function findOwnUser(): SystemUser | undefined {
  *
  * @throws {CliError} If root may not become another user.
  */
-export function continueAs(user: SystemUser, plan: Plan, command: readonly string[]): void {
+export function switchToUser(user: SystemUser, plan: Plan, command: readonly string[]): void {
   const { name, uid, gid, home } = user;
   // A mounted zoo.cfg keeps its owner. If there is none, the server's user must be able to write one.
   const confDir = plan.isSupplied ? undefined : dirname(plan.zooCfg);
   for (const directory of [plan.dataDir, plan.dataLogDir, process.env.ZOO_LOG_DIR, confDir]) {
     if (directory === undefined || directory === "") continue;
     runIfPermitted(() => mkdirSync(directory, { recursive: true }));
-    giveTo(directory, user);
+    changeOwner(directory, user);
   }
   try {
     process.setgroups!([gid]);
@@ -53,12 +53,12 @@ export function continueAs(user: SystemUser, plan: Plan, command: readonly strin
 }
 
 /** Changes the owner of a file, or of a directory and its contents. */
-export function giveTo(path: string, user: SystemUser): void {
+export function changeOwner(path: string, user: SystemUser): void {
   const stat = lstatSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isSymbolicLink()) return;
   runIfPermitted(() => {
     if (stat.uid !== user.uid) chownSync(path, user.uid, user.gid);
-    if (stat.isDirectory()) { for (const name of readdirSync(path)) giveTo(join(path, name), user); }
+    if (stat.isDirectory()) { for (const name of readdirSync(path)) changeOwner(join(path, name), user); }
   });
 }
 

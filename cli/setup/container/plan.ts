@@ -2,13 +2,13 @@ import { accessSync, constants, existsSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
-import { systemFile } from "../../../src/io/process/system_file.ts";
+import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
 import { dataDirOf, envFileVariable, readZooCfgValues } from "../../lib/server_files/installation.ts";
 import { chooseConfig, chooseData, type DataDirs, findVolume, type Mounts } from "./layout.ts";
 import { VariableError, Variables } from "./variable_reader.ts";
-import { type ContainerFiles, containerFiles } from "./variables.ts";
+import { buildContainerFiles, type ContainerFiles } from "./variables.ts";
 
 /** How the server of this container starts. */
 export interface Plan extends DataDirs {
@@ -51,7 +51,7 @@ export function readVariables(namedFile?: string) {
     const config = chooseConfig(variables, mounts, file);
     const data = chooseData(variables, mounts);
     const flagKeys = readJavaFlags(config.zooCfg, process.env, { readFile }).entries.map(({ key }) => key);
-    const files = containerFiles(variables, { confDir: dirname(config.zooCfg), ...data }, flagKeys);
+    const files = buildContainerFiles(variables, { confDir: dirname(config.zooCfg), ...data }, flagKeys);
     return { config, file, data, volume: findVolume(variables, mounts), files };
   } catch (error) {
     if (error instanceof VariableError || error instanceof ConfigError) throw wrongUsage(error.message);
@@ -62,7 +62,7 @@ export function readVariables(namedFile?: string) {
 const mounts: Mounts = {
   exists: (path) => existsSync(path),
   isMountPoint: (path) =>
-    systemFile("/proc/self/mountinfo").split("\n").some((line) => line.split(" ")[4] === path),
+    readSystemFile("/proc/self/mountinfo").split("\n").some((line) => line.split(" ")[4] === path),
   isWritable(directory) {
     try {
       accessSync(directory, constants.W_OK);

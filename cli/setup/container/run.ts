@@ -6,7 +6,7 @@ import { loadZooCfg } from "../../lib/server_files/installation.ts";
 import { runServer } from "../../lib/servers/run_server.ts";
 import { readContainerCommand } from "./container_command.ts";
 import { noteDrafts, removeDrafts } from "./drafts.ts";
-import { continueAs, findOwnUser, giveTo } from "./own_user.ts";
+import { changeOwner, findOwnUser, switchToUser } from "./own_user.ts";
 import { makePlan, type Plan, readVariables } from "./plan.ts";
 import { writeFiles } from "./write_files.ts";
 
@@ -30,7 +30,7 @@ export async function runContainer(
   if (!isServer) return runOtherCommand(command, file);
   const plan = makePlan(file);
   const user = findOwnUser();
-  if (user !== undefined) continueAs(user, plan, command);
+  if (user !== undefined) switchToUser(user, plan, command);
   printWarnings(plan.warnings);
   if (plan.isSupplied) {
     writeErr(`zoon: ${plan.zooCfg} exists, so the variables that would generate it have no effect\n`);
@@ -48,7 +48,7 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
     const user = findOwnUser();
     // A client must not leave the default id in the volume of a server with another id.
     const written = writeFiles(plan, { skipsMyid: isClient && plan.files.idVariable === undefined });
-    if (user !== undefined) { for (const path of written) giveTo(path, user); }
+    if (user !== undefined) { for (const path of written) changeOwner(path, user); }
     noteDrafts(written);
     // The user may have forgotten to mount the file that the command is to check.
     if (file !== undefined && !plan.isSupplied) {

@@ -19,7 +19,7 @@ type Section = readonly [name: string, options: readonly (readonly [name: string
  * @param loginFile Where the JAAS file will be.
  * @throws {VariableError} If protection is wanted and a part of it is missing.
  */
-export function readProtection(variables: Variables, loginFile: string): Protection {
+export function readSecuritySettings(variables: Variables, loginFile: string): Protection {
   const sections: Section[] = [];
   const lines: string[] = [];
   if (variables.isYes("ZOO_ENABLE_AUTH")) {
@@ -50,7 +50,11 @@ export function readProtection(variables: Variables, loginFile: string): Protect
   if (sections.length > 0) lines.push(`java.security.auth.login.config=${loginFile}`);
   lines.push(...tlsLines(variables));
   const defaults = variables.isYes("ZOO_TLS_CLIENT_ENABLE") ? ["secureClientPort=3181"] : [];
-  return { lines, defaults, logins: sections.length === 0 ? undefined : sections.map(sectionText).join("") };
+  return {
+    lines,
+    defaults,
+    logins: sections.length === 0 ? undefined : sections.map(formatJaasSection).join(""),
+  };
 }
 
 function tlsLines(variables: Variables): string[] {
@@ -97,7 +101,7 @@ function requireVariable(variables: Variables, name: string): string {
   return value;
 }
 
-function sectionText([name, options]: Section): string {
+function formatJaasSection([name, options]: Section): string {
   const quoted = (text: string) => `"${text.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`;
   const lines = options.map(([option, value]) => `\n  ${option}=${quoted(value)}`);
   return `${name} {\n  org.apache.zookeeper.server.auth.DigestLoginModule required${lines.join("")};\n};\n`;

@@ -7,7 +7,7 @@ import { prometheusProvider } from "../../../src/config/key_rows/monitoring.ts";
 import { findKnownKey } from "../../../src/config/keys.ts";
 import { confluentLines } from "./confluent.ts";
 import type { DataDirs } from "./layout.ts";
-import { readProtection } from "./security.ts";
+import { readSecuritySettings } from "./security.ts";
 import { VariableError, type Variables } from "./variable_reader.ts";
 
 /** Files that a container's server starts from. */
@@ -82,14 +82,14 @@ const ownVariables = ["ZOO_USER", "ZOO_LOG_DIR"];
  * @param flagKeys The keys that JVM flags set. A line of zoo.cfg would win over them.
  * @throws {VariableError} If a variable is invalid.
  */
-export function containerFiles(
+export function buildContainerFiles(
   variables: Variables,
   paths: ImagePaths,
   flagKeys: readonly string[],
 ): ContainerFiles {
   const { confDir, dataDir, dataLogDir } = paths;
   const id = readId(variables);
-  const protection = readProtection(variables, `${confDir}/zoo_jaas.conf`);
+  const protection = readSecuritySettings(variables, `${confDir}/zoo_jaas.conf`);
   const given = [...confluentLines(variables), ...settingLines(variables), ...protection.lines];
   const extra = extraLines(variables);
   const port = variables.first("ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT");
@@ -162,7 +162,7 @@ function settingLines(variables: Variables): string[] {
 function extraLines(variables: Variables): string[] {
   const named = variables.names.filter((name) => /^ZOO_CFG_(?!EXTRA(?:_FILE)?$)/.test(name))
     .map((name) => `${name.slice("ZOO_CFG_".length).replaceAll("_", ".")}=${variables.get(name) ?? ""}`);
-  return [...named, ...words(variables.get("ZOO_CFG_EXTRA") ?? "")];
+  return [...named, ...splitWords(variables.get("ZOO_CFG_EXTRA") ?? "")];
 }
 
 function readId(variables: Variables): Pick<ContainerFiles, "myId" | "idVariable"> {
@@ -195,6 +195,6 @@ function serverLines(variables: Variables, clientPort: string): string[] {
   });
 }
 
-function words(text: string): string[] {
+function splitWords(text: string): string[] {
   return text.split(/\s+/).filter((word) => word !== "");
 }

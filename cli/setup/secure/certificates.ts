@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { TlsOptions } from "../../../mod.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
-import { ownCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
+import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { pemBlocks } from "../../../src/tls/pem.ts";
 import { isPem, serverTls, tlsOptions } from "../../lib/kit/connect/client_tls.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
@@ -70,11 +70,11 @@ export async function prepareCertificates(
   );
   for (const [host, path] of ofHosts) {
     const { cert } = serverTls(path);
-    const problem = chainProblem(cert, authorities, ca) ??
-      await ownCertificateProblem(cert, [host], (name) => nodeDialer.resolve(name).catch(() => []));
+    const problem = findChainProblem(cert, authorities, ca) ??
+      await findOwnCertificateProblem(cert, [host], (name) => nodeDialer.resolve(name).catch(() => []));
     if (problem !== undefined) throw failure(`servers would refuse ${path}: ${problem}; ${remedy(host)}`);
   }
-  const problem = chainProblem(tls.cert!, authorities, ca);
+  const problem = findChainProblem(tls.cert!, authorities, ca);
   if (problem !== undefined) {
     throw failure(`servers would refuse ${client}: ${problem}; ${remedy("--client client")}`);
   }
@@ -93,7 +93,7 @@ function isValid({ validFrom, validTo }: X509Certificate): boolean {
  * @param chain A certificate, then those that signed it.
  * @returns Why it does not lead to an authority; undefined if it does.
  */
-function chainProblem(
+function findChainProblem(
   chain: string,
   authorities: readonly X509Certificate[],
   ca: string,

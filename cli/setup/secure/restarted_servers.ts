@@ -86,7 +86,7 @@ export class RestartedServers {
         const restart = await this.#watchFor(server);
         writeOut(`  ${request}\n`);
         await restart.done;
-        await this.#untilAllServe();
+        await this.#waitUntilAllServe();
         const lack = await step.lacks(server);
         if (typeof lack !== "string") break;
         request = `${name} is back, but ${lack}. Correct its zoo.cfg, and restart it again …`;
@@ -100,7 +100,7 @@ export class RestartedServers {
     return this.#servers.filter((_, at) => modes[at] === null).map(formatServer);
   }
 
-  async #untilAllServe(): Promise<void> {
+  async #waitUntilAllServe(): Promise<void> {
     let tellAtMs = performance.now() + slowMs;
     for (let down; (down = await this.#listDownServers()).length > 0; await Bun.sleep(pollMs)) {
       if (performance.now() < tellAtMs) continue;

@@ -39,8 +39,8 @@ export async function runSecure(directory: string, flags: SecureFlags): Promise<
   }
 
   const steps = buildSteps(ensemble, flags.securePort, flags.path);
-  const first = await firstStep(steps, servers, flags.step ?? 1);
-  if (first === 1) writeOut(copiesText(certificates, names, flags.path));
+  const first = await findFirstStep(steps, servers, flags.step ?? 1);
+  if (first === 1) writeOut(formatCopyInstructions(certificates, names, flags.path));
   for (const [at, step] of steps.entries()) {
     if (at + 1 < first) continue;
     writeOut(`\nStep ${at + 1} of ${steps.length}: ${step.title}\n`);
@@ -66,7 +66,7 @@ All servers use TLS. ${tried} ports were tried, and none answers without a certi
  * @param asked The steps before this one count as done, unless a server shows that they are not.
  * @returns A step from 1 on.
  */
-async function firstStep(
+async function findFirstStep(
   steps: readonly Step[],
   servers: readonly ServerAddress[],
   asked: number,
@@ -78,7 +78,11 @@ async function firstStep(
   return steps.length + 1;
 }
 
-function copiesText({ ca, ofHosts }: Certificates, names: readonly string[], path: string): string {
+function formatCopyInstructions(
+  { ca, ofHosts }: Certificates,
+  names: readonly string[],
+  path: string,
+): string {
   const copies = names.map((name) =>
     `  ${
       ofHosts.get(name) ?? `the key and certificate of ${name} (not found here, so not checked)`

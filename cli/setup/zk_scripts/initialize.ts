@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { failure } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { refuseUsed } from "../../lib/server_files/data_user.ts";
+import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
@@ -31,7 +31,7 @@ export function initialize({ configfile: zooCfg = configPath(), myid, force }: I
   if (used.length > 0 && !force) {
     throw failure(`ZooKeeper data directory already exists at ${used[0]}. With --force its data is deleted`);
   }
-  refuseUsed(used.map((each) => findStorage(each)));
+  refuseDataInUse(used.map((each) => findStorage(each)));
   try {
     lockDataDirs(nodeDisk, used, processIdentity).release();
   } catch (error) {

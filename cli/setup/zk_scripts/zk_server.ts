@@ -12,7 +12,7 @@ import type { KnownValues } from "../../../src/config/keys.ts";
 import { storeFile } from "../../../src/config/tls_config.ts";
 import { hostAndPort } from "../../../src/base/host.ts";
 import { plainText } from "../../../src/base/text.ts";
-import { clientKeyIn, clientTls } from "../../lib/kit/connect/client_tls.ts";
+import { clientTls, readClientKey } from "../../lib/kit/connect/client_tls.ts";
 import { askWord } from "../../lib/kit/connect/four_letter_word.ts";
 import { installedAddresses } from "../../lib/kit/connect/installed_addresses.ts";
 import { selfCommand } from "../../lib/kit/self.ts";
@@ -22,14 +22,14 @@ import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 import { runningServer } from "../../lib/server_files/data_user.ts";
 import {
-  absolute,
   configPath,
   dataDirOf,
   envFileVariable,
+  findInstallationRoot,
   hasOwnConf,
-  installation,
   loadZooCfg,
   readZooCfgValues,
+  toAbsolutePath,
 } from "../../lib/server_files/installation.ts";
 
 const usage =
@@ -47,7 +47,7 @@ export async function runZkServer(
   action: string | undefined,
   file: string | undefined,
 ): Promise<ExitCode> {
-  if (action === "version") return say(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
+  if (action === "version") return printAndSucceed(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
   const zooCfg = configPath(file);
   writeErr(`Using config: ${zooCfg}\n`);
   switch (action) {
@@ -69,7 +69,7 @@ export async function runZkServer(
     case "status":
       return await status(zooCfg);
     case "print-cmd":
-      return say(commandText(zooCfg));
+      return printAndSucceed(formatStartCommand(zooCfg));
     default:
       writeErr(usage);
       return ExitCode.done;
@@ -87,7 +87,7 @@ function serverCommand(zooCfg: string): string[] {
 }
 
 /** @returns A line for a shell that starts the server with the flags that it would get from this script. */
-function commandText(zooCfg: string): string {
+function formatStartCommand(zooCfg: string): string {
   const { env } = process;
   const flags = [...apacheVariables, "ZOO_DATADIR_AUTOCREATE_DISABLE"].filter((name) => env[name]);
   const variables = [...flags, "ZOOCFGDIR", envFilesVariable].map((name) =>
@@ -98,11 +98,13 @@ function commandText(zooCfg: string): string {
 }
 
 function pidFile(zooCfg: string): string {
-  return absolute(envFileVariable("ZOOPIDFILE", zooCfg) ?? join(dataDirOf(zooCfg), "zookeeper_server.pid"));
+  return toAbsolutePath(
+    envFileVariable("ZOOPIDFILE", zooCfg) ?? join(dataDirOf(zooCfg), "zookeeper_server.pid"),
+  );
 }
 
 /** The process that a pid file names, if it still runs. */
-function runningPid(path: string): number | undefined {
+function findRunningPid(path: string): number | undefined {
   const pid = existsSync(path) ? Number(plainText(readFileSync(path))) : 0;
   return Number.isInteger(pid) && pid > 0 && isRunning(pid) ? pid : undefined;
 }
@@ -131,7 +133,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
   }
   const path = pidFile(zooCfg);
   writeOut("Starting zookeeper ... ");
-  const running = runningPid(path);
+  const running = findRunningPid(path);
   if (running !== undefined) {
     writeOut(`already running as process ${running}.\n`);
     return ExitCode.failed;
@@ -157,7 +159,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
     return ExitCode.failed;
   }
   child.unref();
-  return say("STARTED\n");
+  return printAndSucceed("STARTED\n");
 }
 
 /**
@@ -171,13 +173,13 @@ function openLog(
   const given = envFileVariable("ZOO_LOG_DIR", zooCfg);
   const name = `zookeeper-${userName()}-server-${hostname()}.out`;
   const open = (directory: string) => {
-    const log = join(absolute(directory), name);
+    const log = join(toAbsolutePath(directory), name);
     mkdirSync(dirname(log), { recursive: true });
     return { log, output: openSync(log, "a") };
   };
   if (given !== undefined) return open(given);
   for (
-    const directory of hasOwnConf() ? [join(installation(), "logs"), "."] : ["."]
+    const directory of hasOwnConf() ? [join(findInstallationRoot(), "logs"), "."] : ["."]
   ) {
     try {
       return open(directory);
@@ -191,8 +193,8 @@ function openLog(
 async function stop(zooCfg: string): Promise<ExitCode> {
   const path = pidFile(zooCfg);
   writeOut("Stopping zookeeper ... ");
-  if (!existsSync(path)) return say(`no zookeeper to stop (could not find file ${path})\n`);
-  const pid = runningPid(path);
+  if (!existsSync(path)) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
+  const pid = findRunningPid(path);
   if (pid !== undefined) {
     process.kill(pid, "SIGTERM");
     const dueMs = performance.now() + stopMs;
@@ -204,7 +206,7 @@ async function stop(zooCfg: string): Promise<ExitCode> {
     }
   }
   rmSync(path, { force: true });
-  return say("STOPPED\n");
+  return printAndSucceed("STOPPED\n");
 }
 
 async function status(zooCfg: string): Promise<ExitCode> {
@@ -219,7 +221,7 @@ async function status(zooCfg: string): Promise<ExitCode> {
   writeOut(`Client port found: ${address.port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
   const identity = isSecure ? clientTls() ?? loadTlsIdentity(values) : null;
   const finding = parseSrvrAnswer(await askWord({ host, port: address.port }, "srvr", statusMs, identity));
-  if (finding.kind === "serving") return say(`Mode: ${finding.report.mode}\n`);
+  if (finding.kind === "serving") return printAndSucceed(`Mode: ${finding.report.mode}\n`);
   // Scripts search the output for "Mode", "leader" and "follower". So the server's own reason is left out.
   const pid = values.dataDir === undefined ? undefined : runningServer(values.dataDir);
   const state = finding.kind === "looking"
@@ -242,10 +244,10 @@ function chooseClientPort({ client, tls }: ServerConfig) {
  */
 function loadTlsIdentity(values: KnownValues): TlsOptions & { readonly rejectUnauthorized: boolean } {
   const store = storeFile(values, "ssl.client.keyStore") ?? storeFile(values, "ssl.keyStore");
-  return { ...store && clientKeyIn(store), rejectUnauthorized: false };
+  return { ...store && readClientKey(store), rejectUnauthorized: false };
 }
 
-function say(text: string): ExitCode {
+function printAndSucceed(text: string): ExitCode {
   writeOut(text);
   return ExitCode.done;
 }

@@ -4,7 +4,7 @@ import { type Answer, defineCommand } from "../shell_command.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { versionFlag } from "../operands.ts";
 import { statJson, statText } from "../stat_text.ts";
-import { keeperSentence } from "../../lib/kit/error_text.ts";
+import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
 import { aclOperand, describeAclFaults } from "./acl_operand.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
@@ -82,7 +82,7 @@ export const setAclCommand = defineCommand({
       } catch (error) {
         if (!(error instanceof ZkError) || error instanceof ConnectionLossError) throw error;
         refused++;
-        shell.warn(keeperSentence(error));
+        shell.warn(formatKeeperException(error));
       }
       progress.update(() => `${groupDigits(changed + refused)} of ${groupDigits(paths.length)} ACLs set`);
     });

@@ -54,9 +54,9 @@ export const copyCommand = defineCommand({
           reportTo(report, lasting.length, shell, interruption),
         ),
     );
-    noteQuotas(from, quotas, shell);
-    noteEphemerals(skipped, shell);
-    noteUnknownKinds(lasting, shell);
+    warnOfSkippedQuotas(from, quotas, shell);
+    warnOfSkippedEphemerals(skipped, shell);
+    warnOfUnknownKinds(lasting, shell);
     return { text: null, json: () => ({ from, to, copied: lasting.length, skipped, ...stepsToJson(steps) }) };
   },
 });
@@ -102,14 +102,16 @@ export const moveCommand = defineCommand({
           reportTo(report, 2 * nodes.length, shell, interruption),
         ),
     );
-    for (const path of quotas) await takeQuota(joinSubtreePath(from, path), joinSubtreePath(to, path), shell);
-    noteUnknownKinds(nodes, shell);
+    for (const path of quotas) {
+      await moveQuotaOrWarn(joinSubtreePath(from, path), joinSubtreePath(to, path), shell);
+    }
+    warnOfUnknownKinds(nodes, shell);
     return { text: null, json: () => ({ from, to, moved: nodes.length, ...stepsToJson(steps) }) };
   },
 });
 
 /** Moves a quota to the new path, or warns why it cannot be moved. */
-async function takeQuota(from: string, to: string, shell: Shell): Promise<void> {
+async function moveQuotaOrWarn(from: string, to: string, shell: Shell): Promise<void> {
   const notMoved = (why: string) => shell.warn(`The quota of ${from} was not moved to ${to}: ${why}`);
   if (shell.client.chroot !== "") return notMoved("use setquota and delquota without a chroot");
   try {
@@ -129,7 +131,7 @@ async function takeQuota(from: string, to: string, shell: Shell): Promise<void> 
 }
 
 /** @param quotas Paths relative to `root`. */
-export function noteQuotas(root: string, quotas: readonly string[], shell: Shell): void {
+export function warnOfSkippedQuotas(root: string, quotas: readonly string[], shell: Shell): void {
   if (quotas.length === 0) return;
   const paths = quotas.map((path) => joinSubtreePath(root, path)).join(", ");
   shell.warn(`The quota of ${paths} was left out; listquota prints it, and setquota sets it`);
@@ -145,11 +147,11 @@ export function readWithProgress(client: ZooKeeper, path: string, shell: Shell):
   );
 }
 
-export function noteEphemerals(skipped: number, shell: Shell): void {
+export function warnOfSkippedEphemerals(skipped: number, shell: Shell): void {
   if (skipped > 0) shell.warn(`${groupDigits(skipped)} ephemeral znodes were left out`);
 }
 
-function noteUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void {
+function warnOfUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void {
   if (nodes.every(({ kind }) => kind !== undefined)) return;
   shell.warn(
     "This server does not report which znodes are containers or have a TTL: all new ones are persistent",

@@ -86,7 +86,7 @@ export const createCommand = defineCommand({
     const present = call.flags["if-missing"] ? shell.client.exists(path).catch(() => null) : null;
     try {
       const created = await creating;
-      return answer(call, created.path, created.stat, shell);
+      return buildAnswer(call, created.path, created.stat, shell);
     } catch (error) {
       if (error instanceof UnimplementedError && options.ttlMs !== undefined) {
         throw ttlDisabledError(error, path);
@@ -105,11 +105,12 @@ export const createCommand = defineCommand({
   inTransaction: {
     without: ["parents", "if-missing"],
     add: (call, multi) => multi.create(call.text(0), call.data, readCreateOptions(call)),
-    answer: (call, result, shell) => answer(call, result.path, "stat" in result ? result.stat : null, shell),
+    answer: (call, result, shell) =>
+      buildAnswer(call, result.path, "stat" in result ? result.stat : null, shell),
   },
 });
 
-function answer({ flags }: CreateCall, path: string, stat: Stat | null, shell: Shell): Answer {
+function buildAnswer({ flags }: CreateCall, path: string, stat: Stat | null, shell: Shell): Answer {
   if (flags.ephemeral) shell.onEphemeral(path);
   return {
     text: `Created ${path}`,

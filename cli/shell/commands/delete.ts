@@ -31,23 +31,23 @@ export const deleteCommand = defineCommand({
     const found = call.flags["if-exists"] ? client.exists(path).catch(() => undefined) : undefined;
     try {
       await deleting;
-      return answer(call, true);
+      return buildAnswer(call, true);
     } catch (error) {
       // The server checks the permission before it looks for the znode.
       const isMissing = error instanceof NoNodeError ||
         (error instanceof NoAuthError && await found === null);
       if (found === undefined || !isMissing) throw error;
-      return answer(call, false);
+      return buildAnswer(call, false);
     }
   },
   inTransaction: {
     without: ["if-exists"],
     add: (call, multi) => multi.delete(call.text(0), readExpectedVersion(call)),
-    answer: (call) => answer(call, true),
+    answer: (call) => buildAnswer(call, true),
   },
 });
 
-function answer(call: DeleteCall, deleted: boolean): Answer {
+function buildAnswer(call: DeleteCall, deleted: boolean): Answer {
   return {
     text: null,
     json: () => ({ path: call.text(0), ...(call.flags["if-exists"] ? { deleted } : {}) }),

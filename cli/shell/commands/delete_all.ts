@@ -39,7 +39,7 @@ export const deleteAllCommand = defineCommand({
     const done: { path: string; deleted: number }[] = [];
     const missing: string[] = [];
     const { signal } = shell;
-    for (const path of outermost(paths)) {
+    for (const path of dropNestedPaths(paths)) {
       if (signal.aborted) throw interrupted();
       try {
         const deleted = await (isDry ? list(path, call.json, shell) : remove(path, call.flags.batch, shell));
@@ -55,7 +55,7 @@ export const deleteAllCommand = defineCommand({
     return {
       text: shell.screen === null || deleted === 0
         ? null
-        : summary(deleted, isDry, done.filter((each) => each.deleted > 0), shell),
+        : formatSummary(deleted, isDry, done.filter((each) => each.deleted > 0), shell),
       json: () => ({
         ...(paths.length === 1 ? done[0] : { paths: done, deleted }),
         ...(isDry ? { dryRun: true } : {}),
@@ -89,7 +89,7 @@ async function list(root: string, isJson: boolean, shell: Shell): Promise<number
   return count;
 }
 
-function summary(
+function formatSummary(
   count: number,
   isDry: boolean,
   done: readonly { readonly path: string }[],
@@ -105,7 +105,7 @@ function summary(
 }
 
 /** @returns The paths that are not descendants of another path in the list. */
-function outermost(paths: readonly string[]): string[] {
+function dropNestedPaths(paths: readonly string[]): string[] {
   const all = new Set(paths);
   const isCovered = (path: string): boolean =>
     path !== "/" && (all.has(parentPath(path)) || isCovered(parentPath(path)));

@@ -4,7 +4,7 @@ import { tableLines } from "../../lib/kit/text/table.ts";
 import { collectForbidden, walk } from "../../lib/subtrees/walk.ts";
 import { wholeNumber } from "../operands.ts";
 import { defineCommand, type Screen } from "../shell_command.ts";
-import { forbiddenText } from "./ls.ts";
+import { describeForbiddenPaths } from "./ls.ts";
 
 /** Number of subtrees shown on a terminal without `-n`. */
 const shownByDefault = 20;
@@ -76,14 +76,14 @@ export const duCommand = defineCommand({
     return {
       text: shell.screen === null
         ? shown.map(({ bytes, znodes, path }) => `${bytes}\t${znodes}\t${path}`).join("\n")
-        : table(shown, count - shown.length, shell.screen),
+        : formatSizeTable(shown, count - shown.length, shell.screen),
       json: () => ({ ...shown[0], parts: shown.slice(1) }),
-      incomplete: forbiddenText(forbidden),
+      incomplete: describeForbiddenPaths(forbidden),
     };
   },
 });
 
-function table(sizes: readonly Size[], hidden: number, { paint }: Screen): string {
+function formatSizeTable(sizes: readonly Size[], hidden: number, { paint }: Screen): string {
   const columns = [{ title: "data", right: true }, { title: "znodes", right: true }, {
     title: "path",
   }] as const;

@@ -13,7 +13,7 @@ import { decodeText } from "../../../src/base/text.ts";
 import { findPlaintextMembers, plainPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { clientTls } from "../../lib/kit/connect/client_tls.ts";
-import { clientConfigText, extractMemberLines, reconfigProblem } from "../config_text.ts";
+import { clientConfigText, explainBadReconfig, extractMemberLines } from "../config_text.ts";
 import { defineCommand } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { zkErrorSentence } from "../../lib/kit/error_text.ts";
@@ -110,7 +110,9 @@ export const reconfigCommand = defineCommand({
   async run(call, shell) {
     const request = await readReconfig(call.flags);
     const { client } = shell;
-    const { data, stat } = await client.reconfig(request).catch((error) => explain(error, request, client));
+    const { data, stat } = await client.reconfig(request).catch((error) =>
+      throwReconfigError(error, request, client)
+    );
     const config = new TextDecoder().decode(data ?? new Uint8Array());
     if (clientTls() !== undefined) {
       for (const member of findPlaintextMembers(parseMembershipText(config))) {
@@ -142,7 +144,11 @@ export const versionCommand = defineCommand({
 });
 
 /** @throws {CliError} With the reason if it can be found out, else the server's error. */
-async function explain(error: unknown, request: ReconfigRequest, client: ZooKeeper): Promise<never> {
+async function throwReconfigError(
+  error: unknown,
+  request: ReconfigRequest,
+  client: ZooKeeper,
+): Promise<never> {
   if (!(error instanceof ZkError)) throw error;
   const problem = await findReconfigProblem(error, request, client);
   if (problem === undefined) throw error;
@@ -163,7 +169,7 @@ async function findReconfigProblem(
   if (!(error instanceof BadArgumentsError) && !(error instanceof BadVersionError)) return undefined;
   const { data } = await client.getConfig();
   const config = new TextDecoder().decode(data ?? new Uint8Array());
-  if (error instanceof BadArgumentsError) return reconfigProblem(request, config);
+  if (error instanceof BadArgumentsError) return explainBadReconfig(request, config);
   const version = /^version=(.*)$/m.exec(config)?.[1];
   return version === undefined ? undefined : `their version is ${version} now`;
 }

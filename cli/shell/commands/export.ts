@@ -6,12 +6,12 @@ import { replaceFile } from "../../lib/kit/files/replace_file.ts";
 import { isOpenAcl } from "../../lib/kit/text/acl_text.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
-import { formatStep, listSome, stepsToJson, summarizeSteps } from "../../lib/subtrees/plan_text.ts";
+import { formatShortList, formatStep, stepsToJson, summarizeSteps } from "../../lib/subtrees/plan_text.ts";
 import { findNumberedParents } from "../../lib/subtrees/sequence_counters.ts";
 import { isHidden, joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { dropEphemerals } from "../../lib/subtrees/subtree_copy.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
-import { hiddenAclText, noteEphemerals, noteQuotas, readWithProgress } from "./copy.ts";
+import { hiddenAclText, readWithProgress, warnOfSkippedEphemerals, warnOfSkippedQuotas } from "./copy.ts";
 import { loadPlanId, noteDryRun, reportChanges, reviewFlags } from "./plan_report.ts";
 
 const flags = {
@@ -44,7 +44,7 @@ export const exportCommand = defineCommand({
     const flag = (["delete", "dry-run", "plan"] as const).find((name) =>
       (call.flags[name] ?? false) !== false
     );
-    if (flag !== undefined && !namesDirectory(call.text(1))) {
+    if (flag !== undefined && !isDirectoryOperand(call.text(1))) {
       throw wrongUsage(`--${flag} is for an export to a directory; end its name with /`);
     }
   },
@@ -59,9 +59,9 @@ export const exportCommand = defineCommand({
     // Sorted, so that two exports can be compared line by line.
     const nodes = dropEphemerals(all).sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
     if (nodes.length === 0) throw failure(`${path} is ephemeral and cannot be exported`, { path });
-    noteEphemerals(all.length - nodes.length, shell);
-    noteQuotas(path, await findQuotas(client, path), shell);
-    if (namesDirectory(file)) return await exportDirectory(call, nodes, shell);
+    warnOfSkippedEphemerals(all.length - nodes.length, shell);
+    warnOfSkippedQuotas(path, await findQuotas(client, path), shell);
+    if (isDirectoryOperand(file)) return await exportDirectory(call, nodes, shell);
     // Imported lazily, because its schemas would slow down the start of every command.
     const text = (await import("../../lib/subtrees/subtree_json.ts")).subtreeToJson(path, nodes);
     const incomplete = hiddenAclText(path, nodes) ?? undefined;
@@ -77,7 +77,7 @@ export const exportCommand = defineCommand({
 });
 
 /** True if an operand ends in a slash, or is a directory. */
-export function namesDirectory(file: string): boolean {
+export function isDirectoryOperand(file: string): boolean {
   if (file.endsWith("/") || file.endsWith(sep)) return true;
   try {
     return file !== "-" && statSync(file).isDirectory();
@@ -108,7 +108,7 @@ async function exportDirectory(
     deleteOthers: call.flags.delete,
   });
   requireReviewed(call.flags.plan, () => identifyDirectoryPlan(plan));
-  noteLosses(path, nodes, visible, shell);
+  warnOfLosses(path, nodes, visible, shell);
   const json = () => ({ path, file, exported: visible.length, changes: stepsToJson(plan.changes).changes });
   if (!call.flags["dry-run"]) {
     await reportChanges(
@@ -127,14 +127,14 @@ async function exportDirectory(
 }
 
 /** Warns about everything that an export to a directory loses. */
-function noteLosses(
+function warnOfLosses(
   root: string,
   nodes: readonly ZnodeContent[],
   visible: readonly ZnodeContent[],
   shell: Shell,
 ): void {
   const listPaths = (some: readonly ZnodeContent[]) =>
-    listSome(some.map(({ relativePath }) => joinSubtreePath(root, relativePath)));
+    formatShortList(some.map(({ relativePath }) => joinSubtreePath(root, relativePath)));
   const note = (what: string, lost: readonly ZnodeContent[]) => {
     if (lost.length > 0) {
       shell.warn(`Only JSON keeps ${what}. The directory omits them for ${listPaths(lost)}`);

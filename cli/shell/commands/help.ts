@@ -1,7 +1,7 @@
 import { type Answer, defineCommand, families, type ShellCommand } from "../shell_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { helpWidth, wrapIndented } from "../../lib/kit/text/wrap_text.ts";
-import { findCommand, unknownCommand } from "../find_command.ts";
+import { describeUnknownCommand, findCommand } from "../find_command.ts";
 import { commandHelp } from "../help_text.ts";
 import { formatUsage } from "../parse_call.ts";
 
@@ -18,17 +18,17 @@ export const helpCommand = defineCommand({
   needsSession: false,
   inTransaction: "runs",
   dryRun(call, { commands }) {
-    if (call.operands.length > 0 && call.pending.length === 0) commandNamed(call.text(0), commands);
+    if (call.operands.length > 0 && call.pending.length === 0) requireCommand(call.text(0), commands);
   },
   run(call, shell): Answer {
     if (call.operands.length === 0) {
       return ({
-        text: (shell.screen === null || call.flags.all ? tableLines : shortLines)(shell.commands)
+        text: (shell.screen === null || call.flags.all ? formatFullHelp : formatShortHelp)(shell.commands)
           .flatMap((line) => wrapIndented(line, helpWidth())).join("\n"),
         json: () => (shell.commands.map(helpJson)),
       });
     }
-    const command = commandNamed(call.text(0), shell.commands);
+    const command = requireCommand(call.text(0), shell.commands);
     return ({
       text: commandHelp(command),
       json: () => helpJson(command),
@@ -57,9 +57,9 @@ function helpJson(command: ShellCommand) {
   return { name: command.name, usage: formatUsage(command), about: command.about };
 }
 
-function commandNamed(name: string, commands: readonly ShellCommand[]): ShellCommand {
+function requireCommand(name: string, commands: readonly ShellCommand[]): ShellCommand {
   const command = findCommand(commands, name);
-  if (command === null) throw wrongUsage(unknownCommand(commands, name));
+  if (command === null) throw wrongUsage(describeUnknownCommand(commands, name));
   return command;
 }
 
@@ -67,11 +67,11 @@ function commandNamed(name: string, commands: readonly ShellCommand[]): ShellCom
 const common = ["ls", "get", "set", "create", "delete", "tree", "addWatch", "status", "ensemble", "quit"];
 
 /** The short help. It fits an 80 × 24 terminal, including the prompts before and after it. */
-function shortLines(commands: readonly ShellCommand[]): string[] {
+function formatShortHelp(commands: readonly ShellCommand[]): string[] {
   const others = commands.filter(({ name }) => !common.includes(name));
   const row = (first: string, second: string) => `  ${first.padEnd(10)}${second}`;
   return [
-    ...common.map((name) => row(name, commandNamed(name, commands).about)),
+    ...common.map((name) => row(name, requireCommand(name, commands).about)),
     "More commands:",
     ...Object.entries(families).map(([family, title]) =>
       row(title, others.filter((each) => each.family === family).map(({ name }) => name).join(" "))
@@ -81,7 +81,7 @@ function shortLines(commands: readonly ShellCommand[]): string[] {
   ];
 }
 
-function tableLines(commands: readonly ShellCommand[]): string[] {
+function formatFullHelp(commands: readonly ShellCommand[]): string[] {
   const lines: string[] = [];
   for (const [family, title] of Object.entries(families)) {
     lines.push(`${title}:`);

@@ -13,7 +13,7 @@ import { type Change, checkPlan, isDrift, isWrite, type Plan } from "../../lib/s
 import { planChanges, type PlanOptions } from "../../lib/subtrees/plan_changes.ts";
 import {
   type ApplyReport,
-  listSome,
+  formatShortList,
   type Step,
   stepsToJson,
   summarizeSteps,
@@ -21,7 +21,7 @@ import {
 import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { ifDifferentFlag } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
-import { namesDirectory } from "./export.ts";
+import { isDirectoryOperand } from "./export.ts";
 import { loadPlanId, noteDryRun, reportChanges, reportTo, reviewFlags } from "./plan_report.ts";
 
 /** Imported lazily, because they would slow down the start of every command. */
@@ -90,7 +90,7 @@ export const importCommand = defineCommand({
   needsSession: false,
   async dryRun(call, shell) {
     const file = call.text(1) || "-";
-    if (namesDirectory(file)) {
+    if (isDirectoryOperand(file)) {
       if (shell.isSettled(file)) await (await loadDirectory()).readDirectory(file, { signal: shell.signal });
       return;
     }
@@ -102,7 +102,11 @@ export const importCommand = defineCommand({
     const source = await readSource(call, shell);
     if (call.flags["dry-run"]) return await showPlan(call, source, shell);
     await shell.connect();
-    return await answer(call, shell, (report) => writePlan(call, source, report, shell, interruption));
+    return await applyAndReport(
+      call,
+      shell,
+      (report) => writePlan(call, source, report, shell, interruption),
+    );
   },
   inTransaction: {
     without: ["dry-run", "acls"],
@@ -112,7 +116,7 @@ export const importCommand = defineCommand({
       const finish = await joinTransaction(shell.client, plan, pending);
       interruption.delay();
       return () =>
-        answer(
+        applyAndReport(
           call,
           shell,
           (report) =>
@@ -127,7 +131,7 @@ export const importCommand = defineCommand({
 
 async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
   const file = call.text(1) || "-";
-  if (!namesDirectory(file)) {
+  if (!isDirectoryOperand(file)) {
     const { znodes } = (await loadJson()).subtreeFromJson(decodeText(await shell.readInput(file)));
     return { znodes, isDirectory: false };
   }
@@ -138,7 +142,7 @@ async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
     signal: shell.signal,
     onProgress,
   });
-  if (hidden.length > 0) shell.warn(`Hidden files were skipped: ${listSome(hidden)}`);
+  if (hidden.length > 0) shell.warn(`Hidden files were skipped: ${formatShortList(hidden)}`);
   return { znodes, isDirectory: true };
 }
 
@@ -154,7 +158,7 @@ async function makePlan(
     throw wrongUsage(`${path} belongs to the servers, and --delete never touches it`);
   }
   const plan = await compare(call, source, shell, more).catch((error: unknown) => {
-    throw error instanceof NodeExistsError ? alreadyExists(path) : error;
+    throw error instanceof NodeExistsError ? alreadyExistsError(path) : error;
   });
   const reviewed = call.flags.plan;
   if (reviewed !== undefined) {
@@ -180,7 +184,7 @@ function compare(call: ImportCall, source: Source, shell: Shell, more: Partial<P
   });
 }
 
-function alreadyExists(path: string): CliError {
+function alreadyExistsError(path: string): CliError {
   return failure("import -f writes into it, and --dry-run shows what that would change", {
     code: "NODEEXISTS",
     path,
@@ -205,7 +209,7 @@ async function writePlan(
       return await applyPlan(shell.client, plan, reportTo(report, writes, shell, interruption));
     } catch (error) {
       if (!(error instanceof ApplyError)) throw error;
-      const rest = await planRest(call, source, error, shell);
+      const rest = await planRemainingChanges(call, source, error, shell);
       if (rest === null) throw await explainStop(call, error, earlier, shell);
       plan = rest;
     }
@@ -218,7 +222,7 @@ async function writePlan(
  *
  * @returns The rest of the plan; null if the write matters, or anything else has changed meanwhile.
  */
-async function planRest(
+async function planRemainingChanges(
   call: ImportCall,
   source: Source,
   { cause, plan, state }: ApplyError,
@@ -250,7 +254,7 @@ function explainStop(
   shell: Shell,
 ): Promise<CliError> | CliError {
   if (!force && error.refusal instanceof NodeExistsError && error.refusal.path === path) {
-    return alreadyExists(path);
+    return alreadyExistsError(path);
   }
   return explainApply(shell.client, error, {
     remedy: `Run the import again${force ? "" : " with -f"} to complete it`,
@@ -262,7 +266,7 @@ function explainStop(
 }
 
 /** Applies a plan and reports it. On a terminal, the result is the summary. */
-async function answer(
+async function applyAndReport(
   call: ImportCall,
   shell: Shell,
   apply: (report: ApplyReport) => Promise<void>,
@@ -288,7 +292,7 @@ function describeSteps(call: ImportCall, steps: readonly Step[]) {
 async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise<Answer> {
   const { "exit-code": isQuestion, "show-data": showsData } = call.flags;
   const fail = async (error: unknown): Promise<never> => {
-    throw isQuestion ? asUnanswered(await explainRefusal(error, shell.session.ready)) : error;
+    throw isQuestion ? toUnansweredError(await explainRefusal(error, shell.session.ready)) : error;
   };
   await shell.connect().catch(fail);
   noteDryRun(shell);
@@ -340,7 +344,7 @@ async function findRefusal(plan: Plan, shell: Shell): Promise<string | undefined
 }
 
 /** With `--exit-code`, 1 means a difference. So a failure needs another code. */
-function asUnanswered(error: unknown): unknown {
+function toUnansweredError(error: unknown): unknown {
   const { exitCode, json: { code, path, message: sentence } } = describeFailure(error);
   if (exitCode !== ExitCode.failed || !(error instanceof CliError || error instanceof ZkError)) return error;
   const message = error instanceof CliError ? error.message : sentence;

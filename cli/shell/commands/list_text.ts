@@ -31,14 +31,14 @@ export function* joinInChunks(
 }
 
 /** @returns A name formatted for a terminal. A name with spaces is quoted. */
-export function shownName(name: string): string {
+export function formatName(name: string): string {
   return /\s/.test(name) ? JSON.stringify(name) : showText(name);
 }
 
 /** Lists the names in columns, top to bottom as ls(1) does, in as few rows as fit. */
-export function inColumns(children: ChildList, width: number): Iterable<string> {
-  if (children.length > columnNamesMax) return joinInChunks("", children.names(), "\n", "\n", shownName);
-  const names = Array.from(children.names(), shownName);
+export function formatColumns(children: ChildList, width: number): Iterable<string> {
+  if (children.length > columnNamesMax) return joinInChunks("", children.names(), "\n", "\n", formatName);
+  const names = Array.from(children.names(), formatName);
   const widths = names.map((name) => Bun.stringWidth(name));
   for (let columns = Math.min(names.length, Math.ceil(width / (1 + gap))); columns > 0; columns--) {
     const rows = Math.ceil(names.length / columns);

@@ -13,8 +13,8 @@ import {
 } from "../../lib/subtrees/walk.ts";
 import { defineCommand, type Shell } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";
-import { inColumns, joinInChunks } from "./list_text.ts";
-import { longList } from "./ls_long.ts";
+import { formatColumns, joinInChunks } from "./list_text.ts";
+import { formatLongList } from "./ls_long.ts";
 import { makeWatchListener, oldWatchOperand } from "./old_watch.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
@@ -51,14 +51,14 @@ export const lsCommand = defineCommand({
     if (json) {
       const start = `{"path":${JSON.stringify(path)},"children":[`;
       await shell.printAll(joinInChunks(start, children.names(), ",", "]", JSON.stringify));
-      if (flags.long) await shell.printAll(longList(path, children, true, shell));
+      if (flags.long) await shell.printAll(formatLongList(path, children, true, shell));
       await shell.printAll([`,"stat":${JSON.stringify(statJson(children.stat))}}\n`]);
       return null;
     }
-    if (flags.long) await shell.printAll(longList(path, children, false, shell));
+    if (flags.long) await shell.printAll(formatLongList(path, children, false, shell));
     else if (flags.lines) {
       await shell.printAll(joinInChunks("", children.names(), "", "", (name) => `${name}\n`));
-    } else if (shell.screen !== null) await shell.printAll(inColumns(children, shell.screen.columns));
+    } else if (shell.screen !== null) await shell.printAll(formatColumns(children, shell.screen.columns));
     else await shell.printAll(joinInChunks("[", children.names(), ", ", "]\n"));
     if (flags.stat) await shell.printAll([`${statText(children.stat)}\n`]);
     return null;
@@ -66,7 +66,7 @@ export const lsCommand = defineCommand({
 });
 
 /** @returns The message about znodes whose children could not be listed; undefined if there are none. */
-export function forbiddenText(paths: readonly string[]): string | undefined {
+export function describeForbiddenPaths(paths: readonly string[]): string | undefined {
   if (paths.length === 0) return undefined;
   const shown = paths.map(showText);
   return `Insufficient permission : ${shown[0]}\nNo permission to list the children of ${shown.join(", ")}`;
@@ -126,5 +126,5 @@ async function listAll(root: string, watch: WatchListener | undefined, isJson: b
   } else {
     await shell.printAll(subtreeText(shell, root, options));
   }
-  return { text: null, incomplete: forbiddenText(forbidden) };
+  return { text: null, incomplete: describeForbiddenPaths(forbidden) };
 }

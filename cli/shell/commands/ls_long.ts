@@ -6,7 +6,7 @@ import type { ChildList } from "../../lib/subtrees/child_list.ts";
 import { kindOf } from "../../lib/subtrees/znode_kind.ts";
 import type { Shell } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
-import { shownName } from "./list_text.ts";
+import { formatName } from "./list_text.ts";
 
 /** Number of children whose requests are in flight together. */
 const batchSize = 1_000;
@@ -21,7 +21,7 @@ interface Entry {
 }
 
 /** @param isJson True to yield the key `entries` of a JSON object that the caller has opened. */
-export async function* longList(
+export async function* formatLongList(
   parent: string,
   children: ChildList,
   isJson: boolean,
@@ -29,7 +29,7 @@ export async function* longList(
 ): AsyncGenerator<string> {
   if (isJson) yield ',"entries":[';
   else if (screen !== null && children.length > 0) {
-    yield `${screen.paint("dim", row(["kind", "size", "version", "children", "age", "name"]))}\n`;
+    yield `${screen.paint("dim", formatRow(["kind", "size", "version", "children", "age", "name"]))}\n`;
   }
   for (let from = 0; from < children.length; from += batchSize) {
     const length = Math.min(batchSize, children.length - from);
@@ -38,7 +38,7 @@ export async function* longList(
     );
     yield isJson
       ? (from === 0 ? "" : ",") + entries.map(entryJson).join(",")
-      : entries.map((entry) => `${row(formatCells(entry, screen !== null))}\n`).join("");
+      : entries.map((entry) => `${formatRow(formatCells(entry, screen !== null))}\n`).join("");
   }
   if (isJson) yield "]";
 }
@@ -67,7 +67,7 @@ function entryJson({ stat, ...rest }: Entry): string {
 }
 
 function formatCells({ name, stat, kind }: Entry, isShown: boolean): string[] {
-  const shown = isShown ? shownName(name) : name;
+  const shown = isShown ? formatName(name) : name;
   if (stat === null) return ["?", "?", "?", "?", "?", shown];
   const numbers = [stat.dataLength, stat.version, stat.numChildren].map(String);
   return [kind ?? "persistent", ...numbers, formatAge(stat), shown];
@@ -78,7 +78,7 @@ function formatAge({ mtime }: Stat): string {
   return mtime === 0 ? "-" : durationText(Date.now() - mtime).split(" ", 2).join("");
 }
 
-function row([kind, size, version, children, age, name]: readonly string[]): string {
+function formatRow([kind, size, version, children, age, name]: readonly string[]): string {
   return [kind.padEnd(10), size.padStart(7), version.padStart(7), children.padStart(8), age.padStart(5), name]
     .join("  ");
 }

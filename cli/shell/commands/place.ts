@@ -1,5 +1,5 @@
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { noNode } from "../../lib/kit/error_text.ts";
+import { noNodeError } from "../../lib/kit/error_text.ts";
 import { resolvePath } from "../place.ts";
 import { type Call, defineCommand, type Shell } from "../shell_command.ts";
 
@@ -16,7 +16,7 @@ export const cdCommand = defineCommand({
   dryRun: (call, shell) => goTo(resolveTarget(call, shell), shell),
   async run(call, shell) {
     const path = resolveTarget(call, shell);
-    if (await shell.client.exists(path) === null) throw noNode(path);
+    if (await shell.client.exists(path) === null) throw noNodeError(path);
     goTo(path, shell);
     return { text: null, json: () => ({ path }) };
   },

@@ -55,8 +55,8 @@ export const setQuotaCommand = defineCommand({
       throw failure(`${path} does not exist.`, { code: "NONODE", path });
     }
     if (path === "/") throw wrongUsage(noRootQuota, "Path must not end with / character");
-    await checkBelow(client, path, shell);
-    await checkAbove(client, path);
+    await checkNoQuotaBelow(client, path, shell);
+    await checkNoQuotaAbove(client, path);
     const { limits, stats } = await writeLimit(client, path, limit);
     const warnings = listExceededLimits(limits, stats);
     return {
@@ -153,7 +153,7 @@ function readLimit(flags: FlagValues<typeof limitFlags>): Limit {
 }
 
 /** @throws {CliError} A znode below has a quota. */
-async function checkBelow(client: ZooKeeper, path: string, shell: Shell): Promise<void> {
+async function checkNoQuotaBelow(client: ZooKeeper, path: string, shell: Shell): Promise<void> {
   const own = `${quotaRoot}${path}`;
   let paths: string[];
   try {
@@ -169,7 +169,7 @@ async function checkBelow(client: ZooKeeper, path: string, shell: Shell): Promis
 }
 
 /** @throws {CliError} A znode above has a quota. */
-async function checkAbove(client: ZooKeeper, path: string): Promise<void> {
+async function checkNoQuotaAbove(client: ZooKeeper, path: string): Promise<void> {
   const parents = ancestorsOf(path);
   const found = await Promise.all(parents.map((parent) => client.exists(quotaLimitsPath(parent))));
   const at = found.findIndex((stat) => stat !== null);
@@ -187,7 +187,7 @@ async function writeLimit(
   limit: Limit,
 ): Promise<{ limits: StatsTrack; stats: StatsTrack }> {
   const there = await client.exists(quotaLimitsPath(path)) !== null;
-  const limits = there ? await readRecord(client, quotaLimitsPath(path)) : noLimits();
+  const limits = there ? await readRecord(client, quotaLimitsPath(path)) : createUnlimitedQuota();
   limits[limit.key] = limit.value;
   if (there) {
     await client.setData(quotaLimitsPath(path), limits.toString());
@@ -219,8 +219,8 @@ export async function moveQuota(shell: Shell, from: string, to: string): Promise
   const { client } = shell;
   const limits = await readRecord(client, quotaLimitsPath(from));
   await removeAll(client, from);
-  await checkAbove(client, to);
-  await checkBelow(client, to, shell);
+  await checkNoQuotaAbove(client, to);
+  await checkNoQuotaBelow(client, to, shell);
   if (await client.exists(quotaLimitsPath(to)) !== null) await removeAll(client, to);
   await createQuota(client, to, limits);
 }
@@ -262,7 +262,7 @@ function listExceededLimits(limits: StatsTrack, stats: StatsTrack): string[] {
   return warnings;
 }
 
-function noLimits(): StatsTrack {
+function createUnlimitedQuota(): StatsTrack {
   const record = new StatsTrack();
   for (const key of Object.values(keys)) record[key] = -1n;
   return record;

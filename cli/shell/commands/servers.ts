@@ -78,7 +78,7 @@ export const ensembleCommand = defineCommand({
   },
   async run({ operands, flags, json }, shell) {
     const [action, ...ids] = operands.map(({ text }) => text);
-    const { runOrder } = await import("./servers_run.ts");
+    const { runEnsembleAction: runOrder } = await import("./servers_run.ts");
     return await runOrder({ action, ids, delayMs: flags.delay, dataDir: flags["data-dir"] }, json, shell);
   },
 });

@@ -1,11 +1,11 @@
 /** What `status` and `ensemble` do in the shell. */
-import { chooseTarget, tellEnsemble } from "../../lib/kit/connect/target.ts";
+import { chooseTarget, printEnsembleNotice } from "../../lib/kit/connect/target.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { defaultDataDir } from "../../lib/kit/local_ensemble.ts";
 import { readEnsemble } from "../../lib/kit/running_ensemble.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
-import { askState, orderNodes, showEnsemble, takeDown } from "../../lib/servers/ensemble_orders.ts";
+import { askState, runNodeAction, showEnsemble, takeDown } from "../../lib/servers/ensemble_orders.ts";
 import type { NodeAction } from "../../lib/servers/node_actions.ts";
 import { hasSettled } from "../../lib/servers/node_view.ts";
 import type { ServersAnswer } from "../../lib/servers/servers_answer.ts";
@@ -34,12 +34,12 @@ interface Order {
   readonly dataDir: string | undefined;
 }
 
-export async function runOrder(order: Order, isJson: boolean, shell: Shell): Promise<Answer> {
+export async function runEnsembleAction(order: Order, isJson: boolean, shell: Shell): Promise<Answer> {
   const { action, ids, delayMs } = order;
   const dataDir = await findOwnEnsemble(shell.session.servers, order.dataDir);
   if (action === "status") return await print(await showEnsemble(dataDir), isJson, shell);
   if (action === "down") return await print(await takeDown(dataDir), isJson, shell);
-  const answer = await print(await orderNodes(dataDir, action as NodeAction, ids, delayMs), isJson, shell);
+  const answer = await print(await runNodeAction(dataDir, action as NodeAction, ids, delayMs), isJson, shell);
   shell.onFault();
   // A script is faster than an election: its next line would find no leader.
   const endMs = performance.now() + settleMaxMs;
@@ -62,7 +62,7 @@ async function findOwnEnsemble(server: string, named: string | undefined): Promi
       `Cannot find a local ensemble for ${server}, which this shell uses. Name its directory with --data-dir`,
     );
   }
-  if (named === undefined) tellEnsemble(dataDir);
+  if (named === undefined) printEnsembleNotice(dataDir);
   return dataDir;
 }
 

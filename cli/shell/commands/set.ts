@@ -48,19 +48,21 @@ export const setCommand = defineCommand({
     const same = call.flags["if-different"]
       ? await client.sync(path).then(() => hasData(client, path, call.data))
       : null;
-    if (same !== null && [undefined, -1, same.version].includes(version)) return answer(call, same, false);
-    if (!parents) return answer(call, await client.setData(path, call.data, version));
-    if (parentsAhead === null) return answer(call, await put(client, path, call.data));
-    return answer(call, await putAtOnce(client, path, call.data, parentsAhead));
+    if (same !== null && [undefined, -1, same.version].includes(version)) {
+      return buildAnswer(call, same, false);
+    }
+    if (!parents) return buildAnswer(call, await client.setData(path, call.data, version));
+    if (parentsAhead === null) return buildAnswer(call, await put(client, path, call.data));
+    return buildAnswer(call, await putPipelined(client, path, call.data, parentsAhead));
   },
   inTransaction: {
     without: ["parents", "if-different"],
     add: (call, multi) => multi.setData(call.text(0), call.data, call.flags.version),
-    answer: (call, result) => answer(call, (result as { readonly stat: Stat }).stat),
+    answer: (call, result) => buildAnswer(call, (result as { readonly stat: Stat }).stat),
   },
 });
 
-function answer(call: Call<typeof flags>, stat: Stat, changed = true): Answer {
+function buildAnswer(call: Call<typeof flags>, stat: Stat, changed = true): Answer {
   const path = call.text(0);
   return {
     text: call.flags.stat ? statText(stat) : null,
@@ -86,7 +88,7 @@ async function put(client: ZooKeeper, path: string, data: Uint8Array | null): Pr
 }
 
 /** As {@link put}, but sends the set and the create together. The server refuses one of them. */
-async function putAtOnce(
+async function putPipelined(
   client: ZooKeeper,
   path: string,
   data: Uint8Array | null,

@@ -1,5 +1,5 @@
 import { defineCommand } from "../shell_command.ts";
-import { noNode } from "../../lib/kit/error_text.ts";
+import { noNodeError } from "../../lib/kit/error_text.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { makeWatchListener, oldWatchOperand, setsWatch } from "./old_watch.ts";
 
@@ -32,7 +32,7 @@ export const statCommand = defineCommand({
   async run(call, shell) {
     const path = call.text(0);
     const stat = await shell.client.exists(path, { watch: makeWatchListener(call, shell) });
-    if (stat === null) throw noNode(path);
+    if (stat === null) throw noNodeError(path);
     return {
       text: statText(stat),
       json: () => ({ path, stat: statJson(stat) }),

@@ -2,7 +2,7 @@ import { childPath } from "../../../src/protocol/path.ts";
 import { wholeNumber } from "../operands.ts";
 import { defineCommand } from "../shell_command.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { forbiddenText } from "./ls.ts";
+import { describeForbiddenPaths } from "./ls.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { collectForbidden } from "../../lib/subtrees/walk.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
@@ -44,7 +44,7 @@ export const treeCommand = defineCommand({
         count: paths.length,
         paths: paths.toSorted((one, other) => levelOf(one) - levelOf(other)),
       }),
-      incomplete: forbiddenText(forbidden),
+      incomplete: describeForbiddenPaths(forbidden),
     };
   },
 });

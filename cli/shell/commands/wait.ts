@@ -69,7 +69,7 @@ export const waitCommand = defineCommand({
   dryRun: (_call, shell) => shell.willWait(),
   async run(call, shell) {
     const path = call.text(0);
-    const lacking = await new Waiting(path, call.flags, shell).untilTimeout();
+    const lacking = await new Waiting(path, call.flags, shell).waitUntilTimeout();
     return {
       text: null,
       json: () => ({ path, timedOut: lacking !== null }),
@@ -105,7 +105,7 @@ class Waiting {
    * @throws {CliError}
    * @throws {ZkError}
    */
-  async untilTimeout(): Promise<string | null> {
+  async waitUntilTimeout(): Promise<string | null> {
     const { timeout } = this.#conditions;
     const waiting = this.#wait();
     const inTime = await (timeout === undefined ? waiting : within(waiting, timeout));
@@ -127,7 +127,7 @@ class Waiting {
       const isLast = this.#isLate;
       try {
         this.#shell.checkEphemerals();
-        const lacking = await this.#look(await this.#shell.session.client());
+        const lacking = await this.#checkConditions(await this.#shell.session.client());
         if (lacking === null || this.#wasMet) return null;
         if (isLast) return lacking;
         await woken;
@@ -148,7 +148,7 @@ class Waiting {
   }
 
   /** Checks the znode, and sets watches. @returns The unmet condition; null if all are met. */
-  async #look(client: ZooKeeper): Promise<string | null> {
+  async #checkConditions(client: ZooKeeper): Promise<string | null> {
     const path = this.#path;
     const { gone, change, data, children } = this.#conditions;
     const watching = { watch: this.#onEvent };

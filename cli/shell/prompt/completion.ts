@@ -50,14 +50,14 @@ export async function complete(
   // Data may be a path, too.
   if (isPath ? typed.startsWith("/") || place !== null : expected !== "file" && typed.startsWith("/")) {
     const list = async (parent: string) => await listChildren(resolvePath(new Word(parent || "."), place));
-    return offer(await pathsFor(typed, list).catch(() => []), "");
+    return offer(await completePath(typed, list).catch(() => []), "");
   }
   // Nothing has been typed yet, and every path begins with a slash.
   return isPath && typed === "" ? { hits: ["/"], replaced } : { hits: [], replaced };
 }
 
 /** @returns Paths that begin with `typed`. If `typed` itself is the only match, its children. */
-async function pathsFor(typed: string, listChildren: ListChildren): Promise<string[]> {
+async function completePath(typed: string, listChildren: ListChildren): Promise<string[]> {
   const slash = typed.lastIndexOf("/");
   const prefix = typed.slice(0, slash + 1);
   const parent = prefix === "/" ? prefix : prefix.slice(0, -1);

@@ -33,12 +33,12 @@ const firstPromptMs = 500;
 const hitsShownMax = 100;
 
 /** @returns The first server, and `,…` in place of the others: a prompt must leave room to type. */
-function shortServers(connectionString: string): string {
+function abbreviateServers(connectionString: string): string {
   return connectionString.replace(/,[^/]*/, ",…");
 }
 
 /** @returns The longest common prefix. */
-function commonStart(texts: readonly string[]): string {
+function findCommonPrefix(texts: readonly string[]): string {
   let start = texts[0];
   for (const text of texts) while (!text.startsWith(start)) start = start.slice(0, -1);
   return start;
@@ -131,7 +131,7 @@ class Terminal implements ShellOutput {
     if (text.length > 0) {
       this.#endsInLine = typeof text === "string" ? !/(?:\n|\x1b\[2J)$/.test(text) : text.at(-1) !== 10;
     }
-    if (isTyping) this.#promptHere();
+    if (isTyping) this.#promptAtCursor();
   }
 
   warn(text: string): void {
@@ -215,7 +215,7 @@ class Terminal implements ShellOutput {
     process.stdin.setRawMode(false);
     process.kill(isInForeground() ? 0 : process.pid, "SIGTSTP");
     // Without job control the signal is ignored, and no SIGCONT follows.
-    if (!this.#busy) this.#promptHere();
+    if (!this.#busy) this.#promptAtCursor();
     this.#takeTerminal();
   }
 
@@ -248,7 +248,7 @@ class Terminal implements ShellOutput {
   /** Asks before a long list covers the screen: the next Tab on the same line prints it. */
   #limitCompletions(line: string, { hits, replaced }: Completion): [string[], string] {
     if (hits.length <= hitsShownMax || this.#askedAbout === line) return [[...hits], replaced];
-    const start = commonStart(hits);
+    const start = findCommonPrefix(hits);
     if (start.length > replaced.length) return [[start], replaced];
     this.#askedAbout = line;
     this.print(`${groupDigits(hits.length)} names match; press Tab again to list them all\n`);
@@ -267,7 +267,7 @@ class Terminal implements ShellOutput {
   }
 
   /** Redraws the line starting at the cursor's row, below the printed output. */
-  #promptHere(): void {
+  #promptAtCursor(): void {
     setRowsAbove(this.#readline, 0);
     this.#prompt(true);
   }
@@ -286,7 +286,7 @@ class Terminal implements ShellOutput {
     const { place, history } = this.#shell;
     const where = place === null || place === "/" ? "" : ` ${showText(place)}`;
     const star = this.#runner.isInTransaction ? "*" : "";
-    return `[zk: ${shortServers(servers)}(${stateName})${where} ${history.length}]${star} `;
+    return `[zk: ${abbreviateServers(servers)}(${stateName})${where} ${history.length}]${star} `;
   }
 
   #redraw(): void {

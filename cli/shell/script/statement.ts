@@ -3,7 +3,7 @@
  * by this same code.
  */
 import { type CliError, wrongUsage } from "../../lib/kit/errors.ts";
-import { findCommand, unknownCommand } from "../find_command.ts";
+import { describeUnknownCommand, findCommand } from "../find_command.ts";
 import { type CallContext, parseCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";
 import { type Lookup, splitLine, type Word } from "../words.ts";
@@ -63,7 +63,7 @@ export function readWords(
   const rest = line.slice(1);
   const command = first === undefined || first.hasValue ? null : findCommand(scope.commands, first.text);
   try {
-    if (command === null) throw wrongUsage(noCommand(first, name, scope));
+    if (command === null) throw wrongUsage(explainMissingCommand(first, name, scope));
     if (openQuote !== null && !endsInComment(command, rest, scope)) {
       throw wrongUsage(`The ${openQuote} is never closed`);
     }
@@ -79,11 +79,11 @@ export function readWords(
   }
 }
 
-function noCommand(word: Word | undefined, name: string | null, { commands }: Scope): string {
+function explainMissingCommand(word: Word | undefined, name: string | null, { commands }: Scope): string {
   if (word === undefined) return `A command must follow ${name} =`;
   const asText = name === null ? "" : `; to keep text: ${name} = echo TEXT`;
   if (word.hasValue) return `The value of a variable is never a command${asText}`;
-  return `${unknownCommand(commands, word.text)}${asText}`;
+  return `${describeUnknownCommand(commands, word.text)}${asText}`;
 }
 
 function endsInComment(command: ShellCommand, words: readonly Word[], scope: Scope): boolean {

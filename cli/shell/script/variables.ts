@@ -1,5 +1,5 @@
 import type { Stat } from "../../../mod.ts";
-import { nearest } from "../../../src/base/nearest.ts";
+import { findClosestWord } from "../../../src/base/nearest.ts";
 import type { Kept } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
 import type { Lookup, Value, Word } from "../words.ts";
@@ -84,7 +84,7 @@ export class Variables {
     }
     const field = fields.get(typedField.toLowerCase());
     if (field === undefined) {
-      const near = nearest(typedField, statFields);
+      const near = findClosestWord(typedField, statFields);
       const advice = near === null ? `the fields are ${statFields.join(", ")}` : `did you mean ${near}?`;
       return { problem: `A Stat has no field ${JSON.stringify(typedField)}; ${advice}` };
     }

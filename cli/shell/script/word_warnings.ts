@@ -3,7 +3,7 @@
  * that the shell reads differently from bash, or changes. Such a word may be intended, so it is not refused.
  * Single quotes silence the warning.
  */
-import { nearest } from "../../../src/base/nearest.ts";
+import { findClosestWord } from "../../../src/base/nearest.ts";
 import { variable, type Word } from "../words.ts";
 
 /** A pattern, and the warning for the text that it matches. */
@@ -103,7 +103,7 @@ function describeUnsetVariable(name: string, typed: string, names: Iterable<stri
     return `\\$${name} keeps its backslash, since $${name} is not set; for the text $${name}, use single quotes`;
   }
   // Any two one-letter names are similar, so suggest one only if it differs just in case.
-  const near = nearest(
+  const near = findClosestWord(
     name,
     [...names].filter((each) => name.length > 1 || each.toLowerCase() === name.toLowerCase()),
   );

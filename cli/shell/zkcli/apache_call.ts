@@ -20,7 +20,7 @@ export class Uncaught extends CliError {
 }
 
 /** @param words The words after the command's name. @throws {CliError} With Apache's message. */
-export function apacheCall(
+export function parseApacheCall(
   command: ShellCommand,
   apache: ApacheCommand,
   words: string[],
@@ -40,7 +40,7 @@ export function apacheCall(
       throw error;
     }
     try {
-      return ownCall(command, words);
+      return parseAsZoonCall(command, words);
     } catch {
       throw error;
     }
@@ -61,12 +61,12 @@ export function apacheCall(
   );
   const operands = call.operands.slice(0, apache.operands[1]);
   // Incompatible flags are rejected first.
-  if (name === "create") ownCall(command, [...flags, "/"]);
+  if (name === "create") parseAsZoonCall(command, [...flags, "/"]);
   const aclAt = command.operands.findIndex((operand) => operand.name === "acl");
-  if (aclAt in operands) operands[aclAt] = validAcl(name, call, operands[aclAt], shell);
+  if (aclAt in operands) operands[aclAt] = keepValidAclEntries(name, call, operands[aclAt], shell);
   // `setAcl -R` continues even if no ACL entry is valid.
   const unchecked = name === "setAcl" ? { ...command, check: undefined } : command;
-  return ownCall(unchecked, [...flags, "--", ...operands]);
+  return parseAsZoonCall(unchecked, [...flags, "--", ...operands]);
 }
 
 /** Refuses invalid calls with the messages of Apache's shell, and fills in that shell's defaults. */
@@ -84,7 +84,7 @@ function checkAsApache(
   if (name === "set" && flags.has("b") && fromBase64(operands[1]) === null) {
     throw new Uncaught("java.lang.IllegalArgumentException: Illegal base64 data");
   }
-  if (flags.has("v")) javaInt(flags.get("v")!);
+  if (flags.has("v")) parseJavaInt(flags.get("v")!);
   // Without a batch size, our command would use a single delete request, which needs other permissions.
   if (name === "deleteall" && !flags.has("b")) flags.set("b", "1000");
   if (name === "removewatches") {
@@ -97,7 +97,12 @@ function checkAsApache(
  *
  * @returns The valid entries. @throws {CliError} There are none.
  */
-function validAcl(name: string, { flags, operands }: ApacheCall, text: string, shell: Shell): string {
+function keepValidAclEntries(
+  name: string,
+  { flags, operands }: ApacheCall,
+  text: string,
+  shell: Shell,
+): string {
   const { acl, complaints } = parseAcl(text);
   for (const complaint of complaints) shell.warn(complaint);
   if (acl.length > 0 || flags.has("R")) {
@@ -110,13 +115,13 @@ function validAcl(name: string, { flags, operands }: ApacheCall, text: string, s
 }
 
 /** Reads words by the rules of `zoon shell`. @throws {CliError} */
-export function ownCall(command: ShellCommand, words: readonly string[]): Call {
+export function parseAsZoonCall(command: ShellCommand, words: readonly string[]): Call {
   const { call, help } = parseCall(command, words.map((word) => new Word(word)));
   if (help) throw wrongUsage(`${command.name} ${command.usage}`);
   return call;
 }
 
-export function javaInt(text: string): number {
+export function parseJavaInt(text: string): number {
   const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN;
   if (value === (value | 0)) return value;
   throw new Uncaught(`java.lang.NumberFormatException: For input string: "${text}"`);

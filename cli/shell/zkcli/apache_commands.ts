@@ -3,7 +3,7 @@ import { NoNodeError, ZkError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { keeperSentence } from "../../lib/kit/error_text.ts";
+import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { deleteAllCommand } from "../commands/delete_all.ts";
 import { subtreeText } from "../commands/ls.ts";
@@ -134,7 +134,7 @@ async function setAclsInTurn(call: Call, shell: Shell): Promise<null> {
   const set = (path: string) =>
     client.setAcl(path, acl, call.flags.version as number | undefined).then(() => "", (error: unknown) => {
       if (!(error instanceof ZkError)) throw error;
-      return acl.length === 0 ? "KeeperErrorCode = InvalidACL" : keeperSentence(error);
+      return acl.length === 0 ? "KeeperErrorCode = InvalidACL" : formatKeeperException(error);
     });
   const setBelow = async (parent: string): Promise<void> => {
     const listed = await client.getChildren(parent).catch((error: unknown) => {

@@ -1,5 +1,5 @@
 import { decodeLines } from "../../lib/kit/text/lines.ts";
-import { batchHost, runBatch } from "../batch.ts";
+import { createBatchHost, runBatch } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
 import type { ShellOptions } from "../shell_options.ts";
 import { ShellSession } from "../shell_session.ts";
@@ -13,7 +13,7 @@ import { ZkCli } from "./zkcli.ts";
  * @returns The exit code of the last line; 1 if the output could not be written.
  */
 export function runZkCli(options: ShellOptions, words: readonly string[]): Promise<number> {
-  const host = { ...batchHost(words.length > 0 ? "words" : "stdin", false), isZkCli: true };
+  const host = { ...createBatchHost(words.length > 0 ? "words" : "stdin", false), isZkCli: true };
   const session = new ShellSession(options, {
     interactive: false,
     onNotice: () => {},

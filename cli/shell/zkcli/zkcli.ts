@@ -14,7 +14,7 @@ import type { Answer, Call, ShellCommand } from "../shell_command.ts";
 import type { ShellState } from "../shell_state.ts";
 import { statText } from "../stat_text.ts";
 import { watchText } from "../watch_text.ts";
-import { apacheCall, javaInt, ownCall, Uncaught } from "./apache_call.ts";
+import { parseApacheCall, parseAsZoonCall, parseJavaInt, Uncaught } from "./apache_call.ts";
 import { type ApacheCommand, apacheCommands, apacheUsage } from "./apache_commands.ts";
 import { splitAsApache } from "./apache_syntax.ts";
 
@@ -90,8 +90,8 @@ export class ZkCli implements LineRunner {
       return await this.#awaitConnection(shell.session.connect(words[0] ?? null));
     }
     const call = apache === undefined || command.name === "reconfig"
-      ? ownCall(command, words)
-      : apacheCall(command, apache, words, shell);
+      ? parseAsZoonCall(command, words)
+      : parseApacheCall(command, apache, words, shell);
     const run = apache?.runOf?.(call) ?? command.run;
     try {
       this.#print(command, call, await shell.run({ ...command, run }, call));
@@ -117,7 +117,7 @@ export class ZkCli implements LineRunner {
   async #redo(index: string | undefined): Promise<void> {
     if (index === undefined) return;
     const { history } = this.shell;
-    const number = javaInt(index);
+    const number = parseJavaInt(index);
     if (number < 0 || number >= history.length - 1) throw wrongUsage("Command index out of range");
     const words = splitAsApache(history[number]);
     if (words[0] === "redo") throw wrongUsage("No redoing redos");

@@ -1,10 +1,10 @@
 import type { AdminCommand, CommandFields, FourLetterSettings } from "../command.ts";
 import { adminCommands } from "../commands.ts";
 import type { FourLetterWord } from "../four_letter_words.ts";
-import { hasFallenBehind, sicknessFields, sicknessText } from "../sickness_text.ts";
+import { describeSickness, hasFallenBehind, sicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
-import { prometheusText } from "./prometheus.ts";
+import { formatPrometheus } from "./prometheus.ts";
 import { RestoreCommand, type RestoreCommandHost } from "./restore_command.ts";
 import { type ShedCommandHost, shedConnections } from "./shed_command.ts";
 import {
@@ -88,18 +88,18 @@ export class AdminService {
   answer(request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { method, path } = request;
     const { commandPath, status } = this.#server.admin;
-    if (path === "/health") return done(text(200, "ok\n"));
-    if (path === "/ready") return status(undefined, (view) => done(readiness(view)));
+    if (path === "/health") return done(textReply(200, "ok\n"));
+    if (path === "/ready") return status(undefined, (view) => done(answerReadiness(view)));
     if (path === "/metrics") {
-      if (method !== "GET" && method !== "HEAD") return done(notAllowed("GET, HEAD"));
-      return status("mntr", (view) => done(reply(200, prometheusType, prometheusText(view))));
+      if (method !== "GET" && method !== "HEAD") return done(methodNotAllowedReply("GET, HEAD"));
+      return status("mntr", (view) => done(makeReply(200, prometheusType, formatPrometheus(view))));
     }
     const isCommand = path === commandPath || path.startsWith(`${commandPath}/`);
-    if (isCommand && !this.#hasCommands) return done(text(404, noCommands));
+    if (isCommand && !this.#hasCommands) return done(textReply(404, noCommands));
     if (path === commandPath || path === `${commandPath}/`) {
-      return done(reply(200, "text/html", links(commandPath)));
+      return done(makeReply(200, "text/html", formatCommandLinks(commandPath)));
     }
-    if (!isCommand) return done(text(404, `There is nothing at ${path}\n`));
+    if (!isCommand) return done(textReply(404, `There is nothing at ${path}\n`));
     this.#runCommand(path.slice(commandPath.length + 1), request, done);
   }
 
@@ -108,11 +108,11 @@ export class AdminService {
     const command = commandsByName.get(name);
     if (command === undefined) return done(commandReply({}, name, `Unknown command: ${name}`));
     if (method !== "GET" && method !== "HEAD" && !(method === "POST" && command.changes)) {
-      return done(notAllowed(command.changes ? "GET, HEAD, POST" : "GET, HEAD"));
+      return done(methodNotAllowedReply(command.changes ? "GET, HEAD, POST" : "GET, HEAD"));
     }
     // Browsers send the origin of the page that makes a request. Only pages of this server may change
     // anything.
-    if (command.changes && isForeignPage(request)) return done(text(403, foreignPage));
+    if (command.changes && isCrossSiteRequest(request)) return done(textReply(403, foreignPage));
     if (command.name === "snapshot") return this.#sendSnapshot(name, request, done);
     if (command.name === "restore") return void this.#restoreFrom(name, request).then(done);
     const { settings, status } = this.#server.admin;
@@ -141,14 +141,14 @@ export class AdminService {
   }
 
   async #shed(request: AdminRequest): Promise<AdminReply> {
-    if (request.method !== "POST") return notAllowed("POST");
+    if (request.method !== "POST") return methodNotAllowedReply("POST");
     const outcome = await shedConnections(this.#server.admin.shedding, readCaller(request), request.body);
     const { status, fields = {}, error = null } = outcome;
     return { ...commandReply(fields, "shed_connections", error), status };
   }
 
   async #restoreFrom(name: string, request: AdminRequest): Promise<AdminReply> {
-    if (request.method !== "POST") return notAllowed("POST");
+    if (request.method !== "POST") return methodNotAllowedReply("POST");
     const outcome = await this.#restore.run(this.#server.admin.restore, readCaller(request), request.body);
     const { status, zxid, error = null } = outcome;
     return { ...commandReply(zxid === undefined ? {} : { last_zxid: zxid }, name, error), status };
@@ -160,7 +160,7 @@ const noCommands =
   "This port has only /metrics, /health and /ready. The commands are on the port of admin.serverPort.\n";
 const foreignPage = "Refused: this request came from a web page on another site.\n";
 
-function links(commandPath: string): string {
+function formatCommandLinks(commandPath: string): string {
   return httpCommands.map(({ name }) => `<a href="${commandPath}/${name}">${name}</a>\n<br/>\n`).join("");
 }
 
@@ -168,34 +168,36 @@ function readCaller({ header, certificate }: AdminRequest): Caller {
   return { authorization: header("authorization"), certificate };
 }
 
-function readiness(view: StatusView): AdminReply {
-  if (hasFallenBehind(view.sickness)) return text(503, `not ready: ${sicknessText(view.sickness)}\n`);
-  if (!view.serving) return text(503, "not serving: no leader, or still starting\n");
-  return text(200, `${view.mode}\n`);
+function answerReadiness(view: StatusView): AdminReply {
+  if (hasFallenBehind(view.sickness)) {
+    return textReply(503, `not ready: ${describeSickness(view.sickness)}\n`);
+  }
+  if (!view.serving) return textReply(503, "not serving: no leader, or still starting\n");
+  return textReply(200, `${view.mode}\n`);
 }
 
 /** A command's own error comes before the field `command`, as in Apache. */
 function commandReply(fields: CommandFields, command: string, error: string | null): AdminReply {
   const body = printJson("error" in fields ? { ...fields, command } : { ...fields, command, error });
-  return reply(200, "application/json", body);
+  return makeReply(200, "application/json", body);
 }
 
 function fileReply(command: string, { status, headers, error, stream }: FileOutcome): AdminReply {
   const base = stream === undefined
     ? commandReply({}, command, error ?? null)
-    : { ...reply(status, "application/octet-stream", ""), stream };
+    : { ...makeReply(status, "application/octet-stream", ""), stream };
   return { ...base, status, headers: { ...base.headers, ...headers } };
 }
 
-function notAllowed(allowed: string): AdminReply {
+function methodNotAllowedReply(allowed: string): AdminReply {
   return { status: 405, headers: { allow: allowed }, body: "" };
 }
 
-function text(status: number, body: string): AdminReply {
-  return reply(status, "text/plain; charset=utf-8", body);
+function textReply(status: number, body: string): AdminReply {
+  return makeReply(status, "text/plain; charset=utf-8", body);
 }
 
-function reply(status: number, type: string, body: string): AdminReply {
+function makeReply(status: number, type: string, body: string): AdminReply {
   return {
     status,
     headers: { "content-type": type, "cache-control": "no-store", "x-content-type-options": "nosniff" },
@@ -203,7 +205,7 @@ function reply(status: number, type: string, body: string): AdminReply {
   };
 }
 
-function isForeignPage(request: AdminRequest): boolean {
+function isCrossSiteRequest(request: AdminRequest): boolean {
   const site = request.header("sec-fetch-site");
   if (site !== undefined) return site !== "same-origin" && site !== "none";
   const origin = request.header("origin");

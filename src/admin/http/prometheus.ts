@@ -1,7 +1,7 @@
 import type { Histogram, Summary } from "../../metrics/histogram.ts";
-import { namespaceFigures, readGauges } from "../gauges.ts";
-import { javaDouble } from "../java_text.ts";
-import { type LimitUse, warningLevelOf } from "../limit_table.ts";
+import { readGauges, readNamespaceMetrics } from "../gauges.ts";
+import { formatJavaDouble } from "../java_text.ts";
+import { computeWarningLevel, type LimitUse } from "../limit_table.ts";
 import { sicknessCauses } from "../sickness_text.ts";
 import type { ServerMode, StatusView } from "../status_view.ts";
 
@@ -12,7 +12,7 @@ const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "obser
  * (PrometheusMetricsProvider 3.9), so existing dashboards and alerts work. Metrics that Apache lacks begin
  * with `zoon_`.
  */
-export function prometheusText(view: StatusView): string {
+export function formatPrometheus(view: StatusView): string {
   const out = new FamilyText();
   for (const [name, value] of readGauges(view)) {
     // Not every system reports its file descriptors.
@@ -22,7 +22,7 @@ export function prometheusText(view: StatusView): string {
   for (const [name, counter] of counters) out.addValue(name, "counter", counter.value);
   for (const [name, summary] of summaries) out.addSummary(name, summary, [0.5]);
   for (const [name, histogram] of histograms) out.addSummary(name, histogram, [0.5, 0.9, 0.99]);
-  for (const { name, kind, values } of namespaceFigures(view)) {
+  for (const { name, kind, values } of readNamespaceMetrics(view)) {
     if (values.size > 0) out.addLabelledValues(name, kind, "key", values);
   }
   out.addKeyedSums("read_per_namespace", view.metrics.traffic.summaries("reads"));
@@ -42,7 +42,7 @@ export function prometheusText(view: StatusView): string {
   const byLimit = (read: (limit: LimitUse) => number) =>
     new Map(view.limits.map((limit) => [limit.name, read(limit)]));
   out.addLabelledValues("zoon_limit_used", "gauge", "limit", byLimit(({ used }) => used));
-  out.addLabelledValues("zoon_limit_warning", "gauge", "limit", byLimit(warningLevelOf));
+  out.addLabelledValues("zoon_limit_warning", "gauge", "limit", byLimit(computeWarningLevel));
   out.addLabelledValues("zoon_limit_max", "gauge", "limit", byLimit(({ max }) => max));
   out.addLabelledValues("zoon_limit_refusals", "counter", "limit", byLimit(({ refusals }) => refusals));
   if (view.highestCounter !== undefined) {
@@ -66,7 +66,7 @@ class FamilyText {
 
   addValue(name: string, kind: "gauge" | "counter", value: number | string): void {
     this.#addHeader(name, kind);
-    this.text += `${name} ${typeof value === "number" ? javaDouble(value) : value}\n`;
+    this.text += `${name} ${typeof value === "number" ? formatJavaDouble(value) : value}\n`;
   }
 
   addLabelledValues(
@@ -77,17 +77,19 @@ class FamilyText {
   ): void {
     this.#addHeader(name, kind);
     for (const [key, value] of values) {
-      this.text += `${name}{${label}="${escapeLabel(key)}",} ${javaDouble(value)}\n`;
+      this.text += `${name}{${label}="${escapeLabel(key)}",} ${formatJavaDouble(value)}\n`;
     }
   }
 
   addSummary(name: string, summary: Histogram, quantiles: readonly number[]): void {
     this.#addHeader(name, "summary");
     for (const quantile of quantiles) {
-      const value = summary.recentCount === 0 ? "NaN" : javaDouble(summary.quantile(quantile));
+      const value = summary.recentCount === 0 ? "NaN" : formatJavaDouble(summary.quantile(quantile));
       this.text += `${name}{quantile="${quantile}",} ${value}\n`;
     }
-    this.text += `${name}_count ${javaDouble(summary.count)}\n${name}_sum ${javaDouble(summary.sum)}\n`;
+    this.text += `${name}_count ${formatJavaDouble(summary.count)}\n${name}_sum ${
+      formatJavaDouble(summary.sum)
+    }\n`;
   }
 
   /** Adds one summary per key, without quantiles. */
@@ -96,7 +98,9 @@ class FamilyText {
     this.#addHeader(name, "summary");
     for (const [key, { count, sum }] of summaries) {
       const label = `{key="${escapeLabel(key)}",}`;
-      this.text += `${name}_count${label} ${javaDouble(count)}\n${name}_sum${label} ${javaDouble(sum)}\n`;
+      this.text += `${name}_count${label} ${formatJavaDouble(count)}\n${name}_sum${label} ${
+        formatJavaDouble(sum)
+      }\n`;
     }
   }
 

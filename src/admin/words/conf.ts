@@ -1,4 +1,4 @@
-import { findMember, membershipText } from "../../quorum/membership.ts";
+import { findMember, formatMembership } from "../../quorum/membership.ts";
 import type { CommandContext, CommandFields } from "../command.ts";
 import type { StatusView } from "../status_view.ts";
 
@@ -20,7 +20,7 @@ export function conf(view: StatusView): string {
     `clientPortListenBacklog=${config.listenBacklog}`,
     `serverId=${config.serverId ?? 0}`,
     ...Object.entries(memberSettings(view)).map(([key, value]) => `${key}=${value}`),
-    membership === undefined ? "" : `membership: \n${membershipText(membership)}`,
+    membership === undefined ? "" : `membership: \n${formatMembership(membership)}`,
   ];
   return lines.join("\n");
 }

@@ -47,12 +47,12 @@ const lastOpNames: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** @returns The last completed request of a connection, such as `GETD`; `NA` before the first. */
-export function lastOpNameOf({ lastOp }: ConnectionStatus): string {
+export function formatLastOp({ lastOp }: ConnectionStatus): string {
   return lastOp === undefined ? "NA" : lastOpNames.get(lastOp) ?? "NA";
 }
 
 /** @returns `/127.0.0.1:44844`, like Java's socket addresses; IPv6 in brackets. */
-export function remoteText({ remoteAddress, remotePort }: ConnectionStatus): string {
+export function formatRemoteAddress({ remoteAddress, remotePort }: ConnectionStatus): string {
   return `/${hostAndPort(remoteAddress, remotePort)}`;
 }
 
@@ -60,15 +60,15 @@ export function remoteText({ remoteAddress, remotePort }: ConnectionStatus): str
  * @param brief Leaves out the session, as `stat` does.
  * @returns The line of a connection, without a newline (ServerCnxn.dumpConnectionInfo).
  */
-export function connectionText(connection: ConnectionStatus, brief: boolean): string {
+export function formatConnection(connection: ConnectionStatus, brief: boolean): string {
   const counts = `queued=${connection.queued},recved=${connection.received},sent=${connection.sent}`;
-  const session = brief || connection.sessionId === 0n ? "" : sessionText(connection);
-  return ` ${remoteText(connection)}[${connection.reading ? 1 : 0}](${counts}${session})`;
+  const session = brief || connection.sessionId === 0n ? "" : formatSessionStats(connection);
+  return ` ${formatRemoteAddress(connection)}[${connection.reading ? 1 : 0}](${counts}${session})`;
 }
 
-function sessionText(connection: ConnectionStatus): string {
+function formatSessionStats(connection: ConnectionStatus): string {
   const lastXid = connection.lastXid >= 0 ? `,lcxid=0x${connection.lastXid.toString(16)}` : "";
-  return `,sid=${sessionIdToHex(connection.sessionId)},lop=${lastOpNameOf(connection)}` +
+  return `,sid=${sessionIdToHex(connection.sessionId)},lop=${formatLastOp(connection)}` +
     `,est=${Math.floor(connection.establishedAtMs)},to=${connection.sessionTimeoutMs}` +
     `${lastXid},lzxid=0x${zxidToHex(connection.lastZxid)},lresp=${Math.floor(connection.lastResponseAtMs)}` +
     `,llat=${Math.floor(connection.lastLatencyMs)},minlat=${Math.floor(connection.minLatencyMs)}` +

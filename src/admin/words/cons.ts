@@ -1,11 +1,11 @@
 import { hostAndPort } from "../../base/host.ts";
 import type { CommandFields } from "../command.ts";
 import type { ConnectionStatus, StatusView } from "../status_view.ts";
-import { connectionText, lastOpNameOf } from "./connection_text.ts";
+import { formatConnection, formatLastOp } from "./connection_text.ts";
 
 /** The reply to `cons` in pieces: each connection with its statistics, then an empty line (ConsCommand). */
 export function* cons(view: StatusView): Iterable<string> {
-  for (const connection of view.connections()) yield `${connectionText(connection, false)}\n`;
+  for (const connection of view.connections()) yield `${formatConnection(connection, false)}\n`;
   yield "\n";
 }
 
@@ -29,7 +29,7 @@ function describeConnection(connection: ConnectionStatus, isFull: boolean): Comm
   return {
     ...brief,
     session_id: connection.sessionId,
-    last_operation: lastOpNameOf(connection),
+    last_operation: formatLastOp(connection),
     established: Math.floor(connection.establishedAtMs),
     session_timeout: connection.sessionTimeoutMs,
     last_cxid: connection.lastXid,

@@ -1,8 +1,8 @@
 import type { CommandContext, CommandFields } from "../command.ts";
 import { sessionIdToHex } from "../../protocol/session_id.ts";
-import { javaDate } from "../java_text.ts";
+import { formatJavaDate } from "../java_text.ts";
 import type { ConnectionStatus, ExpirySet, StatusView } from "../status_view.ts";
-import { remoteText } from "./connection_text.ts";
+import { formatRemoteAddress } from "./connection_text.ts";
 
 /**
  * The reply to `dump` in pieces: sessions, ephemerals and connections (DumpCommand, ExpiryQueue.dump,
@@ -11,16 +11,18 @@ import { remoteText } from "./connection_text.ts";
 export function* dump(view: StatusView): Iterable<string> {
   yield `SessionTracker dump:\n${sessions(view)}`;
   yield "ephemeral nodes dump:\n";
-  yield* ephemerals(view);
-  yield `Connections dump:\nConnections ${setsText(view.connectionExpirySets(), connectionText)}`;
+  yield* listEphemerals(view);
+  yield `Connections dump:\nConnections ${
+    formatExpirySets(view.connectionExpirySets(), formatDumpedConnection)
+  }`;
 }
 
 function sessions(view: StatusView): string {
   const local = view.localSessionExpirySets();
-  const localText = local === undefined ? "" : `Local Session ${setsText(local, sessionIdToHex)}`;
+  const localText = local === undefined ? "" : `Local Session ${formatExpirySets(local, sessionIdToHex)}`;
   // Only the leader knows when a global session expires.
   if (view.mode !== "leader" && view.mode !== "standalone") return localText + globalSessions(view);
-  const globalText = `Session ${setsText(view.sessionExpirySets(), sessionIdToHex)}`;
+  const globalText = `Session ${formatExpirySets(view.sessionExpirySets(), sessionIdToHex)}`;
   return local === undefined ? globalText : `${localText}Global ${globalText}`;
 }
 
@@ -31,21 +33,24 @@ function globalSessions(view: StatusView): string {
   return text;
 }
 
-function connectionText(connection: ConnectionStatus): string {
-  return `ip: ${remoteText(connection)} sessionId: ${sessionIdToHex(connection.sessionId)}`;
+function formatDumpedConnection(connection: ConnectionStatus): string {
+  return `ip: ${formatRemoteAddress(connection)} sessionId: ${sessionIdToHex(connection.sessionId)}`;
 }
 
-function setsText<Member>(sets: readonly ExpirySet<Member>[], textOf: (member: Member) => string): string {
+function formatExpirySets<Member>(
+  sets: readonly ExpirySet<Member>[],
+  textOf: (member: Member) => string,
+): string {
   const total = sets.reduce((sum, [, members]) => sum + members.length, 0);
   let text = `Sets (${sets.length})/(${total}):\n`;
   for (const [expiresAtMs, members] of sets) {
-    text += `${members.length} expire at ${javaDate(expiresAtMs)}:\n`;
+    text += `${members.length} expire at ${formatJavaDate(expiresAtMs)}:\n`;
     for (const member of members) text += `\t${textOf(member)}\n`;
   }
   return text;
 }
 
-function* ephemerals(view: StatusView): Iterable<string> {
+function* listEphemerals(view: StatusView): Iterable<string> {
   // The owners are collected first, because their number is printed before them.
   const owners = [...view.ephemeralsBySession()];
   yield `Sessions with Ephemerals (${owners.length}):\n`;

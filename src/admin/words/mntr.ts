@@ -1,14 +1,14 @@
 import type { CommandFields } from "../command.ts";
-import { electionFigures } from "../election_text.ts";
+import { makeElectionMetrics } from "../election_text.ts";
 import { type Json, NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { Summary } from "../../metrics/histogram.ts";
 import { votersOf } from "../../quorum/membership.ts";
-import { namespaceFigures, readGauges } from "../gauges.ts";
-import { javaDouble } from "../java_text.ts";
+import { readGauges, readNamespaceMetrics } from "../gauges.ts";
+import { formatJavaDouble } from "../java_text.ts";
 import { sicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
-import { mirrorText } from "./mirror.ts";
+import { describeMirror } from "./mirror.ts";
 
 const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99, p999: 0.999 };
 
@@ -21,7 +21,7 @@ export function mntr(view: StatusView): string {
   const lines: string[] = [];
   const show = (name: string, value: string | number) => lines.push(`zk_${name}\t${value}\n`);
   const showSummary = (name: string, summary: Summary) => {
-    show(`avg_${name}`, javaDouble(summary.average));
+    show(`avg_${name}`, formatJavaDouble(summary.average));
     show(`min_${name}`, summary.minimum);
     show(`max_${name}`, summary.maximum);
     show(`cnt_${name}`, summary.count);
@@ -40,12 +40,12 @@ export function mntr(view: StatusView): string {
   show("disk_error", view.diskError === undefined ? 0 : 1);
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
   show("sick", view.sickness === undefined ? 0 : 1);
-  lines.push(textLines(sicknessFields(view.sickness)));
+  lines.push(formatMntrLines(sicknessFields(view.sickness)));
   if (view.recentFsyncMs !== undefined) show("recent_fsync_ms", Number(view.recentFsyncMs.toFixed(1)));
   for (const [id, address] of view.ensemble?.blockedPorts ?? []) show(`blocked_quorum_port_${id}`, address);
   for (const [id, ms] of view.ensemble?.lateAcks ?? []) show(`late_ack_ms_${id}`, Math.round(ms));
   const election = view.ensemble?.election;
-  for (const [name, winner] of election ? electionFigures(election) : []) show(name, winner);
+  for (const [name, winner] of election ? makeElectionMetrics(election) : []) show(name, winner);
   if (view.ensemble !== undefined) show("recent_elections", view.metrics.recentElections);
   const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
   show("tree_bytes", bytes);
@@ -74,12 +74,12 @@ export function mntr(view: StatusView): string {
   }
   const mirror = view.ensemble?.mirror;
   if (mirror !== undefined) {
-    show("mirror_state", mirrorText(mirror));
+    show("mirror_state", describeMirror(mirror));
     if (mirror.behindTxns !== undefined) show("mirror_behind_txns", mirror.behindTxns);
     if (mirror.behindMs !== undefined) show("mirror_behind_ms", Math.round(mirror.behindMs));
   }
-  lines.push(waitingLines(view));
-  for (const { name, values } of namespaceFigures(view)) {
+  lines.push(formatWaitingLines(view));
+  for (const { name, values } of readNamespaceMetrics(view)) {
     for (const [key, value] of values) show(`${key}_${name}`, value);
   }
 
@@ -96,11 +96,11 @@ export function mntr(view: StatusView): string {
 }
 
 /** @returns The lines of a member that serves no clients: its newest txn, and why. */
-export function unservedLines(view: StatusView): string {
+export function formatNotServingLines(view: StatusView): string {
   if (view.ensemble === undefined) return "";
   const newest = view.lastZxid < 0 ? "" : `zk_last_zxid\t0x${zxidToHex(view.lastZxid)}\n`;
   const elections = view.metrics.recentElections;
-  return newest + waitingLines(view) + textLines({
+  return newest + formatWaitingLines(view) + formatMntrLines({
     ...voterFields(view),
     ...(view.sickness && { sick: 1, ...sicknessFields(view.sickness) }),
     ...(elections > 0 && { recent_elections: elections }),
@@ -116,10 +116,10 @@ function voterFields({ ensemble, config }: StatusView): Record<string, number> {
 }
 
 /** @returns The lines that say why a member serves nobody. */
-function waitingLines({ ensemble, config }: StatusView): string {
+function formatWaitingLines({ ensemble, config }: StatusView): string {
   if (ensemble?.waiting === undefined) return "";
   const { cause, reason, has, next, damage, awaited } = ensemble.waiting;
-  return textLines({
+  return formatMntrLines({
     waiting_cause: cause,
     waiting_reason: reason,
     waiting_has: has,
@@ -130,7 +130,7 @@ function waitingLines({ ensemble, config }: StatusView): string {
   });
 }
 
-function textLines(values: Readonly<Record<string, string | number>>): string {
+function formatMntrLines(values: Readonly<Record<string, string | number>>): string {
   return Object.entries(values).map(([name, value]) => `zk_${name}\t${String(value).replace(/\s+/g, " ")}\n`)
     .join("");
 }

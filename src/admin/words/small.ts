@@ -49,7 +49,7 @@ export function digests({ view }: CommandContext): CommandFields {
  * Sets the mask in the 8 bytes after `stmk`. An incomplete one gets no reply: Apache fails to read it and
  * closes the connection.
  */
-export function traceMaskFrom(bytes: Uint8Array, settings: FourLetterSettings): string {
+export function setTraceMaskFromBytes(bytes: Uint8Array, settings: FourLetterSettings): string {
   if (bytes.length < 8) return "";
   settings.traceMask = new DataView(bytes.buffer, bytes.byteOffset).getBigInt64(0);
   return String(settings.traceMask);

@@ -2,11 +2,11 @@ import type { SizeRange } from "../../metrics/counter.ts";
 import type { CommandFields, FourLetterSettings } from "../command.ts";
 import { NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
-import { javaDouble } from "../java_text.ts";
-import { lookupLines } from "../lookup_text.ts";
-import { sicknessFields, sicknessLine } from "../sickness_text.ts";
+import { formatJavaDouble } from "../java_text.ts";
+import { formatLookupFailures } from "../lookup_text.ts";
+import { formatSicknessLine, sicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
-import { connectionText } from "./connection_text.ts";
+import { formatConnection } from "./connection_text.ts";
 
 /** @returns The number of znodes as in Apache, which counts the root twice: as `` and as `/`. */
 export function nodeCount(view: StatusView): number {
@@ -15,22 +15,22 @@ export function nodeCount(view: StatusView): number {
 
 /** @returns The reply to `srvr` (StatCommand, ServerStats). */
 export function srvr(view: StatusView, settings?: FourLetterSettings): string {
-  return heading(view) + summary(view) + (settings?.tlsLines ?? "") + faultLines(view);
+  return formatHeading(view) + formatSummary(view) + (settings?.tlsLines ?? "") + formatFaultLines(view);
 }
 
 /** @returns The lines that Zoon adds to `srvr` while the server has a fault, even if it does not serve. */
-export function faultLines({ sickness, ensemble }: StatusView): string {
-  return lookupLines(ensemble?.failedLookups) + sicknessLine(sickness);
+export function formatFaultLines({ sickness, ensemble }: StatusView): string {
+  return formatLookupFailures(ensemble?.failedLookups) + formatSicknessLine(sickness);
 }
 
 /** The reply to `stat` in pieces: `srvr` with the clients in it. */
 export function* stat(view: StatusView): Iterable<string> {
-  yield `${heading(view)}Clients:\n`;
-  for (const connection of view.connections()) yield `${connectionText(connection, true)}\n`;
-  yield `\n${summary(view)}`;
+  yield `${formatHeading(view)}Clients:\n`;
+  for (const connection of view.connections()) yield `${formatConnection(connection, true)}\n`;
+  yield `\n${formatSummary(view)}`;
 }
 
-function heading(view: StatusView): string {
+function formatHeading(view: StatusView): string {
   const readOnly = view.mode === "read-only" ? "READ-ONLY mode; serving only read-only clients\n" : "";
   // Not one of Apache's lines. Without it nobody could tell why this server opens no sessions: other words
   // may be disabled.
@@ -41,9 +41,11 @@ function heading(view: StatusView): string {
   return `Zookeeper version: ${view.process.version}\n${readOnly}${disk}`;
 }
 
-function summary(view: StatusView): string {
+function formatSummary(view: StatusView): string {
   const { requestLatency, packetsReceived, packetsSent, proposalSize } = view.metrics;
-  const latency = `${requestLatency.minimum}/${javaDouble(requestLatency.average)}/${requestLatency.maximum}`;
+  const latency = `${requestLatency.minimum}/${
+    formatJavaDouble(requestLatency.average)
+  }/${requestLatency.maximum}`;
   const lines = [
     `Latency min/avg/max: ${latency}`,
     `Received: ${packetsReceived.value}`,
@@ -65,9 +67,9 @@ function summary(view: StatusView): string {
 /** @returns The reply to `srvr` for HTTP. */
 export function serverStats(view: StatusView): CommandFields {
   const { metrics } = view;
-  const response = sizes(metrics.clientResponseSize);
+  const response = bufferSizeFields(metrics.clientResponseSize);
   const proposal: CommandFields = view.mode === "leader"
-    ? { proposal_stats: sizes(metrics.proposalSize) }
+    ? { proposal_stats: bufferSizeFields(metrics.proposalSize) }
     : {};
   return {
     version: view.process.version,
@@ -82,7 +84,7 @@ export function serverStats(view: StatusView): CommandFields {
       last_processed_zxid: view.lastZxid,
       outstanding_requests: view.outstandingRequests,
       server_state: view.mode,
-      avg_latency: new NumberText(javaDouble(metrics.requestLatency.average)),
+      avg_latency: new NumberText(formatJavaDouble(metrics.requestLatency.average)),
       max_latency: metrics.requestLatency.maximum,
       min_latency: metrics.requestLatency.minimum,
       num_alive_client_connections: view.connectionCount,
@@ -96,6 +98,6 @@ export function serverStats(view: StatusView): CommandFields {
   };
 }
 
-function sizes(range: SizeRange): CommandFields {
+function bufferSizeFields(range: SizeRange): CommandFields {
   return { last_buffer_size: range.last, min_buffer_size: range.minimum, max_buffer_size: range.maximum };
 }

@@ -14,7 +14,7 @@ export const tlsLineNames = {
 } as const;
 
 /** @returns The TLS lines of `srvr`, each ending in a newline; none for a server without TLS. */
-export function tlsLines({ client, tls, ensemble, http: { admin } }: ServerConfig): string {
+export function formatTlsLines({ client, tls, ensemble, http: { admin } }: ServerConfig): string {
   if (tls === undefined && ensemble?.tls === undefined) return "";
   const values: Record<keyof typeof tlsLineNames, number | boolean | undefined> = {
     clientPort: client?.port,

@@ -18,7 +18,7 @@ export function* wchc(view: StatusView): Iterable<string> {
 }
 
 /** The reply to `wchp` (data) or `wchl` (child) in pieces: watching sessions by path, then an empty line. */
-export function* byPath(view: StatusView, kind: "data" | "child"): Iterable<string> {
+export function* listWatchesByPath(view: StatusView, kind: "data" | "child"): Iterable<string> {
   for (const [path, sessionIds] of view.watchesByPath(kind)) {
     yield `${path}\n`;
     for (const sessionId of sessionIds) yield `\t${sessionIdToHex(sessionId)}\n`;

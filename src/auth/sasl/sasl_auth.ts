@@ -41,11 +41,11 @@ export class SaslAuth extends AuthProvider {
   beginLogin(): SaslLogin {
     const { kerberos } = this.#settings;
     return this.#beginContext === undefined || kerberos === undefined
-      ? this.#withPassword()
-      : this.#withKerberos(this.#beginContext(), kerberos);
+      ? this.#beginPasswordLogin()
+      : this.#beginKerberosLogin(this.#beginContext(), kerberos);
   }
 
-  #withKerberos(context: GssContext, names: KerberosNames): SaslLogin {
+  #beginKerberosLogin(context: GssContext, names: KerberosNames): SaslLogin {
     const server = new GssapiServer(context);
     return {
       step: (token) => {
@@ -57,7 +57,7 @@ export class SaslAuth extends AuthProvider {
     };
   }
 
-  #withPassword(): SaslLogin {
+  #beginPasswordLogin(): SaslLogin {
     const server = new DigestServer(this.#hasher, this.#random, clientRealm, this.#settings.passwords);
     return {
       step: (token) => {

@@ -1,11 +1,11 @@
 import { keeperFeatureNames } from "../../base/keeper_feature_names.ts";
 import { fileOnly, javaOnly, setting } from "../key_row.ts";
-import { bytes, decimalInteger, flag, javaInteger, ms, named, port, someOf, text } from "../values.ts";
+import { bytes, decimalInteger, flag, javaInteger, ms, nonEmptyText, port, someOf, text } from "../values.ts";
 
 /** Keys for the client port, sessions and requests. */
 export const clientKeys = {
   clientPort: setting(fileOnly(port), { about: "port for clients without TLS; 0 picks a free one" }),
-  clientPortAddress: setting(fileOnly(named("a host name or address")), {
+  clientPortAddress: setting(fileOnly(nonEmptyText("a host name or address")), {
     defaultText: "all addresses",
     about: "address on which `clientPort` listens",
   }),
@@ -81,7 +81,7 @@ export const clientKeys = {
     default: false,
     about: "a local session becomes a global one when it creates an ephemeral znode",
   }),
-  availabilityZone: setting(named("a zone, such as eu-central-1a"), {
+  availabilityZone: setting(nonEmptyText("a zone, such as eu-central-1a"), {
     about: "tells ClickHouse where this server runs. Only Zoon has this key",
   }),
   "keeper.disabledFeatures": setting(someOf(keeperFeatureNames), {

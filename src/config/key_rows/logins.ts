@@ -1,7 +1,7 @@
 import { digestBytes } from "../../base/digest_algorithms.ts";
 import { authToLocal } from "../auth_to_local.ts";
-import { fileOnly, javaOnly, noEffect, protects, setting } from "../key_row.ts";
-import { flag, list, named, oneOf, path, text, word } from "../values.ts";
+import { fileOnly, javaOnly, noEffect, protectiveKey, setting } from "../key_row.ts";
+import { flag, list, nonEmptyText, oneOf, path, text, word } from "../values.ts";
 
 /** A hash function by any of its names in Java. */
 const digestAlgorithm = {
@@ -20,7 +20,7 @@ const digestAlgorithm = {
 /** Keys for the logins of clients and servers, and for ACLs. */
 export const loginKeys = {
   skipACL: setting(word("yes"), { default: false, about: "with `yes`, everybody may do everything" }),
-  "enforce.auth.enabled": setting(protects(flag, false), {
+  "enforce.auth.enabled": setting(protectiveKey(flag, false), {
     default: false,
     about: "refuse clients that have not authenticated with one of `enforce.auth.schemes`",
   }),
@@ -38,10 +38,10 @@ export const loginKeys = {
     default: "SHA1",
     about: "hash algorithm of the scheme `digest`; must be the same on all servers",
   }),
-  "DigestAuthenticationProvider.superDigest": setting(named("super:<base64 of SHA-1>"), {
+  "DigestAuthenticationProvider.superDigest": setting(nonEmptyText("super:<base64 of SHA-1>"), {
     about: "[the super user](security.md#the-super-user), by password",
   }),
-  "X509AuthenticationProvider.superUser": setting(named("the subject of a certificate"), {
+  "X509AuthenticationProvider.superUser": setting(nonEmptyText("the subject of a certificate"), {
     about: "the super user, by certificate",
   }),
   "java.security.auth.login.config": setting(javaOnly(path("a JAAS file")), {
@@ -51,7 +51,7 @@ export const loginKeys = {
     default: "Server",
     about: "section of the JAAS file for client logins",
   }),
-  sessionRequireClientSASLAuth: setting(protects(flag, false), {
+  sessionRequireClientSASLAuth: setting(protectiveKey(flag, false), {
     default: false,
     about: "refuse clients that do not log in by SASL",
   }),
@@ -79,28 +79,28 @@ export const loginKeys = {
     default: ["DEFAULT"],
     about: "rules that map Kerberos principals to user names",
   }),
-  "quorum.auth.enableSasl": setting(fileOnly(protects(flag, false)), {
+  "quorum.auth.enableSasl": setting(fileOnly(protectiveKey(flag, false)), {
     default: false,
     about: "other servers may log in",
   }),
-  "quorum.auth.learnerRequireSasl": setting(fileOnly(protects(flag, false)), {
+  "quorum.auth.learnerRequireSasl": setting(fileOnly(protectiveKey(flag, false)), {
     default: false,
     about: "this server logs in when it connects to another server",
   }),
-  "quorum.auth.serverRequireSasl": setting(fileOnly(protects(flag, false)), {
+  "quorum.auth.serverRequireSasl": setting(fileOnly(protectiveKey(flag, false)), {
     default: false,
     about: "other servers must log in",
   }),
-  "quorum.auth.learner.saslLoginContext": setting(fileOnly(named("a section of the JAAS file")), {
+  "quorum.auth.learner.saslLoginContext": setting(fileOnly(nonEmptyText("a section of the JAAS file")), {
     default: "QuorumLearner",
     about: "JAAS section with this server's own login",
   }),
-  "quorum.auth.server.saslLoginContext": setting(fileOnly(named("a section of the JAAS file")), {
+  "quorum.auth.server.saslLoginContext": setting(fileOnly(nonEmptyText("a section of the JAAS file")), {
     default: "QuorumServer",
     about: "JAAS section with the logins of other servers",
   }),
   "quorum.auth.kerberos.servicePrincipal": setting(
-    fileOnly(named("the servers' principal, such as zkquorum/_HOST")),
+    fileOnly(nonEmptyText("the servers' principal, such as zkquorum/_HOST")),
     {
       default: "zkquorum/localhost",
       about: "Kerberos principal of the servers; `_HOST` stands for the host of each server",

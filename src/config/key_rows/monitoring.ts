@@ -1,4 +1,4 @@
-import { type KeyRow, protects, setting } from "../key_row.ts";
+import { type KeyRow, protectiveKey, setting } from "../key_row.ts";
 import { decimalInteger, flag, javaInteger, ms, port, text } from "../values.ts";
 import { storeKeys } from "./tls.ts";
 
@@ -33,7 +33,7 @@ export const monitoringKeys = {
     about: "address on which the AdminServer listens",
   }),
   "admin.commandURL": setting(text, { default: "/commands", about: "path of the commands" }),
-  "admin.forceHttps": setting(protects(flag, false), {
+  "admin.forceHttps": setting(protectiveKey(flag, false), {
     default: false,
     about: "the AdminServer accepts only TLS, with the stores of `ssl.quorum.*`",
   }),
@@ -41,7 +41,7 @@ export const monitoringKeys = {
     default: false,
     about: "the AdminServer accepts both TLS and plain HTTP",
   }),
-  "admin.needClientAuth": setting(protects(flag, false), {
+  "admin.needClientAuth": setting(protectiveKey(flag, false), {
     default: false,
     about: "clients of the AdminServer need a certificate",
   }),
@@ -59,7 +59,7 @@ export const monitoringKeys = {
     defaultText: "all addresses",
     about: "address on which the port for Prometheus listens",
   }),
-  "metricsProvider.httpsPort": setting(protects(port), { about: "a port for metrics with TLS" }),
+  "metricsProvider.httpsPort": setting(protectiveKey(port), { about: "a port for metrics with TLS" }),
   ...storeKeys("metricsProvider.ssl."),
   "metricsProvider.ssl.need.client.auth": setting(flag, {
     default: true,

@@ -1,7 +1,26 @@
 import * as z from "zod/mini";
-import { commaList } from "../../base/text.ts";
-import { always, fileOnly, inApache, javaOnly, noEffect, protects, refused, setting } from "../key_row.ts";
-import { decimalInteger, flag, list, named, oneOf, path, port, text, type ValueType } from "../values.ts";
+import { splitCommaList } from "../../base/text.ts";
+import {
+  alwaysOnKey,
+  describeApacheOnlyKeys,
+  fileOnly,
+  javaOnly,
+  noEffect,
+  protectiveKey,
+  refusedKey,
+  setting,
+} from "../key_row.ts";
+import {
+  decimalInteger,
+  flag,
+  list,
+  nonEmptyText,
+  oneOf,
+  path,
+  port,
+  text,
+  type ValueType,
+} from "../values.ts";
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
@@ -29,11 +48,11 @@ const versions: ValueType<readonly TlsVersion[]> = {
       ),
     ),
   expected: "TLSv1.3, TLSv1.2, or both, separated by a comma",
-  listUnusedItems: (text) => commaList(text).filter((name) => obsolete.test(name)),
+  listUnusedItems: (text) => splitCommaList(text).filter((name) => obsolete.test(name)),
 };
 
 /** The store type is not needed: the format is detected from the store's content. */
-const storeType = always({
+const storeType = alwaysOnKey({
   ...oneOf({ "": "", jks: "", pem: "", pkcs12: "" }),
   expected:
     'PEM, PKCS12 or JKS. "keytool -importkeystore -srcstoretype BCFKS -srckeystore OLD -deststoretype PKCS12 ' +
@@ -57,7 +76,7 @@ function store<Name extends string>(name: Name, about: string, defaultText?: str
     location: setting(fileOrNone, { about, defaultText }),
     password: setting(text, { about: "password of that store" }),
     passwordPath: setting(fileOrNone, { about: "a file with that password; overrides `password`" }),
-    ...inApache("the format of a store. Zoon detects it from the content", { type: storeType }),
+    ...describeApacheOnlyKeys("the format of a store. Zoon detects it from the content", { type: storeType }),
   });
 }
 
@@ -94,27 +113,31 @@ function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: strin
         about: "whether the other side must have a certificate (`need`), may have one (`want`), " +
           "or is not asked (`none`)",
       }),
-      "crl.location": setting(protects(path("a file")), { about: "file with certificate revocation lists" }),
-      crl: setting(protects(flag, false), {
+      "crl.location": setting(protectiveKey(path("a file")), {
+        about: "file with certificate revocation lists",
+      }),
+      crl: setting(protectiveKey(flag, false), {
         defaultText: "on with `crl.location`, or with `com.sun.net.ssl.checkRevocation`",
         about: "check certificates against the revocation lists",
       }),
-      "context.supplier.class": refused(text, {
+      "context.supplier.class": refusedKey(text, {
         protection: "TLS by a Java class",
         instead:
           "keyStore.location and trustStore.location, with the same prefix, name the key store and the trust store",
       }, ""),
-      ocsp: refused(flag, {
+      ocsp: refusedKey(flag, {
         protection: "a check of certificates by OCSP",
         instead:
           `${prefix}crl.location=FILE refuses the certificates on the authority's revocation list (CRL)`,
       }, false),
-      ...inApache("a choice among Java classes or libraries", { sslProvider: noEffect(text, "JDK") }),
-      ...inApache("timeout for detecting TLS connections", {
+      ...describeApacheOnlyKeys("a choice among Java classes or libraries", {
+        sslProvider: noEffect(text, "JDK"),
+      }),
+      ...describeApacheOnlyKeys("timeout for detecting TLS connections", {
         handshakeDetectionTimeoutMillis: noEffect(decimalInteger(), 5000),
       }),
-      ...inApache("looks up the names of addresses. Zoon never does", {
-        allowReverseDnsLookup: always(flag),
+      ...describeApacheOnlyKeys("looks up the names of addresses. Zoon never does", {
+        allowReverseDnsLookup: alwaysOnKey(flag),
       }),
     }),
   };
@@ -122,41 +145,45 @@ function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: strin
 
 /** Keys of TLS for clients. */
 export const clientTlsKeys = {
-  secureClientPort: setting(fileOnly(protects(port)), { about: "port for clients with TLS" }),
-  secureClientPortAddress: setting(fileOnly(named("a host name or address")), {
+  secureClientPort: setting(fileOnly(protectiveKey(port)), { about: "port for clients with TLS" }),
+  secureClientPortAddress: setting(fileOnly(nonEmptyText("a host name or address")), {
     defaultText: "all addresses",
     about: "address on which `secureClientPort` listens",
   }),
-  "client.portUnification": setting(protects(flag, false), {
+  "client.portUnification": setting(protectiveKey(flag, false), {
     default: false,
     about: "`clientPort` accepts clients with and without TLS",
   }),
   ...sharedKeys("ssl.", "key and certificate with which commands on this machine connect to this server"),
-  "ssl.clientHostnameVerification": setting(protects(flag, false), {
+  "ssl.clientHostnameVerification": setting(protectiveKey(flag, false), {
     default: false,
     about: "a client's certificate must name its host or address",
   }),
-  "com.sun.net.ssl.checkRevocation": setting(javaOnly(protects(flag, false)), {
+  "com.sun.net.ssl.checkRevocation": setting(javaOnly(protectiveKey(flag, false)), {
     default: false,
     about: "the default of `ssl.crl` and `ssl.quorum.crl`, as in Apache 3.10",
   }),
-  "ssl.authProvider": refused(text, {
+  "ssl.authProvider": refusedKey(text, {
     protection: "authentication of certificates by a Java class",
     instead:
       "ssl.authProvider=x509 lets in every certificate of the authorities in ssl.trustStore.location, and ACLs name " +
       "clients by their subject",
   }, "x509"),
-  ...inApache("a setting of clients, not of servers", { "ssl.hostnameVerification": always(flag) }),
-  ...inApache("reloads changed stores. Zoon always does", { "client.certReload": always(flag) }),
+  ...describeApacheOnlyKeys("a setting of clients, not of servers", {
+    "ssl.hostnameVerification": alwaysOnKey(flag),
+  }),
+  ...describeApacheOnlyKeys("reloads changed stores. Zoon always does", {
+    "client.certReload": alwaysOnKey(flag),
+  }),
 };
 
 /** Keys of TLS between servers. */
 export const quorumTlsKeys = {
-  sslQuorum: setting(fileOnly(protects(flag, false)), {
+  sslQuorum: setting(fileOnly(protectiveKey(flag, false)), {
     default: false,
     about: "connect to other servers by TLS, and refuse those without it",
   }),
-  portUnification: setting(fileOnly(protects(flag, false)), {
+  portUnification: setting(fileOnly(protectiveKey(flag, false)), {
     default: false,
     about: "accept other servers with and without TLS",
   }),
@@ -169,5 +196,7 @@ export const quorumTlsKeys = {
     default: true,
     about: "the certificate of a server that connects to this one must name that server's host",
   }),
-  ...inApache("reloads changed stores. Zoon always does", { sslQuorumReloadCertFiles: always(flag) }),
+  ...describeApacheOnlyKeys("reloads changed stores. Zoon always does", {
+    sslQuorumReloadCertFiles: alwaysOnKey(flag),
+  }),
 };

@@ -1,4 +1,11 @@
-import { always, fileOnly, inApache, javaOnly, type KeyRow, noEffect } from "../key_row.ts";
+import {
+  alwaysOnKey,
+  describeApacheOnlyKeys,
+  fileOnly,
+  javaOnly,
+  type KeyRow,
+  noEffect,
+} from "../key_row.ts";
 import { bytes, decimalInteger, flag, fraction, javaInteger, ms, oneOf, port, text } from "../values.ts";
 
 const connectionFactory: KeyRow<string> = {
@@ -8,24 +15,24 @@ const connectionFactory: KeyRow<string> = {
 
 /** Keys of Apache's that Zoon accepts and does not use. Those of TLS are in `tls.ts`. */
 export const keysWithoutEffect = {
-  ...inApache("limit for connections that wait to be accepted", {
+  ...describeApacheOnlyKeys("limit for connections that wait to be accepted", {
     clientPortListenBacklog: fileOnly(noEffect(decimalInteger({ min: -1 }), -1)),
   }),
-  ...inApache("the algorithm of elections", {
-    electionAlg: fileOnly(always(oneOf({ "3": 3 }))),
+  ...describeApacheOnlyKeys("the algorithm of elections", {
+    electionAlg: fileOnly(alwaysOnKey(oneOf({ "3": 3 }))),
   }),
-  ...inApache(
+  ...describeApacheOnlyKeys(
     "followers pass txns on to observers; see [Migrating](migrating.md#an-ensemble-without-downtime)",
     {
       observerMasterPort: fileOnly(noEffect(port, 0)),
       "observerMaster.sizeLimit": noEffect(javaInteger({ unit: bytes }), 33_554_432),
     },
   ),
-  ...inApache("an ICMP reachability check of addresses", {
+  ...describeApacheOnlyKeys("an ICMP reachability check of addresses", {
     "multiAddress.reachabilityCheckEnabled": noEffect(flag, true),
     "multiAddress.reachabilityCheckTimeoutMs": noEffect(decimalInteger({ min: 1, unit: ms }), 1000),
   }),
-  ...inApache("tuning of threads and their queues", {
+  ...describeApacheOnlyKeys("tuning of threads and their queues", {
     "quorum.cnxn.threads.size": fileOnly(noEffect(decimalInteger(), 20)),
     maxWriteQueuePollTime: noEffect(javaInteger({ min: 0, unit: ms })),
     "follower.skipLearnerRequestToNextProcessor": noEffect(flag, false),
@@ -40,36 +47,36 @@ export const keysWithoutEffect = {
     "commitProcessor.shutdownTimeout": noEffect(javaInteger({ unit: ms }), 5000),
     "request_throttler.shutdownTimeout": noEffect(javaInteger({ unit: ms }), 10_000),
   }),
-  ...inApache("monitoring of the JVM", {
+  ...describeApacheOnlyKeys("monitoring of the JVM", {
     "jvm.pause.monitor": fileOnly(noEffect(flag, false)),
     "jvm.pause.info-threshold.ms": fileOnly(noEffect(decimalInteger({ unit: ms }), 1000)),
     "jvm.pause.warn-threshold.ms": fileOnly(noEffect(decimalInteger({ unit: ms }), 10_000)),
     "jvm.pause.sleep.time.ms": fileOnly(noEffect(decimalInteger({ unit: ms }), 500)),
     "metricsProvider.exportJvmInfo": noEffect(flag, true),
   }),
-  ...inApache("a file that breaks ties in an ensemble of two", {
+  ...describeApacheOnlyKeys("a file that breaks ties in an ensemble of two", {
     oraclePath: fileOnly(noEffect(text, "")),
   }),
-  ...inApache("followers check ACLs before they forward a write", {
+  ...describeApacheOnlyKeys("followers check ACLs before they forward a write", {
     enableEagerACLCheck: noEffect(flag, false),
   }),
-  ...inApache("a choice among Java classes or libraries", {
+  ...describeApacheOnlyKeys("a choice among Java classes or libraries", {
     serverCnxnFactory: connectionFactory,
     watchManagerName: noEffect(text, "org.apache.zookeeper.server.watch.WatchManager"),
   }),
-  ...inApache("size of a cache of replies", {
+  ...describeApacheOnlyKeys("size of a cache of replies", {
     maxResponseCacheSize: noEffect(javaInteger(), 400),
     maxGetChildrenResponseCacheSize: noEffect(javaInteger(), 400),
   }),
-  ...inApache("sends or closes on another thread", {
-    "learner.asyncSending": always(flag),
-    "learner.closeSocketAsync": always(flag),
-    "leader.closeSocketAsync": always(flag),
+  ...describeApacheOnlyKeys("sends or closes on another thread", {
+    "learner.asyncSending": alwaysOnKey(flag),
+    "learner.closeSocketAsync": alwaysOnKey(flag),
+    "leader.closeSocketAsync": alwaysOnKey(flag),
   }),
-  ...inApache("logs some acknowledgements", {
+  ...describeApacheOnlyKeys("logs some acknowledgements", {
     "leader.ackLoggingFrequency": noEffect(javaInteger(), 1000),
   }),
-  ...inApache("delays or drops requests under load", {
+  ...describeApacheOnlyKeys("delays or drops requests under load", {
     request_throttle_max_requests: noEffect(javaInteger({ min: 0 }), 0),
     request_throttle_stall_time: noEffect(javaInteger({ unit: ms }), 100),
     request_throttle_drop_stale: noEffect(flag, true),
@@ -77,7 +84,7 @@ export const keysWithoutEffect = {
     request_stale_connection_check: noEffect(flag, true),
     throttled_op_wait_time: noEffect(javaInteger({ min: 0, unit: ms }), 0),
   }),
-  ...inApache("limits the rate of new connections", {
+  ...describeApacheOnlyKeys("limits the rate of new connections", {
     connection_throttle_tokens: noEffect(javaInteger({ min: 0 }), 0),
     connection_throttle_fill_time: noEffect(javaInteger({ unit: ms }), 1),
     connection_throttle_fill_count: noEffect(javaInteger(), 1),
@@ -87,17 +94,17 @@ export const keysWithoutEffect = {
     connection_throttle_decrease_ratio: noEffect(fraction(0, 1), 0),
     connection_throttle_weight_enabled: noEffect(flag, false),
   }),
-  ...inApache("closes idle HTTP connections", {
+  ...describeApacheOnlyKeys("closes idle HTTP connections", {
     "admin.idleTimeout": noEffect(javaInteger({ unit: ms })),
   }),
-  ...inApache("turns off Nagle's algorithm", {
+  ...describeApacheOnlyKeys("turns off Nagle's algorithm", {
     "leader.nodelay": javaOnly(noEffect(flag, true)),
     "follower.nodelay": javaOnly(noEffect(flag, true)),
   }),
-  ...inApache("Java reads it only from its security properties", {
+  ...describeApacheOnlyKeys("Java reads it only from its security properties", {
     "ocsp.enable": javaOnly(noEffect(text, "false")),
   }),
-  ...inApache("a file in place of /etc/hosts and DNS", {
+  ...describeApacheOnlyKeys("a file in place of /etc/hosts and DNS", {
     "jdk.net.hosts.file": javaOnly(noEffect(text)),
   }),
 };

@@ -44,7 +44,7 @@ export function isOwnAddress(address: string): boolean {
  * eight hexadecimal groups without padding or `::`. IPv4 mapped into IPv6 becomes IPv4; a scope (`%eth0`)
  * stays. Any other text is returned unchanged.
  */
-export function normalAddress(address: string): string {
+export function normalizeAddress(address: string): string {
   if (!address.includes(":")) return address;
   const [bare, scope] = address.split("%", 2);
   const groups = ipv6Groups(bare.replace(/[^:]+$/, ipv4ToGroups));

@@ -11,7 +11,7 @@ import {
 } from "../../base/network.ts";
 import { hostAndPort } from "../../base/host.ts";
 import { type HostNames, noAddress } from "../../base/host_names.ts";
-import { chooseListenAddress, normalAddress } from "./address.ts";
+import { chooseListenAddress, normalizeAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
 import { listensOnIpv6, systemNames } from "./system_names.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
@@ -68,7 +68,7 @@ export class BunNetwork implements Network {
     });
     const options = { keepAlive: this.#options.keepAlive === true, sharing, gate };
     if (sharing === "first" && port !== 0) await checkPortIsFree(host, port);
-    if (host !== "") return listenOn(await addressToBind(host, port), port, options, accept);
+    if (host !== "") return listenOn(await chooseBindAddress(host, port), port, options, accept);
     try {
       return listenOn(listensOnIpv6() ? "::" : "0.0.0.0", port, options, accept);
     } catch (error) {
@@ -79,7 +79,7 @@ export class BunNetwork implements Network {
   }
 
   async resolve(host: string): Promise<readonly string[]> {
-    return (await this.names.current(host)).map(normalAddress);
+    return (await this.names.current(host)).map(normalizeAddress);
   }
 
   async dial(
@@ -168,7 +168,7 @@ function listenOn(
       port,
     });
   }
-  return { address: normalAddress(address), port: server.port, close: () => server.stop() };
+  return { address: normalizeAddress(address), port: server.port, close: () => server.stop() };
 }
 
 /** SO_REUSEPORT, which Bun's socket types omit. */
@@ -181,7 +181,7 @@ const reasons = new Map([
 ]);
 
 /** @throws {ListenError} If the name has never had an address. */
-export async function addressToBind(host: string, port: number): Promise<string> {
+export async function chooseBindAddress(host: string, port: number): Promise<string> {
   try {
     return chooseListenAddress(await systemNames.resolve(host));
   } catch {

@@ -2,7 +2,7 @@ import { Deque } from "../../base/deque.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import type { SharedBytes } from "../../base/shared_bytes.ts";
 import { countTraffic } from "../process/garbage.ts";
-import { normalAddress } from "./address.ts";
+import { normalizeAddress } from "./address.ts";
 import { SendQueue } from "./send_queue.ts";
 import { setTcpOption } from "./tcp_options.ts";
 
@@ -73,7 +73,7 @@ export class BunSocket implements Socket, RawEvents {
 
   constructor(raw: RawSocket, remoteAddress: string, remotePort: number, certificate?: Uint8Array) {
     this.#raw = raw;
-    this.remoteAddress = normalAddress(remoteAddress);
+    this.remoteAddress = normalizeAddress(remoteAddress);
     this.remotePort = remotePort;
     this.certificate = certificate;
   }

@@ -40,7 +40,7 @@ export function listenHttp(host: string, port: number, service: HttpService): Ht
 function listenAt(hostname: string, port: number, service: HttpService): HttpListener {
   try {
     const server = Bun.serve({
-      ...optionsFor(service),
+      ...makeServeOptions(service),
       hostname,
       port,
       idleTimeout: idleSeconds,
@@ -59,11 +59,11 @@ function listenAt(hostname: string, port: number, service: HttpService): HttpLis
  * @returns A function that stops the server.
  */
 export function serveHttpPrivately(path: string, service: HttpService, certificate?: Uint8Array): () => void {
-  const server = Bun.serve({ ...optionsFor(service, certificate), unix: path });
+  const server = Bun.serve({ ...makeServeOptions(service, certificate), unix: path });
   return () => void server.stop(true);
 }
 
-function optionsFor(service: HttpService, certificate?: Uint8Array) {
+function makeServeOptions(service: HttpService, certificate?: Uint8Array) {
   return {
     // Only a restore has a large body. It is not held in memory, but written to the disk as it arrives.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,

@@ -3,7 +3,7 @@ import type { Logger } from "../../base/log.ts";
 import { ListenError } from "../../base/network.ts";
 import type { HttpConfig, HttpPort } from "../../config/server_config.ts";
 import type { ExpiryWarnings } from "../tls/expiry_warnings.ts";
-import { addressToBind } from "./bun_network.ts";
+import { chooseBindAddress } from "./bun_network.ts";
 import { type HttpListener, listenHttp } from "./http_listener.ts";
 import { listenHttps } from "./https_listener.ts";
 import { TlsIdentity } from "../tls/tls_identity.ts";
@@ -52,7 +52,7 @@ export class HttpPorts {
         const service = new AdminService(server, port.hasCommands);
         const secure = identity && { identity, logger: this.#logger, takesPlain: tls!.takesPlain };
         const listener = secure === undefined
-          ? listenHttp(port.host && await addressToBind(port.host, port.port), port.port, service)
+          ? listenHttp(port.host && await chooseBindAddress(port.host, port.port), port.port, service)
           : await listenHttps(port.host, port.port, secure, service);
         listeners.push(listener);
         this.#logger.info("HTTP port open", {

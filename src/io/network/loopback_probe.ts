@@ -9,10 +9,12 @@ const answerMs = 250;
 
 /** @returns True if a program accepts connections on this port of localhost, over IPv4 or IPv6. */
 export async function answersOnLoopback(port: number): Promise<boolean> {
-  return (await Promise.all(["127.0.0.1", "::1"].map((host) => answers(host, port)))).includes(true);
+  return (await Promise.all(["127.0.0.1", "::1"].map((host) => acceptsConnections(host, port)))).includes(
+    true,
+  );
 }
 
-function answers(hostname: string, port: number): Promise<boolean> {
+function acceptsConnections(hostname: string, port: number): Promise<boolean> {
   return new Promise((done) => {
     const timer = setTimeout(done, answerMs, false);
     // This avoids node:net, because loading it slows the start of a server.

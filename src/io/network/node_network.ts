@@ -83,14 +83,14 @@ export function connectSecurely(
   { serverName = host, ca, cert, key, ...identity }: TlsOptions,
   onConnected: () => void,
 ): NodeSocket {
-  const anchors = (typeof ca === "string" ? [ca] : [...ca ?? []]).map(tidy);
+  const anchors = (typeof ca === "string" ? [ca] : [...ca ?? []]).map(tidyIfString);
   // Deno does not accept the server's own certificate as a trust anchor.
   const checksHere = "deno" in process.versions && anchors.length > 0;
   const socket: TLSSocket = tlsModule().connect({
     ...makeDialOptions(host, port),
     ...identity,
-    cert: tidy(cert),
-    key: tidy(key),
+    cert: tidyIfString(cert),
+    key: tidyIfString(key),
     // SNI does not allow an IP address. Without a name, Node checks the certificate against the address.
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
     ...(ca === undefined ? {} : { ca: anchors }),
@@ -105,7 +105,7 @@ export function connectSecurely(
 }
 
 /** A program in JavaScript may also pass the bytes of a file. */
-function tidy<Pem>(pem: Pem): Pem | string {
+function tidyIfString<Pem>(pem: Pem): Pem | string {
   return typeof pem === "string" ? tidyPem(pem) : pem;
 }
 

@@ -1,5 +1,5 @@
 import { totalmem } from "node:os";
-import { systemFile } from "./system_file.ts";
+import { readSystemFile } from "./system_file.ts";
 
 /** The memory available to this process. */
 export interface Memory {
@@ -12,7 +12,7 @@ export interface Memory {
  * @param configured `maxMemoryBytes`; undefined or 0 for none.
  * @returns The machine's memory, or less if a container, a service or the configuration has a limit.
  */
-export function findMemory(configured?: number, read = systemFile): Memory {
+export function findMemoryLimit(configured?: number, read = readSystemFile): Memory {
   const limits: Memory[] = [
     { bytes: configured || Infinity, source: "maxMemoryBytes" },
     { bytes: totalmem(), source: "the machine" },
@@ -26,9 +26,9 @@ export function findMemory(configured?: number, read = systemFile): Memory {
   return limits.reduce((lowest, limit) => limit.bytes < lowest.bytes ? limit : lowest);
 }
 
-/** @returns The bytes of {@link findMemory}. */
+/** @returns The bytes of {@link findMemoryLimit}. */
 export function memoryLimit(configured?: number): number {
-  return findMemory(configured).bytes;
+  return findMemoryLimit(configured).bytes;
 }
 
 /**

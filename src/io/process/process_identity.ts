@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import type { LockHolder } from "../../storage/data_lock.ts";
 import { takeSystemLock } from "../system_lock.ts";
 import { exists } from "./parent_process.ts";
-import { readProcessStat, systemFile } from "./system_file.ts";
+import { readProcessStat, readSystemFile } from "./system_file.ts";
 
 /**
  * Identifies a process by its id and, on Linux, its start time, so that it is not confused with a later
@@ -19,7 +19,7 @@ export const processIdentity: LockHolder = {
   placeOf(directory) {
     const { dev, ino } = statSync(directory, { bigint: true });
     // Linux makes a random id at each boot.
-    return `${dev}:${ino} ${hostname()} ${systemFile("/proc/sys/kernel/random/boot_id")}`.trim();
+    return `${dev}:${ino} ${hostname()} ${readSystemFile("/proc/sys/kernel/random/boot_id")}`.trim();
   },
   takeSystemLock,
 };

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 
 /** @returns The text of a file that not every system has, such as those in /proc; "" if it cannot be read. */
-export function systemFile(path: string): string {
+export function readSystemFile(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
@@ -14,7 +14,7 @@ export function systemFile(path: string): string {
  *   None if there is no such file.
  */
 export function readProcessStat(pid: number): string[] {
-  const stat = systemFile(`/proc/${pid}/stat`);
+  const stat = readSystemFile(`/proc/${pid}/stat`);
   // The name is in parentheses, and may contain anything.
   return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }

@@ -38,7 +38,7 @@ export function formatNames(certificate: X509Certificate): string {
  *
  * @returns True if one of the names has this address.
  */
-export async function hasNameAt(
+export async function hasNameResolvingTo(
   certificate: X509Certificate,
   address: string,
   resolve: Resolve,

@@ -9,7 +9,7 @@ import { allows, formatNames, matchesHost, type Resolve, Usage } from "./certifi
  * @param sides The sides of a handshake on which this server shows the certificate.
  * @returns Why they will refuse it; undefined if they will accept it.
  */
-export async function ownCertificateProblem(
+export async function findOwnCertificateProblem(
   pem: string,
   hosts: readonly string[],
   resolve: Resolve,

@@ -2,7 +2,7 @@ import type { Logger } from "../../base/log.ts";
 import type { QuorumTlsConfig } from "../../config/tls_config.ts";
 import { type Resolve, Usage } from "./certificate_names.ts";
 import type { ExpiryWarnings } from "./expiry_warnings.ts";
-import { ownCertificateProblem } from "./own_certificate.ts";
+import { findOwnCertificateProblem } from "./own_certificate.ts";
 import { TlsIdentity } from "./tls_identity.ts";
 
 /** This server's TLS identities for accepting and dialling peers. Without `dialStores` they are the same. */
@@ -36,7 +36,7 @@ export class PeerIdentities {
       ["client", this.dialling, dialStores?.keyStore ?? keyStore, checksCallers],
     ] as const;
     for (const [side, { certificate }, { path }, checksHosts] of sides) {
-      const reason = await ownCertificateProblem(certificate, checksHosts ? hosts : [], resolve, [side]);
+      const reason = await findOwnCertificateProblem(certificate, checksHosts ? hosts : [], resolve, [side]);
       if (reason !== undefined) return { path, reason };
     }
     return undefined;

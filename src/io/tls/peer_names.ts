@@ -1,6 +1,13 @@
 import { X509Certificate } from "node:crypto";
 import type { QuorumTlsConfig } from "../../config/tls_config.ts";
-import { allows, formatNames, hasNameAt, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
+import {
+  allows,
+  formatNames,
+  hasNameResolvingTo,
+  matchesHost,
+  type Resolve,
+  Usage,
+} from "./certificate_names.ts";
 import { describeInvalidCertificate } from "./tls_identity.ts";
 
 /** TLS error code for a certificate that is valid, but issued for another name. */
@@ -30,7 +37,7 @@ export interface PeerNamesOptions {
  *   address.
  * - **The other connects:** its certificate must have a host of any `server.N` line, or the address that it
  *   comes from. The address is for servers that are about to join, and so have no line yet. See
- *   {@link hasNameAt} for how it is compared. A certificate for clients only is refused, unless this server
+ *   {@link hasNameResolvingTo} for how it is compared. A certificate for clients only is refused, unless this server
  *   is configured for certificates with a single usage.
  */
 export class PeerNames {
@@ -46,7 +53,7 @@ export class PeerNames {
    * @param error What TLS found wrong.
    * @returns Why it is refused; undefined if it is accepted.
    */
-  findDialledProblem(
+  findDialledPeerProblem(
     certificate: Uint8Array | undefined,
     error: (Error & { readonly code?: string }) | null | undefined,
     { host, address }: Dialled,
@@ -88,7 +95,7 @@ export class PeerNames {
 
   async #findNonMemberProblem(shown: X509Certificate, address: string): Promise<string | undefined> {
     const { memberHosts, resolve } = this.#options;
-    if (await hasNameAt(shown, address, resolve)) return undefined;
+    if (await hasNameResolvingTo(shown, address, resolve)) return undefined;
     return `its certificate is for ${formatNames(shown)}, expected a server of this ensemble (${
       memberHosts().join(", ")
     }) or ${address} (ssl.quorum.clientHostnameVerification)`;

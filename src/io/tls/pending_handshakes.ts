@@ -47,7 +47,7 @@ export class PendingHandshakes {
    * @returns Null if there is. Otherwise the reason, and the handshake to close for the new one; undefined if
    *   the new one has to be refused.
    */
-  excess(
+  checkLimit(
     address: string,
   ): { readonly reason: string; readonly replaceable: PendingHandshake | undefined } | null {
     if (this.#all.size < this.#max) return null;

@@ -40,12 +40,12 @@ export function dialSecurely(
     },
     data: makePendingEvents(
       () => {},
-      () => fail(peers.findDialledProblem(undefined, null, { host, address })!),
+      () => fail(peers.findDialledPeerProblem(undefined, null, { host, address })!),
     ),
     socket: {
       ...socketHandlers,
       handshake(socket: RawSocket, _success: boolean, error: Error | null) {
-        const problem = peers.findDialledProblem(readPeerCertificate(socket), error, { host, address });
+        const problem = peers.findDialledPeerProblem(readPeerCertificate(socket), error, { host, address });
         if (problem !== undefined) return fail(problem);
         isOver = true;
         end.done(socket);

@@ -1,7 +1,7 @@
 import type { Logger } from "../../base/log.ts";
 import type { HandshakeCounts, Socket, SocketEvents, TlsUse } from "../../base/network.ts";
 import { isProbe } from "../../protocol/port_probe.ts";
-import { normalAddress } from "../network/address.ts";
+import { normalizeAddress } from "../network/address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "../network/bun_socket.ts";
 import type { Resolve } from "./certificate_names.ts";
 import type { PeerNames } from "./peer_names.ts";
@@ -94,7 +94,7 @@ export class TlsGate {
   /** Handles a connection that has just been opened. */
   open(raw: RawSocket, remoteAddress: string, port: number): void {
     const { use, identity, counts, accept, peers } = this.#options;
-    const address = normalAddress(remoteAddress);
+    const address = normalizeAddress(remoteAddress);
     if (!this.#hasRoom(address)) return void raw.terminate();
     counts.pending++;
     let tls: RawSocket | null = null;
@@ -177,7 +177,7 @@ export class TlsGate {
   }
 
   #hasRoom(address: string): boolean {
-    const excess = this.#pending.excess(address);
+    const excess = this.#pending.checkLimit(address);
     if (excess === null) return true;
     this.#options.counts.exceeded++;
     const { reason, replaceable } = excess;

@@ -3,17 +3,17 @@ import { readFileSync, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { DiskError, type DiskErrorCode } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
-import { secretText } from "../../base/text.ts";
+import { decodePasswordFile } from "../../base/text.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { StoreFile, TlsSettings } from "../../config/tls_config.ts";
 import { openSslCipher } from "../../tls/cipher_suites.ts";
-import { tlsErrorText } from "../../tls/library_error.ts";
+import { describeTlsError } from "../../tls/library_error.ts";
 import { readStore } from "../../tls/read_store.ts";
 import { readSubject } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
 import { type Store, StoreError } from "../../tls/store.ts";
 import type { BunSocket } from "../network/bun_socket.ts";
-import { formatNames, hasNameAt, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
+import { formatNames, hasNameResolvingTo, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
 import { chooseKey } from "./choose_key.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
 import { userName } from "../process_info.ts";
@@ -71,7 +71,7 @@ export class TlsIdentity {
     this.#expiry = expiry;
     this.#config = config;
     this.#logger = logger;
-    this.#seen = this.#stamp();
+    this.#seen = this.#readFileStamps();
     this.#options = this.#load();
     if (config.revokedPath !== undefined) setInterval(() => this.options, revokedLookMs).unref();
   }
@@ -107,7 +107,7 @@ export class TlsIdentity {
     if (nowMs - this.#lookedMs < lookEveryMs) return this.#options;
     this.#lookedMs = nowMs;
     this.#expiry.check();
-    const stamp = this.#stamp();
+    const stamp = this.#readFileStamps();
     if (stamp === this.#seen && Date.now() < this.#keyUntilMs) return this.#options;
     this.#seen = stamp;
     try {
@@ -140,7 +140,7 @@ export class TlsIdentity {
     if (clientAuth === "want" && error.message.includes("issuer")) return undefined;
     return clientAuth === "need"
       ? `${other} has no certificate, or none that this server accepts`
-      : tlsErrorText(error);
+      : describeTlsError(error);
   }
 
   /**
@@ -154,7 +154,7 @@ export class TlsIdentity {
     const shown = new X509Certificate(certificate);
     if (matchesHost(shown, address)) return undefined;
     const problem = `its certificate is for ${formatNames(shown)}, expected ${address}`;
-    return hasNameAt(shown, address, resolve)
+    return hasNameResolvingTo(shown, address, resolve)
       .then((isNamed) => isNamed ? undefined : `${problem} (ssl.clientHostnameVerification)`);
   }
 
@@ -233,7 +233,7 @@ export class TlsIdentity {
   }
 
   /** @returns Inode, modification time and size of all files: it changes when a file does. */
-  #stamp(): string {
+  #readFileStamps(): string {
     const { keyStore, trustStore, revokedPath } = this.#config;
     const stores = [keyStore, trustStore].flatMap((store) => [store?.path, store?.passwordPath]);
     return [...stores, revokedPath].map((path) => {
@@ -260,7 +260,7 @@ function open(file: StoreFile): Store {
   const { key } = file;
   const password = file.passwordPath === undefined
     ? file.password
-    : secretText(read(file.passwordPath, `${key}.passwordPath`));
+    : decodePasswordFile(read(file.passwordPath, `${key}.passwordPath`));
   return parse(file.path, `${key}.location`, "read", (bytes) => readStore(bytes, password, storeCrypto));
 }
 
@@ -279,7 +279,7 @@ function useFileOrThrow<T>(path: string, key: string, use: () => T): T {
   try {
     return use();
   } catch (error) {
-    throw makeFileError(path, key, `cannot be used: ${tlsErrorText(error)}`);
+    throw makeFileError(path, key, `cannot be used: ${describeTlsError(error)}`);
   }
 }
 
@@ -308,7 +308,7 @@ function makeFileError(path: string, key: string, rule: string): ConfigError {
 export function describeInvalidCertificate(certificate: Uint8Array, error: Error): string {
   const { subject, issuer } = new X509Certificate(certificate);
   return `the certificate of ${oneLine(subject)}, signed by ${oneLine(issuer)}, is not valid here: ${
-    tlsErrorText(error)
+    describeTlsError(error)
   }`;
 }
 

@@ -63,7 +63,7 @@ export function openForRead(
  * @param at Where the path begins in the request. The watch flag comes after it.
  * @returns 0 or an error.
  */
-export function setAskedWatch(
+export function setRequestedWatch(
   context: ReadContext,
   body: JuteReader,
   at: number,

@@ -89,7 +89,7 @@ function writeDelete(preparation: Preparation, parent: PendingZnode, znode: Pend
  *   DataTree.isSpecialPath).
  */
 export function isDeletable(path: RequestPath): boolean {
-  return path.parentLength >= 0 && !path.has(0) && !keptPaths.some((kept) => path.is(kept));
+  return path.parentLength >= 0 && !path.has(0) && !keptPaths.some((kept) => path.equals(kept));
 }
 
 const textEncoder = new TextEncoder();

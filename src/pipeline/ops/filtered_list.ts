@@ -7,7 +7,7 @@ import { OpCode } from "../../protocol/op_code.ts";
 import { statBytes } from "../../protocol/stat.ts";
 import { noZnode, type ZnodeRef } from "../../tree/znode_store.ts";
 import type { ReadContext, ReadOp } from "../op.ts";
-import { countRead, mayRead, openForRead, setAskedWatch, visitWork } from "./_read.ts";
+import { countRead, mayRead, openForRead, setRequestedWatch, visitWork } from "./_read.ts";
 import { writeNames } from "./get_children.ts";
 
 /** filteredList: names of the children of one kind, and the Stat. */
@@ -55,7 +55,7 @@ function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFiel
     if (hasFields) writeFields(context, children, fields, reply);
     countRead(context, ref, reply.sizeFrom(before));
   }
-  return setAskedWatch(context, body, at, "child");
+  return setRequestedWatch(context, body, at, "child");
 }
 
 /** @returns The children of one kind; null unless the client may read every child, of any kind. */

@@ -58,7 +58,7 @@ function writeVirtualData(
 ): boolean {
   const length = dataView.getInt32(at);
   const data = context.keeperZnodes.dataAt(bytes, at + 4, length, isStored) ??
-    (isStored ? null : kindAt(context, bytes, at + 4, length));
+    (isStored ? null : readZnodeKind(context, bytes, at + 4, length));
   if (data === null) return false;
   reply.buffer(data);
   encodeStat(reply, emptyStat);
@@ -72,7 +72,12 @@ const kindPrefix = textEncoder.encode(`${kindFolder}/`);
  * @returns For `/zookeeper/kind/a`, the kind of `/a`: `persistent`, `ephemeral`, `container` or `ttl 5000`.
  *   Null for other paths.
  */
-function kindAt(context: ReadContext, bytes: Uint8Array, start: number, length: number): Uint8Array | null {
+function readZnodeKind(
+  context: ReadContext,
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+): Uint8Array | null {
   if (!hasPrefix(bytes, start, length, kindPrefix)) return null;
   const { store } = context.tree;
   const ref = store.find(bytes, start + kindFolder.length, length - kindFolder.length);

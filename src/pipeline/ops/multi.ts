@@ -119,7 +119,7 @@ function fail({ txn, parts, pending, treeLimit }: Preparation, error: number, la
  * @returns The body of the reply to a multi that is refused as a whole; null if the request cannot be
  *   decoded.
  */
-export function refusedMulti(request: Uint8Array, error: number): Uint8Array | null {
+export function encodeRefusedMulti(request: Uint8Array, error: number): Uint8Array | null {
   const body = new JuteReader(request), reply = new JuteWriter();
   try {
     skimParts(
@@ -135,7 +135,7 @@ export function refusedMulti(request: Uint8Array, error: number): Uint8Array | n
 }
 
 /** @returns The operation that a part of this type has; undefined if no multi may have it. */
-export function opInMulti(type: number): WriteOp | undefined {
+export function findMultiOp(type: number): WriteOp | undefined {
   return opsInMulti.get(type);
 }
 

@@ -77,7 +77,7 @@ export class MultiReadParts {
    * @throws {JuteError} If the part cannot be decoded or is not allowed.
    */
   answerNext(context: ReadContext, body: JuteReader, reply: JuteWriter): boolean {
-    const type = partType(context, body);
+    const type = readPartType(context, body);
     if (type === null) {
       writeMultiEnd(reply);
       return false;
@@ -107,7 +107,7 @@ export class MultiReadParts {
  * @returns Null after the last part.
  * @throws {JuteError} If the operation is not allowed.
  */
-function partType({ isClickHouse }: ReadContext, body: JuteReader): number | null {
+function readPartType({ isClickHouse }: ReadContext, body: JuteReader): number | null {
   const type = readMultiHeader(body);
   if (type === null) return null;
   if (isClickHouse ? clickHouseParts.has(type) : type === OpCode.getData || type === OpCode.getChildren) {
@@ -135,7 +135,7 @@ const partBytes = multiHeaderBytes + lengthPrefixBytes + statBytes;
 function skimParts(context: ReadContext, body: JuteReader): number {
   const { store } = context.tree;
   let bytes = partBytes;
-  for (let type; (type = partType(context, body)) !== null; bytes += partBytes) {
+  for (let type; (type = readPartType(context, body)) !== null; bytes += partBytes) {
     const length = body.fieldLength();
     if (length < 0) throw new JuteError("a read in a multiRead needs a path");
     const ref = type === OpCode.getData ? store.find(body.bytes, body.position, length) : noZnode;

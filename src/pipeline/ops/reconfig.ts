@@ -2,7 +2,7 @@ import type { JuteReader } from "../../jute/reader.ts";
 import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
-import { membershipText } from "../../quorum/membership.ts";
+import { formatMembership } from "../../quorum/membership.ts";
 import {
   isRefusal,
   type ReconfigRefusal,
@@ -48,7 +48,7 @@ export const reconfig: WriteOp = {
     if (znode === null) return ErrorCode.noNode;
     if (!preparation.access.allows(znode.acl, Perms.write, preparation.authIds)) return ErrorCode.noAuth;
 
-    const data = textEncoder.encode(membershipText(next));
+    const data = textEncoder.encode(formatMembership(next));
     txn.string(configPath);
     txn.buffer(data);
     txn.int(configVersion);

@@ -19,12 +19,12 @@ export const addWatch: ReadOp = {
 };
 
 /** checkWatches: NOWATCHER if the connection has no watch of this type at exactly this path. */
-export const checkWatches = watchesOp(OpCode.checkWatches, "has");
+export const checkWatches = makeWatchesOp(OpCode.checkWatches, "has");
 
 /** removeWatches: removes the connection's watches of one type at a path, without an event. */
-export const removeWatches = watchesOp(OpCode.removeWatches, "remove");
+export const removeWatches = makeWatchesOp(OpCode.removeWatches, "remove");
 
-function watchesOp(code: number, method: "has" | "remove"): ReadOp {
+function makeWatchesOp(code: number, method: "has" | "remove"): ReadOp {
   return {
     kind: "read",
     code,

@@ -64,7 +64,7 @@ export class DigestServer {
   /** Takes the client's next token. */
   step(token: Uint8Array): DigestOutcome | { readonly kind: "continue"; readonly token: Uint8Array } {
     if (++this.#tokens === 1) return { kind: "continue", token: this.challenge() };
-    return this.#tokens === 2 ? this.judge(token) : refused("an unexpected token after the login");
+    return this.#tokens === 2 ? this.verifyResponse(token) : refused("an unexpected token after the login");
   }
 
   /** The first token. It does not depend on what the client sent. */
@@ -74,7 +74,7 @@ export class DigestServer {
   }
 
   /** Checks the client's answer to the challenge. Call it once. */
-  judge(response: Uint8Array): DigestOutcome {
+  verifyResponse(response: Uint8Array): DigestOutcome {
     if (response.length > tokenBytesMax) return refused(`a token of ${response.length} bytes`);
     const fields = parseFields(new TextDecoder().decode(response));
     if (fields === undefined) return refused("a token that is not a DIGEST-MD5 response");
@@ -100,7 +100,7 @@ export class DigestServer {
       authorizationId,
     };
     // Java's clients hash names and passwords as Latin-1 where possible. Other clients always hash UTF-8.
-    for (const encode of [latin1OrUtf8, (text: string) => utf8.encode(text)]) {
+    for (const encode of [encodeLatin1OrUtf8, (text: string) => utf8.encode(text)]) {
       const { response: right, proof } = computeDigests(this.#hasher, login, encode);
       if (isSame(fields.get("response") ?? "", right)) {
         return { kind: "done", user, token: utf8.encode(`rspauth=${proof}`) };
@@ -156,11 +156,11 @@ export class DigestClient implements LoginExchange {
     const realm = fields.get("realm") ?? this.#realm.name;
     const uri = `${this.#realm.service}/${this.#realm.name}`;
     const login = { user: this.#user, realm, password: this.#password, nonce, cnonce: this.#cnonce, uri };
-    const { response, proof } = computeDigests(this.#hasher, login, latin1OrUtf8);
+    const { response, proof } = computeDigests(this.#hasher, login, encodeLatin1OrUtf8);
     this.#proof = proof;
     return utf8.encode(
-      `charset=utf-8,username="${quoted(this.#user)}",realm="${quoted(realm)}",nonce="${
-        quoted(nonce)
+      `charset=utf-8,username="${escapeQuotes(this.#user)}",realm="${escapeQuotes(realm)}",nonce="${
+        escapeQuotes(nonce)
       }",nc=00000001,` +
         `cnonce="${this.#cnonce}",digest-uri="${uri}",maxbuf=65536,response=${response},qop=auth`,
     );
@@ -226,11 +226,11 @@ function parseFields(text: string): ReadonlyMap<string, string> | undefined {
   return fields;
 }
 
-function quoted(text: string): string {
+function escapeQuotes(text: string): string {
   return text.replace(/["\\]/g, "\\$&");
 }
 
-function latin1OrUtf8(text: string): Uint8Array {
+function encodeLatin1OrUtf8(text: string): Uint8Array {
   if (/[^\0-\xff]/.test(text)) return utf8.encode(text);
   return Uint8Array.from(text, (letter) => letter.charCodeAt(0));
 }

@@ -37,7 +37,7 @@ export interface ForwardedRequest {
  * @returns What a REQUEST packet asks for.
  * @throws {JuteError} If the packet or its ids cannot be decoded.
  */
-export function forwardedRequest(
+export function decodeForwardedRequest(
   from: unknown,
   packet: QuorumPacket,
   sessions: SessionTracker,

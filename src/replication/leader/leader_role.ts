@@ -234,7 +234,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /** Proposes an error txn without a session. It changes nothing, and its acks show which disks work. */
-  proposeNothing(): void {
+  proposeNoOp(): void {
     if (!this.#mayPropose()) return;
     const { preparation, host: { turn } } = this.#options;
     turn.begin();
@@ -429,7 +429,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * Ends this leadership, once the log is at rest. The tree takes all that the log has, committed or not, as
    * after a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
-  finish(database: Pick<Database, "remember" | "snapshots">): void {
+  finish(database: Pick<Database, "cacheCommittedTxn" | "snapshots">): void {
     assert(!this.#isApplying, "a leadership never ends while a txn is being applied");
     this.#isApplying = true;
     for (; this.#batchCount > 0; this.#batchCount--) this.#proposals.pop();
@@ -439,7 +439,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     for (let next = this.#proposals.shift(); next !== undefined; next = this.#proposals.shift()) {
       if (next.request !== null) next.connection.requests.answerBefore(next.request, next.zxid);
       this.#deliver(next);
-      database.remember(next.entry);
+      database.cacheCommittedTxn(next.entry);
     }
     trace?.({ kind: "load", zxid: tree.lastProcessedZxid, from: "disk", digest: tree.digest });
   }

@@ -107,7 +107,7 @@ export class LearnerBroadcast implements Broadcast {
 
   onCommitted(proposal: Proposal): void {
     const { zxid, bytes, start, end } = proposal;
-    this.#options.database.remember(proposal.entry);
+    this.#options.database.cacheCommittedTxn(proposal.entry);
     this.#requests.onCommitting(zxid);
     if (proposal.membership !== null) this.#sendReconfig(proposal);
     else {

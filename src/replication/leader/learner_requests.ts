@@ -8,7 +8,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
 import { listClosingIds } from "../../session/session_tracker.ts";
 import { onActiveSessions, sendRenewed } from "../learner/learner_sessions.ts";
-import { forwardedRequest } from "./forwarded_request.ts";
+import { decodeForwardedRequest } from "./forwarded_request.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { Learners } from "./leader_role_options.ts";
 import type { LearnerLink } from "./learner_link.ts";
@@ -47,7 +47,7 @@ export class LearnerRequests {
 
   /** REQUEST: a client's write or sync. @throws {JuteError} */
   onRequest(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
-    const request = forwardedRequest(learner.sessionOwner, packet, this.#options.host.clients.global);
+    const request = decodeForwardedRequest(learner.sessionOwner, packet, this.#options.host.clients.global);
     const { code, sessionId, body } = request;
     if (code === OpCode.sync) return this.#onSync(learner, role);
     if (code === OpCode.createSession) role.createForwarded(sessionId, body.int(), request.from);

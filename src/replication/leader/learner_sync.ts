@@ -68,7 +68,7 @@ export function sendMissingHistory(
         onProgress();
       },
       onSent() {
-        progress.forgive(Math.floor(snapshotBytes() / writtenBytesPerMs));
+        progress.extendDeadlines(Math.floor(snapshotBytes() / writtenBytesPerMs));
         sendNewLeader();
       },
     });

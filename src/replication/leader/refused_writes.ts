@@ -29,7 +29,7 @@ export class RefusedWrites {
   answer(): void {
     for (const write of this.#writes.splice(0)) {
       if (write instanceof Proposal) this.#answerProposal(write);
-      else this.#tellWorker(write);
+      else this.#notifyWorker(write);
     }
   }
 
@@ -37,7 +37,7 @@ export class RefusedWrites {
     const { clients, tree } = this.#host;
     if (from !== null) {
       // A txn begins with the session and the number of its request.
-      this.#tellWorker({ from, sessionId: int64At(bytes, start), cxid: int32At(bytes, start + 8) });
+      this.#notifyWorker({ from, sessionId: int64At(bytes, start), cxid: int32At(bytes, start + 8) });
     }
     if (session !== null && op === null) return clients.onSessionRefused(session, client);
     if (session !== null) clients.onSessionCloseRefused(session);
@@ -49,7 +49,7 @@ export class RefusedWrites {
     connection.requests.onWriteDone(request, tree.lastProcessedZxid, ErrorCode.systemError, this.#noBody);
   }
 
-  #tellWorker({ from, sessionId, cxid }: Pick<ForwardedRequest, "from" | "sessionId" | "cxid">): void {
+  #notifyWorker({ from, sessionId, cxid }: Pick<ForwardedRequest, "from" | "sessionId" | "cxid">): void {
     this.#host.workers?.onRefused(from, { sessionId, cxid, error: ErrorCode.systemError });
   }
 }

@@ -2,7 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { DiskError } from "../../base/disk.ts";
 import type { Socket } from "../../base/network.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
-import { leaderHas, LearnerFeature } from "../../protocol/peer_features.ts";
+import { leaderHasFeature, LearnerFeature } from "../../protocol/peer_features.ts";
 import {
   decodeLeaderInfo,
   learnerProtocolVersion,
@@ -107,7 +107,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     this.#sync = new FollowerSync(options, {
       getLink: () => this.#link!,
       hasEnded: () => this.#hasEnded,
-      onProgress: () => this.#hear(),
+      onProgress: () => this.#markLeaderHeard(),
       onSnapshot: () => this.#protocol.onSnapshot(),
       onError: (error) => this.#onThrown(error),
     });
@@ -164,7 +164,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   /** Clients cannot be held if the last leader did not mark the moves of sessions. */
   get hold(): HoldOrReason {
-    if (leaderHas(this.#link?.leaderInfo, "handOver")) return { heardMs: this.#heardMs };
+    if (leaderHasFeature(this.#link?.leaderInfo, "handOver")) return { heardMs: this.#heardMs };
     return { reason: "the last leader was Apache's, or a release of Zoon before 0.2" };
   }
 
@@ -214,7 +214,9 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   /** Tells the leader when this server's sickness changes, if the leader understands SICK. */
   reportSickness(isSick: boolean): void {
-    if (isSick === this.#isToldSick || !this.isUpToDate || !leaderHas(this.#link!.leaderInfo, "leases")) {
+    if (
+      isSick === this.#isToldSick || !this.isUpToDate || !leaderHasFeature(this.#link!.leaderInfo, "leases")
+    ) {
       return;
     }
     this.#isToldSick = isSick;
@@ -223,7 +225,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   /** Asks the leader to hand over. @returns False if the leader does not understand HANDOVER. */
   askForLeadership(): boolean {
-    if (!leaderHas(this.#link?.leaderInfo, "handOver")) return false;
+    if (!leaderHasFeature(this.#link?.leaderInfo, "handOver")) return false;
     this.#link!.send(PacketType.handOver, this.#options.self, null);
     return true;
   }
@@ -365,7 +367,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     this.#end(reason, cause);
   }
 
-  #hear(): void {
+  #markLeaderHeard(): void {
     const { turn } = this.#options.host;
     turn.begin();
     this.#heardMs = turn.nowMs;
@@ -390,7 +392,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     const link = this.#link = new QuorumLink(host, socket, trace);
     link.peer = leader;
     link.setOwner(this);
-    this.#hear();
+    this.#markLeaderHeard();
     this.#protocol.start();
     return link;
   }

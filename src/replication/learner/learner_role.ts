@@ -9,7 +9,7 @@ import { TxnCopies } from "../../pipeline/txn_copies.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
-import { leaderHas } from "../../protocol/peer_features.ts";
+import { leaderHasFeature } from "../../protocol/peer_features.ts";
 import { ofGlobalSession, PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdHalves } from "../../protocol/session_id.ts";
 import type { RefusedRequest } from "../../protocol/worker_packet.ts";
@@ -34,7 +34,7 @@ export interface LearnerRoleOptions extends RoleOptions, Pick<PeerOptions, "make
   readonly mode: "follower" | "observer";
   readonly tree: DataTree;
   readonly link: QuorumLink;
-  readonly database: Pick<Database, "snapshots" | "remember" | "committedLog"> & {
+  readonly database: Pick<Database, "snapshots" | "cacheCommittedTxn" | "committedLog"> & {
     readonly log: Pick<Database["log"], "append">;
   };
   /** False for an observer that keeps no log (`syncEnabled=false`). */
@@ -116,7 +116,7 @@ export class LearnerRole implements Role {
   }
 
   get takesKeeperWrites(): boolean {
-    return leaderHas(this.#options.link.leaderInfo, "keeperWrites");
+    return leaderHasFeature(this.#options.link.leaderInfo, "keeperWrites");
   }
 
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
@@ -130,7 +130,7 @@ export class LearnerRole implements Role {
   /** @returns 0, or an error if the client has another connection or the request is too large to forward. */
   #forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     const session = connection.session!;
-    if (this.sessions.isAsked(session.id)) return ErrorCode.sessionMoved;
+    if (this.sessions.isRevalidating(session.id)) return ErrorCode.sessionMoved;
     // The leader disconnects a server that sends more than it can read.
     if (body.remaining + requestHeadBytes > this.#options.link.peerFieldBytesMax) {
       return ErrorCode.marshallingError;
@@ -211,7 +211,7 @@ export class LearnerRole implements Role {
   /** PROPOSAL. `entry` is valid during the call only. */
   onProposal(entry: LoggedEntry): void {
     assert(this.mode === "follower", "only a follower acks proposals");
-    const kept = this.#keep(entry);
+    const kept = this.#copyEntry(entry);
     this.#unacked.push(kept.zxid);
     this.#options.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
     this.#options.metrics.learnerProposals.add(1);
@@ -243,7 +243,7 @@ export class LearnerRole implements Role {
   /** INFORM: a committed txn, sent to observers. `entry` is valid during the call only. */
   onInform(entry: LoggedEntry): void {
     assert(this.mode === "observer", "a follower logs a txn before it is committed");
-    const kept = this.#keep(entry);
+    const kept = this.#copyEntry(entry);
     if (this.#options.isLogged) {
       this.#options.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
     }
@@ -272,7 +272,7 @@ export class LearnerRole implements Role {
   /** Runs `pass` once all txns committed so far are applied. */
   #afterCommitted(pass: () => void): void {
     this.#answers.push({ after: this.#committed, pass });
-    this.#passAnswers();
+    this.#deliverAnswers();
   }
 
   onForwardRefused(request: RefusedRequest): void {
@@ -292,12 +292,12 @@ export class LearnerRole implements Role {
     for (let next = this.#entries.shift(); next !== undefined; next = this.#entries.shift()) {
       if (!this.#options.isLogged && next.zxid > this.#committed) continue;
       this.#delivery.apply(next);
-      database.remember(next);
+      database.cacheCommittedTxn(next);
     }
     trace?.({ kind: "load", zxid: tree.lastProcessedZxid, from: "disk", digest: tree.digest });
   }
 
-  #keep({ zxid, bytes, start, end }: LoggedEntry): LoggedEntry {
+  #copyEntry({ zxid, bytes, start, end }: LoggedEntry): LoggedEntry {
     assert(!this.#hasEnded, "no txn is logged after the role has ended");
     const copies = this.#copies;
     copies.copy(zxid, bytes, this.#received.of(bytes), start, end);
@@ -312,14 +312,14 @@ export class LearnerRole implements Role {
     for (let next = this.#entries.peek(); next !== undefined; next = this.#entries.peek()) {
       if (next.zxid > this.#committed) break;
       // A sync that the client sent before this write is answered first.
-      this.#passAnswers();
+      this.#deliverAnswers();
       this.#entries.shift();
       this.#apply(next);
       this.#applySlices.onApplied(next.end - next.start);
       if (this.#applySlices.isPaused) break;
     }
     this.#isApplying = false;
-    this.#passAnswers();
+    this.#deliverAnswers();
   }
 
   #apply(entry: LoggedEntry): void {
@@ -328,11 +328,11 @@ export class LearnerRole implements Role {
     this.#delivery.apply(entry);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
     host.workers?.onApplied(zxid, bytes, start, end);
-    database.remember(entry);
+    database.cacheCommittedTxn(entry);
     this.#copies.onApplied(zxid, database.committedLog);
   }
 
-  #passAnswers(): void {
+  #deliverAnswers(): void {
     for (let next = this.#answers.peek(); next !== undefined; next = this.#answers.peek()) {
       if (next.after >= this.#refusedFrom) return;
       if (this.#entries.length > 0 && this.#entries.peek()!.zxid <= next.after) return;

@@ -1,5 +1,5 @@
 import { JuteWriter } from "../../jute/writer.ts";
-import { leaderHas } from "../../protocol/peer_features.ts";
+import { leaderHasFeature } from "../../protocol/peer_features.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { noSession, type SessionId } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -46,7 +46,7 @@ export class LearnerSessions {
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
     const { leaderInfo } = this.#link;
     // Zoon before 0.3 cannot be asked: it would mistake the PING below for the answer to its own PING.
-    if (leaderInfo !== null && !leaderHas(leaderInfo, "leases")) return done(new Set());
+    if (leaderInfo !== null && !leaderHasFeature(leaderInfo, "leases")) return done(new Set());
     this.#renewals.push(done);
     if (leaderInfo !== null) return this.#send(PacketType.renew, -1, sessions);
     // Apache's leader takes a PING at any time, and answers a REVALIDATE without waiting for a disk.
@@ -65,7 +65,7 @@ export class LearnerSessions {
    * server. The leader would take the writes behind the question, and they would take effect after later
    * ones.
    */
-  isAsked(id: SessionId): boolean {
+  isRevalidating(id: SessionId): boolean {
     return this.#revalidating.size > 0 && this.#revalidating.has(id);
   }
 
@@ -121,7 +121,7 @@ export function onActiveSessions(packet: QuorumPacket, { clients, turn }: Client
   // Without sessions a PING has empty data. Null data ends the connection, as in Apache (LearnerHandler.run).
   if (packet.dataLength < 0) reader.skip(1);
   while (reader.remaining > 0) {
-    const session = clients.recall(reader.long());
+    const session = clients.findOrLoad(reader.long());
     // Skip the timeout, which the leader knows.
     reader.skip(4);
     if (session === undefined) continue;

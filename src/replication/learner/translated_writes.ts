@@ -7,7 +7,7 @@ import type { Preparation } from "../../pipeline/preparation.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type ClientRequest, ownSync } from "../../serving/client_request.ts";
+import { type ClientRequest, makeInternalSync } from "../../serving/client_request.ts";
 import type { Connection } from "../../serving/connection.ts";
 import type { EventLoopTurn } from "../../serving/event_loop_turn.ts";
 import type { SyncClaimant } from "../../serving/session_claimant.ts";
@@ -112,7 +112,7 @@ export class TranslatedWrites {
     const { sessionId, authIds } = connection;
     this.#host.sync(
       { sessionId, authIds, onSyncDone: () => this.#translate(connection, waiting) },
-      ownSync(),
+      makeInternalSync(),
     );
   }
 

@@ -37,7 +37,7 @@ export class TxnDelivery {
   apply({ bytes, start, end, zxid }: LoggedEntry): void {
     const session = this.#clients.find(int32At(bytes, start), int32At(bytes, start + 4));
     const connection = session?.owner instanceof Connection ? session.owner : null;
-    const request = connection === null ? null : forwardedWrite(connection, int32At(bytes, start + 8));
+    const request = connection === null ? null : findForwardedWrite(connection, int32At(bytes, start + 8));
     if (request !== null) connection!.requests.answerBefore(request, zxid);
     const type = txnTypeOf(bytes, start);
     const reply = this.#reply;
@@ -62,7 +62,7 @@ export class TxnDelivery {
     const connection = session?.owner;
     if (session === undefined || !(connection instanceof Connection)) return;
     if (connection.session === null) return this.#clients.onSessionRefused(session, connection);
-    const request = forwardedWrite(connection, cxid);
+    const request = findForwardedWrite(connection, cxid);
     if (request === null) return connection.close();
     session.closing = false;
     this.#reply.begin("nothing");
@@ -75,7 +75,7 @@ export class TxnDelivery {
  * @returns The write that a connection waits for, if it was forwarded under that number. All such numbers are
  *   negative.
  */
-function forwardedWrite(connection: Connection, cxid: number): ClientRequest | null {
+function findForwardedWrite(connection: Connection, cxid: number): ClientRequest | null {
   const oldest = connection.requests.oldestWrite;
   return cxid < 0 && oldest?.forwardedAs === cxid ? oldest : null;
 }

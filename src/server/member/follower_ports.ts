@@ -13,7 +13,7 @@ import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { Follower } from "../../replication/leader/leader_followers.ts";
-import { findOpenAddress, quorumAddresses, quorumAddressText } from "./port_probes.ts";
+import { findOpenAddress, formatQuorumAddresses, quorumAddresses } from "./port_probes.ts";
 
 export interface FollowerPortsOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -84,7 +84,7 @@ export class FollowerPorts {
       clock.monotonicMs() - heardMs < timeouts.report.followerDialMs
     );
     if (isOpen ? port.blocked === undefined : port.blocked !== undefined || !isHeard) return;
-    const address = quorumAddressText(member);
+    const address = formatQuorumAddresses(member);
     port.blocked = isOpen ? undefined : address;
     if (isOpen) return logger.info("A follower's quorum port is open again", { server, address });
     const remedy = sicknessRemedy({ cause: "port" });

@@ -121,7 +121,7 @@ export class Lifecycle {
     if (state.name === "stopped") return [];
     switch (event.kind) {
       case "start":
-        return this.#look();
+        return this.#enterLooking();
       case "elected":
         assert(state.name === "looking", "a leader is elected only while the server is LOOKING");
         return this.#join(event.leader, { kind: "join elected" });
@@ -139,7 +139,7 @@ export class Lifecycle {
         this.#hasRefusedTxns = true;
         return [];
       case "port reached":
-        return state.name === "following" ? this.#onReached() : [];
+        return state.name === "following" ? this.#onPortReached() : [];
       case "hand over":
         return this.#onHandOverAsked(event.to, event.reason);
       case "port probed":
@@ -178,7 +178,7 @@ export class Lifecycle {
       case "leaving":
         return this.#checkLeaving(state);
       case "backing off":
-        return facts.nowMs >= state.untilMs ? this.#look() : [];
+        return facts.nowMs >= state.untilMs ? this.#enterLooking() : [];
       case "stopping":
         return facts.nowMs >= state.untilMs || facts.isDrained(null) ? this.#stop(false) : [];
       default:
@@ -188,7 +188,7 @@ export class Lifecycle {
 
   // From an election to serving.
 
-  #look(): Effect[] {
+  #enterLooking(): Effect[] {
     return this.#enter({ name: "looking" }, { kind: "look", ineligible: this.#ineligibleReason });
   }
 
@@ -213,10 +213,10 @@ export class Lifecycle {
     this.#backoff.onServing(nowMs);
     if (!leads) return this.#enter({ name: "following" });
     this.#successors.onLeading(nowMs);
-    return this.#enter({ name: "leading" }, ...this.#onReached());
+    return this.#enter({ name: "leading" }, ...this.#onPortReached());
   }
 
-  #onReached(): Effect[] {
+  #onPortReached(): Effect[] {
     if (!this.#isUnreachable) return [];
     this.#isUnreachable = false;
     return [{ kind: "report port", isReachable: true }];
@@ -280,7 +280,9 @@ export class Lifecycle {
       return this.#join(next.leader, { kind: "join designated", designated: next });
     }
     const delayMs = this.#backoff.onRoleEnded(nowMs, isObserver);
-    return delayMs > 0 ? this.#enter({ name: "backing off", untilMs: nowMs + delayMs }) : this.#look();
+    return delayMs > 0
+      ? this.#enter({ name: "backing off", untilMs: nowMs + delayMs })
+      : this.#enterLooking();
   }
 
   #stop(isGraceful: boolean): Effect[] {

@@ -1,4 +1,4 @@
-import { electionText } from "../../admin/election_text.ts";
+import { describeElection } from "../../admin/election_text.ts";
 import { assert } from "../../base/assert.ts";
 import type { EnsembleStatus, LeadershipActions } from "../../admin/status_view.ts";
 import type { DiskError } from "../../base/disk.ts";
@@ -11,7 +11,7 @@ import type { Vote } from "../../consensus/vote.ts";
 import type { PeerState } from "../../protocol/notification.ts";
 import { LearnerFeature } from "../../protocol/peer_features.ts";
 import { type Zxid, zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
-import { membershipText, votersOf } from "../../quorum/membership.ts";
+import { formatMembership, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionBackoff } from "./election_backoff.ts";
 import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
@@ -30,7 +30,7 @@ import type { DesignatedLeader, Effect, Event } from "./lifecycle_events.ts";
 import { MemberElection, type MemberElectionHost } from "./member_election.ts";
 import { collectFacts } from "./member_facts.ts";
 import { MemberPorts } from "./member_ports.ts";
-import { findOpenAddress, quorumAddresses, quorumAddressText } from "./port_probes.ts";
+import { findOpenAddress, formatQuorumAddresses, quorumAddresses } from "./port_probes.ts";
 import { Replica, type ReplicaOptions, type ScheduledEnd } from "./replica.ts";
 import { Waiting } from "./waiting.ts";
 
@@ -141,8 +141,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   override load(): Recovered {
     const recovered = super.load();
-    this.reconfiguration.takeFromTree();
-    this.reconfiguration.showInTree();
+    this.reconfiguration.loadFromTree();
+    this.reconfiguration.writeConfigZnode();
     this.#election.onMembershipChanged();
     // If zoo.cfg names a dynamic file, it was copied before a reconfiguration rewrote it.
     if (this.members.isChangeable && this.options.ensemble.dynamicFile === undefined) this.members.backUp();
@@ -164,7 +164,11 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   override onMembershipChanged(): void {
     const { committed, quorums } = this.members;
-    this.core.world.trace?.({ kind: "config", version: committed.version, text: membershipText(committed) });
+    this.core.world.trace?.({
+      kind: "config",
+      version: committed.version,
+      text: formatMembership(committed),
+    });
     this.#election.onMembershipChanged();
     this.leader?.setMembership(quorums, committed.version);
     super.onMembershipChanged();
@@ -186,7 +190,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const { leader, learner, core: { sickness, world: { logger } } } = this;
     switch (effect.kind) {
       case "look":
-        return this.#look(effect.ineligible);
+        return this.#startElection(effect.ineligible);
       case "set eligibility":
         return this.#election.setIneligible(effect.ineligible);
       case "join elected":
@@ -200,7 +204,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       case "report port":
         return effect.isReachable
           ? sickness.onReached()
-          : sickness.onUnreached(quorumAddressText(this.members.own));
+          : sickness.onPortUnreachable(formatQuorumAddresses(this.members.own));
       case "leave":
         this.#leave(effect.reason, effect.dropsClients === true);
         return this.#check();
@@ -211,7 +215,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
         logger.info("Handing the leadership over", { to: effect.server, reason: effect.reason });
         return void this.#probePort(effect.server);
       case "propose no-op":
-        return leader!.role!.proposeNothing();
+        return leader!.role!.proposeNoOp();
       case "pause writes":
         leader!.followers!.pauseWrites();
         return this.#checkSoon();
@@ -250,7 +254,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   // Looking for a leader.
 
-  #look(ineligible: IneligibleReason | null): void {
+  #startElection(ineligible: IneligibleReason | null): void {
     const { tree, database, world } = this.core;
     world.trace?.({ kind: "state", state: "LOOKING" });
     this.#availability.onLooking(world.clock.monotonicMs());
@@ -269,7 +273,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   takeMembership(from: ServerId, text: string): boolean {
-    return this.reconfiguration.takeNewer(from, text);
+    return this.reconfiguration.adoptIfNewer(from, text);
   }
 
   onPeerLooking(from: ServerId, vote: Vote): void {
@@ -333,7 +337,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       mayLead: (id) => members.mayLead(id),
       makePreparation: (zxid) => {
         const preparation = core.makePreparation(zxid);
-        preparation.reconfigContext = reconfiguration.contextFor(leader);
+        preparation.reconfigContext = reconfiguration.makeReconfigContext(leader);
         return preparation;
       },
       onEpochAccepted: (epoch) => reconfiguration.setFirstVersion(epoch),
@@ -409,7 +413,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     hub.clients.load();
     this.#serve(role, ensemble.leaderServes);
     const { victory } = this.#election;
-    if (victory !== undefined) world.logger.info(electionText(victory));
+    if (victory !== undefined) world.logger.info(describeElection(victory));
     world.logger.info("Now leading", { epoch, zxid: `0x${zxidToHex(tree.lastProcessedZxid)}` });
     hub.clients.closeOrphans(findOrphanedSessions(tree));
     this.reconfiguration.handOverWithoutVote();
@@ -420,15 +424,15 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onUpToDate();
-    if (core.findsDigestMismatch() && this.replaceData()) return;
-    if (role.mode === "follower" && this.#isObserver) return this.#observeAgain();
+    if (core.hasNewDigestMismatch() && this.replaceData()) return;
+    if (role.mode === "follower" && this.#isObserver) return this.#returnToObserving();
     core.hub.clients.clear();
     this.#serve(role, true);
     core.world.logger.info("Now following", { leader: this.#election.leader, epoch, mode: role.mode });
   }
 
   /** This observer joined the election in case a reconfiguration had made it a voter, but none had. */
-  #observeAgain(): void {
+  #returnToObserving(): void {
     this.scheduleEnd("this server is an observer, and a leader was found without its vote", {
       leader: this.leaderId,
     });
@@ -488,7 +492,9 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       quorumAddresses(member),
       timeouts.handOver.probeMs,
     );
-    const problem = open === null ? `its quorum port ${quorumAddressText(member)} cannot be reached` : null;
+    const problem = open === null
+      ? `its quorum port ${formatQuorumAddresses(member)} cannot be reached`
+      : null;
     this.#handle({ kind: "port probed", server, problem });
   }
 

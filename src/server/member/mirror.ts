@@ -73,12 +73,12 @@ export class Mirror extends Replica<FollowerPeer> {
       // This is how `mntr` names the phase of an observer.
       peerState: peer === null ? "looking" : `observing - ${peer.phaseName}`,
       quorumSize: votersOf(this.members.committed).length,
-      mirror: this.#progress(peer),
+      mirror: this.#readProgress(peer),
     };
   }
 
   /** @param peer The connection to the leader; null while there is none. */
-  #progress(peer: FollowerPeer | null): MirrorStatus {
+  #readProgress(peer: FollowerPeer | null): MirrorStatus {
     const { tree, world: { clock } } = this.core;
     const behindMs = this.#followedMs === undefined ? undefined : clock.monotonicMs() - this.#followedMs;
     if (peer === null) return { phase: "looking", behindMs, problem: this.#problem };
@@ -138,7 +138,7 @@ export class Mirror extends Replica<FollowerPeer> {
   onLeaderInfo(): void {
     const { world: { trace, logger } } = this.core;
     this.readOnly.end();
-    this.#watch(this.peer!);
+    this.#watchLeaderSilence(this.peer!);
     this.#isLed = true;
     this.#refusals = 0;
     trace?.({ kind: "state", state: "OBSERVING", leader: this.leaderId });
@@ -157,7 +157,7 @@ export class Mirror extends Replica<FollowerPeer> {
     core.hub.clients.clear();
     core.hub.becomeServing(new MirrorRole(core.hub, role));
     onServing("read-only");
-    this.#watch(this.peer!);
+    this.#watchLeaderSilence(this.peer!);
     core.world.logger.info("Now following", { leader: formatMember(this.#voter!), epoch });
   }
 
@@ -233,7 +233,7 @@ export class Mirror extends Replica<FollowerPeer> {
   }
 
   /** Leaves a leader that is silent for too long. */
-  #watch(peer: FollowerPeer): void {
+  #watchLeaderSilence(peer: FollowerPeer): void {
     const { hub, world: { clock } } = this.core;
     const dueMs = peer.deadlineMs;
     if (dueMs === Infinity) return;
@@ -241,7 +241,7 @@ export class Mirror extends Replica<FollowerPeer> {
       const nowMs = clock.monotonicMs();
       hub.turn.begin();
       peer.onTimer(nowMs);
-      this.#watch(peer);
+      this.#watchLeaderSilence(peer);
     });
   }
 

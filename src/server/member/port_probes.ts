@@ -77,7 +77,7 @@ export function quorumAddresses(member: EnsembleMember | undefined): { host: str
   return (member?.addresses ?? []).map(({ host, quorumPort }) => ({ host, port: quorumPort }));
 }
 
-export function quorumAddressText(member: EnsembleMember | undefined): string {
+export function formatQuorumAddresses(member: EnsembleMember | undefined): string {
   return quorumAddresses(member).map(({ host, port }) => hostAndPort(host, port)).join(" or ");
 }
 

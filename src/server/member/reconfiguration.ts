@@ -5,10 +5,10 @@ import type { ReconfigContext } from "../../pipeline/preparation.ts";
 import { makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import {
   type EnsembleMember,
+  formatMembership,
   isWildcard,
   mayBeSameQuorumAddresses,
   type Membership,
-  membershipText,
   sameQuorumAddresses,
   votersOf,
 } from "../../quorum/membership.ts";
@@ -52,7 +52,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   /** Takes the membership from the loaded tree, which may be newer than the one in the files. */
-  takeFromTree(): void {
+  loadFromTree(): void {
     const { self, core, ensemble: { dynamicFile, keptBeside } } = this.#options;
     const text = this.#members.isChangeable ? core.tree.configData() : "";
     const membership = text === "" ? null : this.#members.read(text, self);
@@ -62,11 +62,11 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   /** Writes the membership to `/zookeeper/config`, without a txn. Needed after the tree was loaded. */
-  showInTree(): void {
+  writeConfigZnode(): void {
     const { tree, hub, world } = this.#options.core;
     const shown = this.#members.visibleMembership(hub.role !== null && !hub.isReadOnly);
     const { version } = shown;
-    const text = membershipText(shown);
+    const text = formatMembership(shown);
     const timeMs = world.clock.wallMs();
     tree.setConfigData(text, version, timeMs);
     hub.workers?.setConfig({ text, version, timeMs });
@@ -76,12 +76,12 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
    * Another server sent its configuration during an election.
    * @returns True if it is newer, and was taken over.
    */
-  takeNewer(from: ServerId, text: string): boolean {
+  adoptIfNewer(from: ServerId, text: string): boolean {
     if (!this.#members.isChangeable) return false;
     const membership = this.#members.read(text, from);
     if (membership === null || membership.version <= this.#members.committed.version) return false;
     this.#members.commit(membership);
-    this.showInTree();
+    this.writeConfigZnode();
     return true;
   }
 
@@ -92,7 +92,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   /** The disk failed to write a proposed membership. */
   onRefused(): void {
-    this.showInTree();
+    this.writeConfigZnode();
     this.#host.onDiskFailed();
     this.#host.scheduleEnd("the new membership cannot be written to disk");
   }
@@ -109,7 +109,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   /** @returns What a leader needs to check a reconfiguration; null if reconfigurations are disabled. */
-  contextFor(leader: LeaderPeer): ReconfigContext | null {
+  makeReconfigContext(leader: LeaderPeer): ReconfigContext | null {
     const { members, ensemble, core: { world: { logger } } } = this.#options;
     if (!members.isChangeable) return null;
     return {
@@ -135,7 +135,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
    *   proposed one.)
    */
   configText(): string {
-    return membershipText(this.#host.isServing ? this.#members.committed : this.#members.lastSeen);
+    return formatMembership(this.#host.isServing ? this.#members.committed : this.#members.lastSeen);
   }
 
   /** The leadership is established. That commits a membership that the last leader had only proposed. */
@@ -210,7 +210,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   onTreeLoaded(): void {
-    this.showInTree();
+    this.writeConfigZnode();
   }
 
   /** Commits need the quorum of a proposed membership, too. */

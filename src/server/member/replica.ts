@@ -120,7 +120,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   /** Loads the data. @throws {RecoveryError | CorruptLogError | DiskError} */
   load(): Recovered {
     // The first snapshot contains /zookeeper/config: Apache's servers show what their snapshot has.
-    return this.core.load(() => this.reconfiguration.showInTree());
+    return this.core.load(() => this.reconfiguration.writeConfigZnode());
   }
 
   /** Calls `done` when the server may stop. */
@@ -139,7 +139,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
 
   /** Passes the new membership to the tree and, on a member, to the election, the leader and the ports. */
   onMembershipChanged(): void {
-    this.reconfiguration.showInTree();
+    this.reconfiguration.writeConfigZnode();
   }
 
   onDurable(lastZxid: Zxid): void {

@@ -8,9 +8,9 @@ import type { DataSummary } from "../../protocol/data_summary.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import { parentOf, quoted } from "../../storage/file_names.ts";
-import { movedName } from "../../storage/recovery/moved_files.ts";
-import { PortProbes, type PortProbesOptions, quorumAddressText } from "./port_probes.ts";
+import { parentOf, quoteForShell } from "../../storage/file_names.ts";
+import { makeOldFilesDirName } from "../../storage/recovery/moved_files.ts";
+import { formatQuorumAddresses, PortProbes, type PortProbesOptions } from "./port_probes.ts";
 import type { ServerCore } from "../server_core.ts";
 
 /** Maximum number of log lines about one wait. */
@@ -70,13 +70,13 @@ export class Waiting {
     // A new ensemble with all of its voters waits for nobody.
     const cause = advised === "new ensemble" && about.length === 0 ? "election" : advised;
     const damage = data.state === "empty" ? "its disk is empty" : database.damage?.problems[0];
-    const common = { has: dataText(data, damage), damage, awaited: next.action === "start" ? about : [] };
+    const common = { has: describeData(data, damage), damage, awaited: next.action === "start" ? about : [] };
     const { diskError } = database;
     if (diskError !== null && isDiskFull(diskError)) {
       const old = database.replacedDirectories();
       const remove = old.length === 0
         ? ""
-        : `. Old data, replaced by a leader's data, is in ${old.map(quoted).join(" ")}`;
+        : `. Old data, replaced by a leader's data, is in ${old.map(quoteForShell).join(" ")}`;
       return {
         ...common,
         cause: "full disk",
@@ -96,14 +96,16 @@ export class Waiting {
     return {
       ...common,
       cause,
-      reason: reasons[cause](serversText(about)),
-      next: cause === "missing servers" ? this.#missingText(about, ifLost) : this.#stepText(next),
+      reason: reasons[cause](formatServers(about)),
+      next: cause === "missing servers"
+        ? this.#adviseOnMissingServers(about, ifLost)
+        : this.#formatStep(next),
     };
   }
 
   #explain({ leader, cause }: RefusedLeader): Pick<WaitingStatus, "cause" | "reason" | "next"> {
-    const server = serversText([leader]);
-    const moveAway = this.#stepText({ action: "move away", servers: [this.#core.config.serverId!] });
+    const server = formatServers([leader]);
+    const moveAway = this.#formatStep({ action: "move away", servers: [this.#core.config.serverId!] });
     if (cause === "other history") return { cause, reason: reasons[cause](server), next: moveAway };
     return {
       cause,
@@ -116,11 +118,11 @@ export class Waiting {
   }
 
   /** Suggests giving up data only if none of the missing servers accepts a connection. */
-  #missingText(missing: readonly ServerId[], ifLost: Step | undefined): string {
+  #adviseOnMissingServers(missing: readonly ServerId[], ifLost: Step | undefined): string {
     const probes = missing.map((id) => ({ id, address: this.#probes.pollAddress(id) }));
     const running = probes.filter(({ address }) => address);
     const silent = probes.filter(({ address }) => !address).map(({ id }) => id);
-    const start = silent.length === 0 ? [] : [this.#stepText({ action: "start", servers: silent })];
+    const start = silent.length === 0 ? [] : [this.#formatStep({ action: "start", servers: silent })];
     if (running.length > 0) {
       const found = running.map(({ id, address }) => `server ${id} accepts connections at ${address}`);
       const check =
@@ -130,7 +132,7 @@ export class Waiting {
     }
     if (ifLost === undefined || probes.some(({ address }) => address === undefined)) return start[0];
     const are = missing.length > 1 ? "they are" : "it is";
-    return `${start[0]}. If ${are} lost for good, and not just cut off: ${this.#stepText(ifLost)}`;
+    return `${start[0]}. If ${are} lost for good, and not just cut off: ${this.#formatStep(ifLost)}`;
   }
 
   /** An election begins. */
@@ -192,13 +194,13 @@ export class Waiting {
   }
 
   /** Formats a step. Paths are filled in only for this server; the others show theirs in their own advice. */
-  #stepText({ action, servers }: Step): string {
+  #formatStep({ action, servers }: Step): string {
     const { config, dirs, world } = this.#core;
     const isHere = servers.includes(config.serverId!);
     const path = (own: string | undefined, other: string) =>
-      isHere && own ? quoted(world.absolutePath(own)) : other;
+      isHere && own ? quoteForShell(world.absolutePath(own)) : other;
     const zooCfg = path(config.configFile ?? config.storage.dataDir, "ZOO.CFG");
-    const where = serversText(servers);
+    const where = formatServers(servers);
     const run = (command: string) =>
       `run \`${command}\`${isHere && servers.length > 1 ? " (each with its own path)" : ""}`;
     switch (action) {
@@ -207,7 +209,7 @@ export class Waiting {
         if (
           leader === undefined || world.clock.monotonicMs() - this.#electedMs < timeouts.report.unreachedMs
         ) return "wait";
-        const ports = quorumAddressText(leader);
+        const ports = formatQuorumAddresses(leader);
         return `check that the others reach ${ports}, the quorum port of the elected server ${leader.id}`;
       }
       case "start":
@@ -225,7 +227,7 @@ export class Waiting {
       case "recover quorum":
         return `stop all servers, on ${where} ${run(`zoon recover-quorum ${zooCfg}`)}, and start it`;
       case "move away": {
-        const kept = movedName("kept", this.#startMs);
+        const kept = makeOldFilesDirName("kept", this.#startMs);
         const moves = [...new Set([dirs.snapshots, dirs.logs])].map((directory) =>
           `mv ${path(directory, "DATADIR/version-2")} ${
             path(`${parentOf(directory)}/${kept}`, `DATADIR/${kept}`)
@@ -256,7 +258,7 @@ const reasons: Readonly<Record<Advice["cause"], (servers: string) => string>> = 
 };
 
 /** @returns For example `whole data up to txn 0x100000003`. */
-function dataText(
+function describeData(
   { state, zxid, hadAtLeast, isAcceptedKnown }: DataSummary,
   problem: string | undefined,
 ): string {
@@ -271,6 +273,6 @@ function dataText(
   return `damaged data ${readable}${had}: ${problem}`;
 }
 
-function serversText(servers: readonly ServerId[]): string {
+function formatServers(servers: readonly ServerId[]): string {
   return `server${servers.length > 1 ? "s" : ""} ${servers.join(", ")}`;
 }

@@ -15,7 +15,7 @@ export interface PeriodicTask {
 /**
  * @returns The task that makes quantiles cover the last four to five minutes, so that they show the present.
  */
-export function agingTask({ summaries, histograms }: ServerMetrics): PeriodicTask {
+export function makeMetricsAgingTask({ summaries, histograms }: ServerMetrics): PeriodicTask {
   const all = [...summaries, ...histograms].map(([, histogram]) => histogram);
   return { everyMs: 60_000, run: () => all.forEach((histogram) => histogram.age(4)) };
 }
@@ -40,10 +40,10 @@ export class PeriodicTasks {
 
   #arm(nowMs: number): void {
     const nextMs = Math.min(...this.#tasks.map((entry) => entry.dueMs), nowMs + roundMsMax);
-    this.#timer = this.#clock.setTimer(Math.max(1, nextMs - nowMs), () => this.#round());
+    this.#timer = this.#clock.setTimer(Math.max(1, nextMs - nowMs), () => this.#runDueTasks());
   }
 
-  #round(): void {
+  #runDueTasks(): void {
     if (this.#timer === null) return;
     const nowMs = this.#clock.monotonicMs();
     for (const entry of this.#tasks) {

@@ -3,7 +3,7 @@ import type { PurgeConfig, ServerConfig } from "../../config/server_config.ts";
 import type { ClientHub } from "../../serving/client_hub.ts";
 import type { Database } from "../../storage/database.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
-import { agingTask, type PeriodicTask } from "./periodic_tasks.ts";
+import { makeMetricsAgingTask, type PeriodicTask } from "./periodic_tasks.ts";
 import { Reaper } from "./reaper.ts";
 
 /**
@@ -30,7 +30,7 @@ interface ServerTasksOptions {
 /**
  * @returns The tasks of a server with a disk: it expires sessions, deletes containers and purges old files.
  */
-export function serverTasks({ config, clock, hub, tree, database }: ServerTasksOptions): PeriodicTask[] {
+export function makeServerTasks({ config, clock, hub, tree, database }: ServerTasksOptions): PeriodicTask[] {
   const { purge } = config.storage;
   const reaper = new Reaper(tree, config.tree.containers, hub, clock.monotonicMs());
   const tasks: PeriodicTask[] = [
@@ -42,15 +42,15 @@ export function serverTasks({ config, clock, hub, tree, database }: ServerTasksO
       },
     },
     { everyMs: checkMs, run: (nowMs) => database.survey.refresh(nowMs) },
-    agingTask(hub.metrics),
+    makeMetricsAgingTask(hub.metrics),
   ];
   database.survey.refresh(clock.monotonicMs());
   if (purge === undefined) return tasks;
-  const { everyMs, run } = purgeTask(purge, { clock, hub, snapshots: database.snapshots });
+  const { everyMs, run } = makePurgeTask(purge, { clock, hub, snapshots: database.snapshots });
   return [...tasks, { everyMs, run: (nowMs) => database.isChanging || run(nowMs) }];
 }
 
-export function purgeTask(
+export function makePurgeTask(
   purge: PurgeConfig,
   { clock, hub, snapshots }: {
     readonly clock: Pick<Clock, "monotonicMs">;

@@ -48,7 +48,7 @@ export class Sickness {
     const { silentLeaderMs, world: { clock } } = this.#options;
     // A long computation is not sickness: any other server would need as long for it.
     if (idleMs < Math.max(timeouts.silentLeaderMs, silentLeaderMs)) return;
-    const reason = `the process stood still for ${seconds(ms)}`;
+    const reason = `the process stood still for ${formatSeconds(ms)}`;
     this.#past.set("standstill", { reason, atMs: clock.monotonicMs() });
   }
 
@@ -63,7 +63,7 @@ export class Sickness {
   /**
    * This server was elected, but too few followers connected. @param address The address of its quorum port.
    */
-  onUnreached(address: string): void {
+  onPortUnreachable(address: string): void {
     const reason = `it was elected, and too few followers reached its quorum port ${address}`;
     this.#past.set("port", { reason, atMs: this.#options.world.clock.monotonicMs() });
     this.#logChange();
@@ -86,7 +86,7 @@ export class Sickness {
   }
 
   #describeSlowCall({ directory, ms, hasEnded }: SlowCall): string {
-    const time = hasEnded ? `took ${seconds(ms)}` : `has taken ${seconds(ms)} so far`;
+    const time = hasEnded ? `took ${formatSeconds(ms)}` : `has taken ${formatSeconds(ms)} so far`;
     return `a write or an fsync in ${this.#options.world.absolutePath(directory)} ${time}`;
   }
 
@@ -114,6 +114,6 @@ export class Sickness {
   }
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }

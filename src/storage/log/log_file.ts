@@ -31,7 +31,7 @@ export class LogFile {
   /** @param file Made by {@link createLog}. */
   constructor(file: FileHandle, preallocBytes: number) {
     this.#file = file;
-    this.#fileBytes = firstLength(preallocBytes);
+    this.#fileBytes = initialLogBytes(preallocBytes);
     this.#preallocBytes = preallocBytes;
   }
 
@@ -106,13 +106,13 @@ export class LogFile {
 export function* createLog(path: string, preallocBytes: number, forceSync: boolean): DiskWork {
   using file = yield* fileCall({ op: "open", path, mode: "create" });
   yield { op: "write", file, chunks: [logHeader as Uint8Array], position: 0 };
-  if (preallocBytes > 0) yield extendFile(file, firstLength(preallocBytes));
+  if (preallocBytes > 0) yield extendFile(file, initialLogBytes(preallocBytes));
   if (forceSync) yield { op: "fsync", file };
   // Windows cannot rename an open file.
   yield { op: "close", file };
 }
 
-function firstLength(preallocBytes: number): number {
+function initialLogBytes(preallocBytes: number): number {
   return paddedLogBytes(logHeaderBytes, logHeaderBytes, preallocBytes);
 }
 

@@ -117,7 +117,7 @@ export class LogFileReader {
     const hasHeader = window.has(logHeaderBytes);
     if (!hasHeader && window.available === 0 && isLast) return this.close();
     this.zxidBefore = hasHeader ? Number(window.view.getBigInt64(zxidBeforeOffset)) : 0;
-    const damage = hasHeader ? this.#findMagicError() : this.#shortHeaderError(isLast);
+    const damage = hasHeader ? this.#findMagicError() : this.#makeShortHeaderError(isLast);
     if (damage !== null) {
       if (!hasHeader) this.close();
       this.report(damage);
@@ -125,7 +125,7 @@ export class LogFileReader {
     window.at = logHeaderBytes;
   }
 
-  #shortHeaderError(isLast: boolean): CorruptLogError {
+  #makeShortHeaderError(isLast: boolean): CorruptLogError {
     const bytes = this.#window.available;
     return new CorruptLogError(
       `The header is cut short after ${bytes} bytes`,
@@ -184,7 +184,7 @@ export class LogFileReader {
         }
         return false;
       }
-      this.report(this.#damage(problem, behind));
+      this.report(this.#makeDamageError(problem, behind));
       if (behind.count === 0) return false;
       window.open(file, behind.offset);
     }
@@ -269,7 +269,7 @@ export class LogFileReader {
     return end > start && adler32(bytes, start, end) === view.getUint32(at + 4);
   }
 
-  #damage(problem: Problem, { count, lastZxid }: EntriesBehind): CorruptLogError {
+  #makeDamageError(problem: Problem, { count, lastZxid }: EntriesBehind): CorruptLogError {
     const txns = count === 1 ? "is 1 intact txn" : `are ${count} intact txns`;
     const behind = count === 0 ? "" : `After it there ${txns}, up to 0x${zxidToHex(lastZxid)}`;
     const { offset } = this.#window;

@@ -5,8 +5,8 @@ import type { HistoryReader } from "../../consensus/sync_plan.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { CorruptLogError } from "../errors.ts";
-import { listDated } from "../file_names.ts";
-import { logBytesFrom, LogReader } from "./log_reader.ts";
+import { listByZxid } from "../file_names.ts";
+import { LogReader, sumLogBytesFrom } from "./log_reader.ts";
 
 /** What {@link openHistory} needs. */
 export interface HistoryOptions extends DataFiles {
@@ -33,10 +33,10 @@ export function openHistory(options: HistoryOptions, zxid: Zxid): HistoryReader 
   const { disk, dirs, logger, snapshotSizeFactor, preallocBytes } = options;
   if (snapshotSizeFactor < 0 || zxid < 0) return null;
   try {
-    const snapshots = listDated(disk, dirs.snapshots, "snapshot");
+    const snapshots = listByZxid(disk, dirs.snapshots, "snapshot");
     if (snapshots.length === 0 || snapshots[0].zxid > zxid) return null;
     const bytesMax = disk.sizeOf(snapshots.at(-1)!.path) * snapshotSizeFactor;
-    if (bytesMax > 0 && logBytesFrom(disk, dirs.logs, zxid) > bytesMax + preallocBytes) return null;
+    if (bytesMax > 0 && sumLogBytesFrom(disk, dirs.logs, zxid) > bytesMax + preallocBytes) return null;
     const reader = new LogReader({ disk, directory: dirs.logs, fromZxid: zxid, logger });
     return new LogHistory(reader, zxid, snapshots.map((snapshot) => snapshot.zxid), logger);
   } catch (error) {
@@ -78,7 +78,7 @@ class LogHistory implements HistoryReader {
       return null;
     }
     const { zxid, previousZxid } = reader;
-    const gapEnd = this.#gapBefore(zxid);
+    const gapEnd = this.#findGapBefore(zxid);
     if (gapEnd > this.#learnerZxid) {
       this.isBroken = true;
       return null;
@@ -94,7 +94,7 @@ class LogHistory implements HistoryReader {
   /**
    * @returns Zxid of the newest snapshot between the last txn and this one: a gap ends there. -1 for none.
    */
-  #gapBefore(zxid: Zxid): Zxid {
+  #findGapBefore(zxid: Zxid): Zxid {
     let newest: Zxid = -1;
     while (this.#snapshots[this.#nextSnapshot] < zxid) newest = this.#snapshots[this.#nextSnapshot++];
     if (this.#snapshots[this.#nextSnapshot] === zxid) this.#nextSnapshot++;

@@ -1,7 +1,7 @@
 import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
 import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { MissingTxnsError } from "../errors.ts";
-import { type DatedFile, listDated } from "../file_names.ts";
+import { type DatedFile, listByZxid } from "../file_names.ts";
 import { LogFileReader, type LogFileReaderOptions, logRemedy } from "./log_file_reader.ts";
 
 /** What a {@link LogReader} needs. */
@@ -38,7 +38,7 @@ export class LogReader extends LogFileReader {
     super(options);
     this.#options = options;
     this.#follows = options.gapless === true ? options.fromZxid - 1 : -1;
-    this.#files = logsFrom(options.disk, options.directory, options.fromZxid).concat(
+    this.#files = listLogsFrom(options.disk, options.directory, options.fromZxid).concat(
       options.pendingLog ?? [],
     );
   }
@@ -114,8 +114,8 @@ export function lacksTxns(before: Zxid, { zxid, zxidBefore }: LogFileReader): bo
  *   before.
  * @throws {DiskError}
  */
-export function logsFrom(disk: DiskReader, directory: string, zxid: Zxid): DatedFile[] {
-  const files = listDated(disk, directory, "log");
+export function listLogsFrom(disk: DiskReader, directory: string, zxid: Zxid): DatedFile[] {
+  const files = listByZxid(disk, directory, "log");
   return files.slice(Math.max(0, files.findLastIndex((file) => file.zxid < zxid)));
 }
 
@@ -123,8 +123,8 @@ export function logsFrom(disk: DiskReader, directory: string, zxid: Zxid): Dated
  * @returns Bytes of the logs with txns from `zxid` on, to compare them with a snapshot.
  * @throws {DiskError}
  */
-export function logBytesFrom(disk: DiskReader, directory: string, zxid: Zxid): number {
+export function sumLogBytesFrom(disk: DiskReader, directory: string, zxid: Zxid): number {
   // A log may be purged meanwhile.
   const sizeOf = ({ path }: DatedFile) => unlessDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;
-  return logsFrom(disk, directory, zxid).reduce((bytes, log) => bytes + sizeOf(log), 0);
+  return listLogsFrom(disk, directory, zxid).reduce((bytes, log) => bytes + sizeOf(log), 0);
 }

@@ -38,7 +38,7 @@ export function searchEntries(
   let offset = -1;
   let lastZxid: Zxid = -1;
   let isLaterWrite = false;
-  while (toEntry(window, entryBytesMax)) {
+  while (seekNextEntry(window, entryBytesMax)) {
     const { bytes, at } = window;
     const start = at + logEntryContentOffset;
     const end = start + int32At(bytes, at + 8);
@@ -51,7 +51,7 @@ export function searchEntries(
 }
 
 /** Moves to the next whole entry. @returns False if there is none. */
-function toEntry(window: FileWindow, entryBytesMax: number): boolean {
+function seekNextEntry(window: FileWindow, entryBytesMax: number): boolean {
   for (let zeros = 0; zeros < zerosMax && window.has(logEntryOverhead + txnHeaderBytes);) {
     const { bytes, at, available } = window;
     const last = at + available - logEntryOverhead - txnHeaderBytes;
@@ -61,7 +61,7 @@ function toEntry(window: FileWindow, entryBytesMax: number): boolean {
       window.at = zero < 0 || zero > last ? last + 1 : zero;
       zeros = 0;
     } else if (int32At(bytes, at) === 0 && int32At(bytes, at + 4) === 0) {
-      window.at = Math.max(at + 1, endOfZeros(bytes, at, last) - 7);
+      window.at = Math.max(at + 1, findEndOfZeros(bytes, at, last) - 7);
       zeros += window.at - at;
     } else if (isEntry(window, entryBytesMax)) {
       return true;
@@ -73,7 +73,7 @@ function toEntry(window: FileWindow, entryBytesMax: number): boolean {
 }
 
 /** @returns The offset of the first non-zero byte from `at` on; at most `end`. */
-function endOfZeros(bytes: Uint8Array, at: number, end: number): number {
+function findEndOfZeros(bytes: Uint8Array, at: number, end: number): number {
   const words = new Int32Array(bytes.buffer, 0, bytes.length >> 2);
   let word = (at + 3) >> 2;
   while (word * 4 < end && words[word] === 0) word++;

@@ -19,11 +19,11 @@ const firstTxnBytesMax = 64 * 1024 * 1024;
  * @returns Index of the last log that begins at that time or before; -1 if all begin later.
  * @throws {DiskError}
  */
-export function logAt(disk: DiskReader, logs: readonly DatedFile[], timeMs: number): number {
+export function findLogAt(disk: DiskReader, logs: readonly DatedFile[], timeMs: number): number {
   return readNow(disk, findLogAtInSteps(logs, timeMs));
 }
 
-/** The generator form of {@link logAt}. */
+/** The generator form of {@link findLogAt}. */
 export function* findLogAtInSteps(logs: readonly DatedFile[], timeMs: number): ReadWork<number> {
   let low = -1;
   let high = logs.length;

@@ -154,7 +154,7 @@ export class LogWriter {
   /** Closes the current file, so that other code may change the logs. The next txn begins a new one. */
   roll(): void {
     assert(!this.busy, "all txns are durable before the log is changed");
-    this.#leaveFile();
+    this.#closeCurrentFile();
     this.#lastAppended = -1;
   }
 
@@ -163,7 +163,7 @@ export class LogWriter {
     if (this.#state === "open") this.#state = "closed";
     this.flush();
     while (this.isFsyncInFlight) yield (done) => this.#onBatchEnded = done;
-    this.#leaveFile();
+    this.#closeCurrentFile();
     yield* this.#next.closeInSteps();
   }
 
@@ -184,7 +184,7 @@ export class LogWriter {
     if (file.isEmpty) {
       // A file has the zxid of its first txn in its name, and the next txn may have another. If the file
       // cannot be removed, it does no harm.
-      this.#leaveFile();
+      this.#closeCurrentFile();
       yield* discardFile(file.path);
     }
     return error;
@@ -229,7 +229,7 @@ export class LogWriter {
   #fail(error: DiskError): void {
     this.#state = "failed";
     this.#buffer.clear();
-    this.#leaveFile();
+    this.#closeCurrentFile();
     const what = error.isFromFsync
       ? "The txn log could not be fsynced"
       : "A failed write could not be removed from the txn log";
@@ -242,13 +242,13 @@ export class LogWriter {
     const { fileBytes } = this.#file!;
     const logBytes = this.#rolledBytes + fileBytes;
     if (rollPolicy.isDue(this.#txnsSinceSnapshot, logBytes)) {
-      this.#leaveFile();
+      this.#closeCurrentFile();
       this.#rolledBytes = 0;
       this.#txnsSinceSnapshot = 0;
       rollPolicy.redraw();
       effects.onSnapshotWanted();
     } else if (fileBytesLimit > 0 && fileBytes > fileBytesLimit) {
-      this.#leaveFile();
+      this.#closeCurrentFile();
     } else if (
       forceSync && (rollPolicy.isNear(this.#txnsSinceSnapshot, logBytes) ||
         (fileBytesLimit > 0 && fileBytes > fileBytesLimit / 2))
@@ -257,7 +257,7 @@ export class LogWriter {
     }
   }
 
-  #leaveFile(): void {
+  #closeCurrentFile(): void {
     this.#rolledBytes += this.#file?.fileBytes ?? 0;
     this.#file?.close();
     this.#file = null;

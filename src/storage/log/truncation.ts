@@ -2,7 +2,7 @@ import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { type DiskWork, fileCall, fsyncNames } from "../disk_work.ts";
-import { listDatedInSteps, logName } from "../file_names.ts";
+import { listByZxidInSteps, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
 import { logEntryContentOffset, logEntryOverhead, logHeader } from "./txn_log_format.ts";
@@ -34,7 +34,7 @@ export function* truncateData(
 ): DiskWork<boolean> {
   const { dirs, logger } = files;
   const { moved } = options;
-  const snapshots = yield* listDatedInSteps(dirs.snapshots, "snapshot");
+  const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
   if (!snapshots.some((snapshot) => snapshot.zxid <= afterZxid)) return false;
   const place = findTruncationPoint(files, afterZxid, options);
   if (place?.isAfterTxn !== true && !snapshots.some((snapshot) => snapshot.zxid === afterZxid)) return false;
@@ -93,7 +93,7 @@ function* truncateAt(
 ): DiskWork {
   let cut = place;
   // Remove the newest file first, and make each removal durable before the next, so a crash leaves no gap.
-  for (const log of (yield* listDatedInSteps(dirs.logs, "log")).toReversed()) {
+  for (const log of (yield* listByZxidInSteps(dirs.logs, "log")).toReversed()) {
     if (log.zxid <= afterZxid) break;
     if (log.path === cut?.path) cut = null;
     yield* moveOrRemove(log.path, moved);
@@ -101,7 +101,7 @@ function* truncateAt(
   }
   if (cut === null) return;
   using file = yield* fileCall({ op: "open", path: cut.path, mode: "write" });
-  const end = endOfTxns(disk, cut);
+  const end = findEndOfTxns(disk, cut);
   if (end > cut.bytes && moved !== undefined) {
     yield* moved.copyPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
   }
@@ -110,7 +110,7 @@ function* truncateAt(
 }
 
 /** @returns Where the last txn ends, whole or not; `from` if none follows. */
-function endOfTxns(disk: DiskReader, { path, bytes: from }: TruncationPoint): number {
+function findEndOfTxns(disk: DiskReader, { path, bytes: from }: TruncationPoint): number {
   using file = disk.open(path, "read");
   const size = file.size();
   const bytes = new Uint8Array(logEntryContentOffset);

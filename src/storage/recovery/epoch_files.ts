@@ -83,11 +83,11 @@ export function writeEpoch(
   epoch: number,
   loggedZxid: Zxid = 0,
 ): DiskWork {
-  return writeAtomically(joinPath(directory, name), epochText(epoch, loggedZxid));
+  return writeAtomically(joinPath(directory, name), formatEpochFile(epoch, loggedZxid));
 }
 
 /** @returns The content of an epoch file. */
-export function epochText(epoch: number, loggedZxid: Zxid): string {
+export function formatEpochFile(epoch: number, loggedZxid: Zxid): string {
   const text = loggedZxid > 0 ? `${epoch}\n${zxidToHex(loggedZxid)}` : String(epoch);
   return `${text}\nsum=${computeChecksum(text)}`;
 }

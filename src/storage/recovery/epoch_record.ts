@@ -20,7 +20,7 @@ import { StagedFile } from "../staged_file.ts";
 import {
   type EpochName,
   type Epochs,
-  epochText,
+  formatEpochFile,
   raiseEpochs,
   readEpochInSteps,
   writeEpoch,
@@ -111,8 +111,8 @@ export class EpochRecord {
    * @param loggedZxid The newest txn that the log will have by then.
    */
   stage(epoch: number, loggedZxid: Zxid): void {
-    if (epoch > this.planned.acceptedEpoch) this.#files.acceptedEpoch.stage(epochText(epoch, 0));
-    this.#files.currentEpoch.stage(epochText(epoch, loggedZxid));
+    if (epoch > this.planned.acceptedEpoch) this.#files.acceptedEpoch.stage(formatEpochFile(epoch, 0));
+    this.#files.currentEpoch.stage(formatEpochFile(epoch, loggedZxid));
   }
 
   /** Waits until the writes of {@link stage} have succeeded or failed. */
@@ -122,7 +122,7 @@ export class EpochRecord {
 
   /** Prepares the file for this accepted epoch, unless that is done. @throws {DiskError} */
   *stageAccepted(epoch: number): DiskWork {
-    yield* this.#files.acceptedEpoch.stageAndWait(epochText(epoch, 0));
+    yield* this.#files.acceptedEpoch.stageAndWait(formatEpochFile(epoch, 0));
   }
 
   /** Removes the files of {@link stage}, unless a planned write needs them. */
@@ -144,7 +144,7 @@ export class EpochRecord {
     return {
       run: (done) => {
         assertOrder(name, epoch, this.#epochs);
-        const work = this.#replaceFile(name, epochText(epoch, logged = loggedZxid()));
+        const work = this.#replaceFile(name, formatEpochFile(epoch, logged = loggedZxid()));
         runLater(this.#options.disk, work, (error) => done(error as DiskError | null));
       },
       onEnd: (error) => {

@@ -13,7 +13,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
 import { DiskError } from "../../base/disk.ts";
-import { upTo, withEntries } from "../../consensus/history.ts";
+import { cutHistoryAt, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { attempt, DiskQueue, type DiskWork } from "../disk_work.ts";
@@ -178,13 +178,13 @@ export class HistoryRecord {
     ) {
       return this.#stored.history;
     }
-    const { history, zxid } = upTo(this.#stored.history, lastZxid);
+    const { history, zxid } = cutHistoryAt(this.#stored.history, lastZxid);
     return withEntries(history, [{ epoch, fingerprint, follows: Math.min(zxid, makeZxid(epoch, 0)) }]);
   }
 
   /** Adopts a leader's history. The local data must be that leader's, and end at `lastZxid`. */
   adopt(history: History, lastZxid: Zxid): void {
-    const own = upTo(this.#stored.history, lastZxid).history.filter(({ isGap }) => !isGap);
+    const own = cutHistoryAt(this.#stored.history, lastZxid).history.filter(({ isGap }) => !isGap);
     this.#stored = { ...this.#stored, history: withEntries(own, history) };
   }
 
@@ -192,7 +192,7 @@ export class HistoryRecord {
   noteCommitted(): void {
     const committed = this.#source.findCommitted();
     if (committed <= this.#stored.committed) return;
-    const { history, zxid } = upTo(this.#stored.history, committed);
+    const { history, zxid } = cutHistoryAt(this.#stored.history, committed);
     // The beginning of an epoch is not a txn, and other servers do not count it.
     if (counterOf(zxid) === 0 && history.at(-1)?.decision?.begins !== zxid) return;
     if (zxid > this.#stored.committed) this.#stored = { ...this.#stored, committed: zxid };
@@ -245,7 +245,11 @@ export class HistoryRecord {
     const stored = this.#stored = { ...this.#stored, isStopped };
     const directory = this.#options.dirs.snapshots;
     try {
-      this.#writtenBytes = yield* overwriteHistory(directory, this.#limitClaim(stored), this.#writtenBytes);
+      this.#writtenBytes = yield* overwriteHistory(
+        directory,
+        this.#clearCommittedWithoutFsync(stored),
+        this.#writtenBytes,
+      );
       this.#written = stored;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -257,12 +261,12 @@ export class HistoryRecord {
 
   /** @throws {DiskError} */
   *#copy(stored = this.#stored): DiskWork {
-    yield* writeHistoryCopy(this.#options.dirs.snapshots, this.#limitClaim(stored));
+    yield* writeHistoryCopy(this.#options.dirs.snapshots, this.#clearCommittedWithoutFsync(stored));
     this.#copied = stored.history;
   }
 
   /** Without fsyncs a power cut may lose committed txns, which must not count as damage. */
-  #limitClaim(stored: StoredHistory): StoredHistory {
+  #clearCommittedWithoutFsync(stored: StoredHistory): StoredHistory {
     return this.#options.config.storage.forceSync ? stored : { ...stored, committed: 0 };
   }
 

@@ -5,21 +5,21 @@
  */
 import type { DiskReader } from "../../base/disk.ts";
 import { silentLogger } from "../../base/log.ts";
-import { upTo } from "../../consensus/history.ts";
+import { cutHistoryAt } from "../../consensus/history.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { readSyncMarker, type SyncMarker } from "./sync_marker.ts";
 import { readEpoch } from "./epoch_files.ts";
 import { CorruptLogError, isDamage } from "../errors.ts";
-import { joinPath, listDated } from "../file_names.ts";
+import { joinPath, listByZxid } from "../file_names.ts";
 import { type HistoryFile, readHistoryFiles, type StoredHistory } from "./history_file.ts";
 import { LogFileReader, logRemedy } from "../log/log_file_reader.ts";
 import { type LoadedSnapshot, recover, type RecoveryOptions } from "./recovery.ts";
 import {
+  collectHistoryEvidence,
   type DataVerdict,
   type Evidence,
-  historyEvidence,
   type HistoryFindings,
   type HistoryVerdict,
   judgeHistory,
@@ -55,9 +55,9 @@ export function readSmallFiles(disk: DiskReader, dirs: DataDirs): SmallFiles {
   const current = readEpoch(disk, dirs.snapshots, "currentEpoch");
   const accepted = readEpoch(disk, dirs.snapshots, "acceptedEpoch");
   const histories = readHistoryFiles(disk, dirs.snapshots);
-  const snapshots = listDated(disk, dirs.snapshots, "snapshot");
+  const snapshots = listByZxid(disk, dirs.snapshots, "snapshot");
   const hasFiles = [current, accepted].some(({ epoch, isDamaged }) => epoch !== null || isDamaged) ||
-    snapshots.length + listDated(disk, dirs.logs, "log").length > 0;
+    snapshots.length + listByZxid(disk, dirs.logs, "log").length > 0;
   const common = { current, accepted, hasFiles, snapshotEpoch: epochOf(snapshots.at(-1)?.zxid ?? 0) };
   if (hasFiles) return { ...common, marker: readSyncMarker(disk, dirs), histories };
   // `rm version-2/*` leaves the hidden files.
@@ -67,7 +67,7 @@ export function readSmallFiles(disk: DiskReader, dirs: DataDirs): SmallFiles {
 
 export function collectEvidence(small: SmallFiles, dirs: DataDirs): Evidence[] {
   const current = { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: small.current.loggedZxid };
-  return [current, ...historyEvidence(small)];
+  return [current, ...collectHistoryEvidence(small)];
 }
 
 /** Loads the data into `options.tree`, and judges it. @throws {DiskError} Unless it indicates damage. */
@@ -104,7 +104,7 @@ export function inspect(
   const verdict = reachVerdict({
     dirs,
     hasData: snapshot !== null || loadedZxid > 0,
-    hasLogs: listDated(disk, dirs.logs, "log").length > 0,
+    hasLogs: listByZxid(disk, dirs.logs, "log").length > 0,
     damages: damages.map((damage) =>
       damage instanceof CorruptLogError && damage.remedy === logRemedy ? damage.what : damage.message
     ),
@@ -125,8 +125,8 @@ export function summarizeData(
   isDeclaredNew = false,
 ): DataSummary {
   const { state, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
-  const { history, zxid: had } = upTo(stored.history, verdict.had);
-  const { zxid } = upTo(stored.history, verdict.zxid);
+  const { history, zxid: had } = cutHistoryAt(stored.history, verdict.had);
+  const { zxid } = cutHistoryAt(stored.history, verdict.zxid);
   const hadAtLeast = Math.max(zxid, had);
   // By creating the file `initialize`, an operator accepts the loss of unreadable txns.
   const committed = Math.min(stored.committed, isDeclaredNew ? zxid : hadAtLeast);
@@ -145,9 +145,12 @@ export function summarizeData(
 
 /** @throws {DiskError} Unless the error indicates a damaged file. */
 export function readLogEnd(disk: DiskReader, dirs: DataDirs, entryBytesMax?: number, hadZxid?: Zxid): LogEnd {
-  const logs = listDated(disk, dirs.logs, "log");
+  const logs = listByZxid(disk, dirs.logs, "log");
   // A log is named for its first txn. Counter 0 marks the beginning of an epoch, and is not a txn.
-  const names = [(logs.at(-1)?.zxid ?? 0) - 1, listDated(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0];
+  const names = [
+    (logs.at(-1)?.zxid ?? 0) - 1,
+    listByZxid(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0,
+  ];
   const namedZxid = Math.max(0, ...names.filter((zxid) => counterOf(zxid) > 0));
   let zxid: Zxid = 0;
   let isReadable = logs.length > 0;

@@ -2,7 +2,7 @@ import { DiskError } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { attempt, type DiskWork, fileCall, fsyncNames, type ReadWork } from "../disk_work.ts";
-import { joinPath, listDatedInSteps, nameOf, parentOf } from "../file_names.ts";
+import { joinPath, listByZxidInSteps, nameOf, parentOf } from "../file_names.ts";
 import { discardFile, renameDurably } from "../small_files.ts";
 
 /**
@@ -32,7 +32,7 @@ const replacedSnapshotsMax = 3;
 const pieceBytes = 256 * 1024;
 
 /** @returns The name of a new directory for old files. */
-export function movedName(reason: MoveReason, wallMs: number): string {
+export function makeOldFilesDirName(reason: MoveReason, wallMs: number): string {
   return `version-2.${reason}-${new Date(wallMs).toISOString().slice(0, 19).replace(/[-:]/g, "")}`;
 }
 
@@ -152,14 +152,14 @@ export class MovedFiles {
  * @throws {DiskError}
  */
 export function* moveAllExcept(zxid: Zxid | null, dirs: DataDirs, moved: MovedFiles): DiskWork {
-  const others = (yield* listDatedInSteps(dirs.snapshots, "snapshot")).filter((snapshot) =>
+  const others = (yield* listByZxidInSteps(dirs.snapshots, "snapshot")).filter((snapshot) =>
     snapshot.zxid !== zxid
   );
   for (const snapshot of others.toReversed()) {
     if (zxid === null || snapshot.zxid > zxid) yield* moved.move(snapshot.path);
   }
   yield fsyncNames(dirs.snapshots);
-  for (const log of (yield* listDatedInSteps(dirs.logs, "log")).toReversed()) {
+  for (const log of (yield* listByZxidInSteps(dirs.logs, "log")).toReversed()) {
     if (zxid === null || log.zxid <= zxid) yield* moved.move(log.path);
   }
   yield fsyncNames(dirs.logs);
@@ -201,7 +201,7 @@ export function* findOldReplaced(dirs: DataDirs, nowMs: number, sinceMs = Infini
       (name.includes(redundantEnding) && snapshots >= replacedSnapshotsMax);
     for (const path of paths) {
       if (isOld) old.push(...(yield* fileCall({ op: "list", path })).map((file) => joinPath(path, file)));
-      snapshots += (yield* listDatedInSteps(path, "snapshot")).length;
+      snapshots += (yield* listByZxidInSteps(path, "snapshot")).length;
     }
   }
   return old;

@@ -6,11 +6,11 @@ import { DataDirectoryError } from "../errors.ts";
 import {
   type FileKind,
   joinPath,
+  listByZxid,
   listCopies,
-  listDated,
   parentOf,
-  quoted,
-  zxidOfName,
+  parseZxidFromName,
+  quoteForShell,
 } from "../file_names.ts";
 
 /** Files that show that a server has used a dataDir. */
@@ -59,16 +59,16 @@ interface Loaded {
  * has the data.
  *
  * @throws {DataDirectoryError} If a standalone server would serve an empty database, and
- *   {@link misplacedData} finds something.
+ *   {@link describeMisplacedData} finds something.
  */
 export function checkNearbyData(disk: DiskReader, dirs: DataDirs, loaded: Loaded, logger: Logger): void {
   const { snapshotZxid, lastZxid, isMember } = loaded;
   if (lastZxid === 0 && !isMember) {
-    const problem = misplacedData(disk, dirs);
+    const problem = describeMisplacedData(disk, dirs);
     if (problem !== undefined) throw new DataDirectoryError(problem);
   }
   if (lastZxid === 0 && snapshotZxid === null) warnOfNearbyData(disk, dirs, logger);
-  else if (!isMember && !hasKind(disk, dirs.logs, "log")) warnOfNearbyLogs(disk, dirs, logger);
+  else if (!isMember && !hasFilesOfKind(disk, dirs.logs, "log")) warnOfNearbyLogs(disk, dirs, logger);
 }
 
 function warnOfNearbyData(disk: DiskReader, dirs: DataDirs, logger: Logger): void {
@@ -90,7 +90,7 @@ function warnOfNearbyLogs(disk: DiskReader, dirs: DataDirs, logger: Logger): voi
     ...listIfReadable(disk, parent).map((name) => joinPath(parent, name)),
   ]).filter((directory) => {
     const place = joinPath(directory, versionDirectory);
-    return hasKind(disk, place, "log") && !hasKind(disk, place, "snapshot");
+    return hasFilesOfKind(disk, place, "log") && !hasFilesOfKind(disk, place, "snapshot");
   });
   if (found.length === 0) return;
   logger.warn(
@@ -105,20 +105,20 @@ function warnOfNearbyLogs(disk: DiskReader, dirs: DataDirs, logger: Logger): voi
  *
  * @returns What is wrong, with the command that moves them.
  */
-export function misplacedData(disk: DiskReader, dirs: DataDirs): string | undefined {
+export function describeMisplacedData(disk: DiskReader, dirs: DataDirs): string | undefined {
   const moves = new Map<string, string[]>();
   const places = new Set<string>();
   for (const directory of new Set([parentOf(dirs.snapshots), parentOf(dirs.logs)])) {
     for (const [kind, target] of [["log", dirs.logs], ["snapshot", dirs.snapshots]] as const) {
-      if (!hasKind(disk, directory, kind)) continue;
+      if (!hasFilesOfKind(disk, directory, kind)) continue;
       places.add(directory);
-      moves.set(target, [...moves.get(target) ?? [], joinPath(quoted(directory), `${kind}.*`)]);
+      moves.set(target, [...moves.get(target) ?? [], joinPath(quoteForShell(directory), `${kind}.*`)]);
     }
   }
   if (moves.size === 0) return undefined;
   const commands = Array.from(moves, ([target, files]) => {
-    const make = disk.exists(target) ? "" : `mkdir ${quoted(target)} && `;
-    return `${make}mv ${files.join(" ")} ${quoted(target)}/`;
+    const make = disk.exists(target) ? "" : `mkdir ${quoteForShell(target)} && `;
+    return `${make}mv ${files.join(" ")} ${quoteForShell(target)}/`;
   });
   return `${[...places].join(" and ")} directly contains snapshots or logs, and ${
     [...moves.keys()].join(" and ")
@@ -127,19 +127,20 @@ export function misplacedData(disk: DiskReader, dirs: DataDirs): string | undefi
   }. If not, move them away`;
 }
 
-function hasKind(disk: DiskReader, directory: string, kind: FileKind): boolean {
-  return listIfReadable(disk, directory).some((name) => zxidOfName(name, kind) !== null);
+function hasFilesOfKind(disk: DiskReader, directory: string, kind: FileKind): boolean {
+  return listIfReadable(disk, directory).some((name) => parseZxidFromName(name, kind) !== null);
 }
 
 /** @returns True if a server with these directories has more than an empty database. */
 export function hasTxns(disk: DiskReader, dirs: DataDirs): boolean {
-  return hasKind(disk, dirs.logs, "log") ||
-    disk.exists(dirs.snapshots) && listDated(disk, dirs.snapshots, "snapshot").some(({ zxid }) => zxid > 0);
+  return hasFilesOfKind(disk, dirs.logs, "log") ||
+    disk.exists(dirs.snapshots) && listByZxid(disk, dirs.snapshots, "snapshot").some(({ zxid }) => zxid > 0);
 }
 
 /** @returns True if a directory has snapshots or logs. */
 function hasData(disk: DiskReader, directory: string): boolean {
-  return disk.exists(directory) && (hasKind(disk, directory, "snapshot") || hasKind(disk, directory, "log"));
+  return disk.exists(directory) &&
+    (hasFilesOfKind(disk, directory, "snapshot") || hasFilesOfKind(disk, directory, "log"));
 }
 
 /** @returns Nothing if the directory cannot be read. */

@@ -14,7 +14,7 @@ import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { type DiskWork, fileCall, fsyncNames, type ReadWork } from "../disk_work.ts";
-import { type DatedFile, joinPath, listDatedInSteps, logName, partialName } from "../file_names.ts";
+import { type DatedFile, joinPath, listByZxidInSteps, logName, partialName } from "../file_names.ts";
 import { LogEntryBuffer } from "../log/log_entry_buffer.ts";
 import { createLog, LogFile } from "../log/log_file.ts";
 import { discardFile, renameDurably } from "../small_files.ts";
@@ -73,9 +73,9 @@ function* listPendingLogs(dirs: DataDirs): ReadWork<(DatedFile & { counts: boole
   for (const name of yield* fileCall({ op: "list", path: dirs.logs })) {
     const [zxid, after] = pendingName.exec(name)?.slice(1).map((hex) => Number.parseInt(hex, 16)) ?? [];
     if (zxid === undefined) continue;
-    const snapshots = yield* listDatedInSteps(dirs.snapshots, "snapshot");
+    const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
     // Apache and earlier releases ignore the file, and may have written logs since.
-    const logs = yield* listDatedInSteps(dirs.logs, "log");
+    const logs = yield* listByZxidInSteps(dirs.logs, "log");
     const counts = snapshots.at(-1)?.zxid === after && logs.every((log) => log.zxid <= after);
     found.push({ name, path: joinPath(dirs.logs, name), zxid, counts });
   }

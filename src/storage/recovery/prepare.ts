@@ -8,15 +8,15 @@ import {
   historyName,
   isPartialName,
   joinPath,
+  listByZxid,
   listCopies,
-  listDated,
   nextLogName,
   parentOf,
+  parseZxidFromName,
   syncMarkerName,
-  zxidOfName,
   zxidSeenName,
 } from "../file_names.ts";
-import { logsFrom } from "../log/log_reader.ts";
+import { listLogsFrom } from "../log/log_reader.ts";
 
 /** What {@link prepareDataDirectory} needs. */
 export interface PrepareOptions extends DataFiles {
@@ -41,7 +41,7 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
   removeEmptyLastLog(options);
   const ignored = [...new Set([options.dirs.logs, options.dirs.snapshots])]
     .flatMap((directory) => listCopies(options.disk, directory).map((name) => joinPath(directory, name)))
-    .filter((path) => !takeUpFixedLog(options, path));
+    .filter((path) => !adoptFixedLog(options, path));
   if (ignored.length > 0) {
     options.logger.warn(
       "Copies of txn logs or snapshots are in the data directory. They are ignored here, but Apache ZooKeeper would read them and bring back old data: move them elsewhere",
@@ -50,7 +50,7 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
   }
   const { disk, dirs, isMember } = options;
   return isMember
-    ? initializeFiles(dirs).some((path) => disk.exists(path))
+    ? listInitializePaths(dirs).some((path) => disk.exists(path))
     : runNow(disk, removeInitializeFiles(dirs));
 }
 
@@ -61,7 +61,7 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
  * @throws {DiskError}
  */
 export function* fsyncDataDirectory(disk: DiskReader, dirs: DataDirs, zxid: Zxid): DiskWork {
-  for (const log of logsFrom(disk, dirs.logs, zxid)) {
+  for (const log of listLogsFrom(disk, dirs.logs, zxid)) {
     using file = yield* fileCall({ op: "open", path: log.path, mode: "write" });
     yield { op: "fsync", file };
   }
@@ -82,7 +82,7 @@ function removeUnfinished({ disk, dirs, logger }: PrepareOptions): void {
 
 /** Removes an empty log. A server leaves one if it stops while it creates the file (FileTxnLog of 3.9.5). */
 function removeEmptyLastLog({ disk, dirs, logger }: PrepareOptions): void {
-  const last = listDated(disk, dirs.logs, "log").at(-1);
+  const last = listByZxid(disk, dirs.logs, "log").at(-1);
   if (last === undefined || disk.sizeOf(last.path) > 0) return;
   disk.remove(last.path);
   logger.warn("An empty txn log was removed; a server leaves one if it stops while it creates the file", {
@@ -97,13 +97,13 @@ function removeEmptyLastLog({ disk, dirs, logger }: PrepareOptions): void {
  *
  * @returns False if the file was not renamed.
  */
-function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: string): boolean {
+function adoptFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: string): boolean {
   const logPath = path.replace(/\.fixed$/, "");
-  const zxid = zxidOfName(logPath.slice(parentOf(path).length + 1), "log");
+  const zxid = parseZxidFromName(logPath.slice(parentOf(path).length + 1), "log");
   if (isMember || logPath === path || zxid === null || disk.exists(logPath)) return false;
   // Replay begins after the newest snapshot, so a log older than those it needs does not count as missing.
-  const newestSnapshot = listDated(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? -1;
-  const isOlder = listDated(disk, dirs.logs, "log")
+  const newestSnapshot = listByZxid(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? -1;
+  const isOlder = listByZxid(disk, dirs.logs, "log")
     .some((log) => log.zxid > zxid && log.zxid <= newestSnapshot + 1);
   if (isOlder) return false;
   disk.rename(path, logPath);
@@ -127,12 +127,12 @@ export function* removeLeftovers(dirs: DataDirs): DiskWork {
 /** Removes the files named `initialize`. @returns True if there was one. @throws {DiskError} */
 export function* removeInitializeFiles(dirs: DataDirs): DiskWork<boolean> {
   let wasThere = false;
-  for (const path of initializeFiles(dirs)) if (yield* removeIfExists(path)) wasThere = true;
+  for (const path of listInitializePaths(dirs)) if (yield* removeIfExists(path)) wasThere = true;
   return wasThere;
 }
 
 /** In both data directories: Apache expects the file in dataLogDir, but its script creates it in dataDir. */
-function initializeFiles(dirs: DataDirs): string[] {
+function listInitializePaths(dirs: DataDirs): string[] {
   return [...new Set([parentOf(dirs.logs), parentOf(dirs.snapshots)])].map((parent) =>
     joinPath(parent, "initialize")
   );

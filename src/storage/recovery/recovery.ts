@@ -6,7 +6,7 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import type { ZnodeChoice } from "../../tree/tree_snapshot.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { BadSnapshotError, CorruptLogError, MissingTxnsError, RecoveryError } from "../errors.ts";
-import { compressionOfName, listDated } from "../file_names.ts";
+import { listByZxid, parseCompressionFromName } from "../file_names.ts";
 import { LogReader } from "../log/log_reader.ts";
 import { isUnusable, loadSnapshot, looksComplete } from "../snapshots/snapshot_reader.ts";
 import { UnusableSnapshots } from "../snapshots/unusable_snapshots.ts";
@@ -69,7 +69,7 @@ export function recover(options: RecoveryOptions): void {
   options.onSnapshot?.(snapshot);
   replay(options, snapshot !== null, unusable);
   const problem = (snapshot && unusable.findProblemAfterReplay(snapshot.zxid, tree.digestAudit.agreedZxid)) ??
-    digestProblem(tree, options.dirs);
+    findDigestProblem(tree, options.dirs);
   if (problem !== null) report(options, problem);
 }
 
@@ -88,7 +88,7 @@ export function findOrphanedSessions(tree: DataTree): SessionId[] {
 
 function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshots): LoadedSnapshot | null {
   const { disk, dirs, tree, logger, fieldBytesMax } = options;
-  const all = listDated(disk, dirs.snapshots, "snapshot");
+  const all = listByZxid(disk, dirs.snapshots, "snapshot");
   let tried = 0;
   let newestReason = "";
   for (const snapshot of all.toReversed()) {
@@ -111,7 +111,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
       // An uncompressed file that has its end was not cut short. If it seems so, a length in it is damaged.
       // For a compressed file the end was not checked.
       const isCut = error instanceof BadSnapshotError && error.isCut &&
-        !(hasEnd && compressionOfName(snapshot.name) === "none");
+        !(hasEnd && parseCompressionFromName(snapshot.name) === "none");
       unusable.add(snapshot, error.message, isCut);
     }
   }
@@ -130,7 +130,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
 function startWithoutSnapshot(options: RecoveryOptions): void {
   const { disk, dirs, tree, logger, trustEmptySnapshot } = options;
   tree.clear();
-  const logs = listDated(disk, dirs.logs, "log");
+  const logs = listByZxid(disk, dirs.logs, "log");
   if (logs.length === 0) return;
   if (trustEmptySnapshot) {
     const fields = { logs: logs.length, first: logs[0].path };
@@ -159,7 +159,7 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
  *
  * @returns An error if they differ.
  */
-export function digestProblem(tree: DataTree, { logs }: DataDirs): RecoveryError | null {
+export function findDigestProblem(tree: DataTree, { logs }: DataDirs): RecoveryError | null {
   const { contradiction } = tree.digestAudit;
   if (contradiction === null) return null;
   const { zxid, agreedZxid } = contradiction;

@@ -3,7 +3,7 @@
  * mirror. Each of them loads a tree, and replaces all files of a server by one snapshot of that tree. That
  * takes two steps:
  *
- * 1. {@link decide} gives the tree a zxid 1000 epochs after the newest known epoch. The old ensemble may have
+ * 1. {@link applyOperatorDecision} gives the tree a zxid 1000 epochs after the newest known epoch. The old ensemble may have
  *    elected more leaders than the files show, and its clients refuse a server with older zxids than they
  *    have seen. The function also adds the decision to the history. From that entry other servers learn which
  *    txns the operator has agreed to lose.
@@ -11,7 +11,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import type { Disk, DiskReader } from "../../base/disk.ts";
-import { epochsAhead, upTo, withEntries } from "../../consensus/history.ts";
+import { cutHistoryAt, epochsAhead, withEntries } from "../../consensus/history.ts";
 import type { Decision, History, HistoryEntry } from "../../protocol/data_summary.ts";
 import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
@@ -24,8 +24,8 @@ import {
   historyCopyName,
   historyName,
   joinPath,
+  listByZxid,
   listCopies,
-  listDated,
   parentOf,
   syncMarkerName,
 } from "../file_names.ts";
@@ -34,7 +34,7 @@ import { collectEvidence, readLogEnd, readSmallFiles } from "./inspect.ts";
 import { MovedFiles } from "./moved_files.ts";
 import { removeLeftovers } from "./prepare.ts";
 import { SnapshotWriter } from "../snapshots/snapshot_writer.ts";
-import { judgeHistory, newestNamedZxid } from "./verdict.ts";
+import { findNewestRecordedZxid, judgeHistory } from "./verdict.ts";
 
 /** Data that a server left in its directories. */
 export interface OldData {
@@ -59,7 +59,7 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
   if (snapshots === undefined) return { files: [], epoch: 0, zxid: 0, history: [] };
   const dirs = { snapshots, logs };
   const dated = [...new Set([logs, snapshots])].map((directory) => ({
-    files: [...listDated(disk, directory, "log"), ...listDated(disk, directory, "snapshot")],
+    files: [...listByZxid(disk, directory, "log"), ...listByZxid(disk, directory, "snapshot")],
     copies: listCopies(disk, directory).map((name) => joinPath(directory, name)),
   }));
   const existing = (names: readonly string[]) =>
@@ -70,7 +70,7 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
   ];
   const small = readSmallFiles(disk, dirs);
   const { current, accepted, marker } = small;
-  const zxid = newestNamedZxid(readLogEnd(disk, dirs), marker, collectEvidence(small, dirs));
+  const zxid = findNewestRecordedZxid(readLogEnd(disk, dirs), marker, collectEvidence(small, dirs));
   const epochs = dated.flatMap(({ files }) => files.map(({ zxid }) => epochOf(zxid)));
   return {
     files: files.length === 0 ? [] : [...existing([historyName, historyCopyName, syncMarkerName]), ...files],
@@ -80,7 +80,7 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
   };
 }
 
-/** What {@link decide} needs. */
+/** What {@link applyOperatorDecision} needs. */
 export interface DecisionOptions {
   readonly kind: Decision["kind"];
   /** All old data that the operator listed. The operator accepts losing its txns, but no newer ones. */
@@ -96,7 +96,10 @@ export interface DecisionOptions {
  * @returns Its history.
  * @throws {RecoveryError} If the epochs are used up.
  */
-export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: DecisionOptions): History {
+export function applyOperatorDecision(
+  tree: DataTree,
+  { kind, seen, wallMs, keepsSessions }: DecisionOptions,
+): History {
   const from = tree.lastProcessedZxid;
   const epoch = Math.max(epochOf(from), ...seen.map((old) => old.epoch)) + epochsAhead;
   if (epoch > epochMax) {
@@ -104,11 +107,11 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   }
   const newest = seen.reduce((one, other) => other.zxid > one.zxid ? other : one);
   // A backup has no history, so it supersedes no txns: another ensemble may have used the same zxids.
-  const before = upTo(newest.history, newest.zxid);
+  const before = cutHistoryAt(newest.history, newest.zxid);
   // The fingerprint is the same on every machine, so that servers recognize the same backup.
   const fingerprint = computeFingerprint(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
   bootstrapFrom(tree, epoch, wallMs, keepsSessions);
-  const decision = { kind, from: upTo(newest.history, from).zxid, begins: tree.lastProcessedZxid };
+  const decision = { kind, from: cutHistoryAt(newest.history, from).zxid, begins: tree.lastProcessedZxid };
   assert(before.zxid < decision.begins, "a decision is newer than all txns that it covers");
   const entry: HistoryEntry = { epoch, fingerprint, follows: before.zxid, decision };
   return withEntries(before.history, [entry]);
@@ -117,7 +120,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
 /** What {@link replaceDataInSteps} writes. */
 export interface NewData {
   readonly dirs: DataDirs;
-  /** The tree as {@link decide} left it. */
+  /** The tree as {@link applyOperatorDecision} left it. */
   readonly tree: DataTree;
   readonly history: History;
   readonly old: OldData;

@@ -34,7 +34,7 @@ import { assert } from "../../base/assert.ts";
 import { epochsAhead } from "../../consensus/history.ts";
 import type { DataState } from "../../protocol/data_summary.ts";
 import { epochOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import { parentOf, quoted } from "../file_names.ts";
+import { parentOf, quoteForShell } from "../file_names.ts";
 import type { SyncMarker } from "./sync_marker.ts";
 import type { EpochFile, Epochs } from "./epoch_files.ts";
 import { type HistoryFile, noHistory, type StoredHistory } from "./history_file.ts";
@@ -106,7 +106,7 @@ export function reachVerdict(findings: Findings): DataVerdict {
   const isMarkerExact = marker !== null && ending !== null && evidence.every(({ zxid }) => zxid <= ending);
   const had = isMarkerExact
     ? ending
-    : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, newestNamedZxid(end, marker, evidence));
+    : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, findNewestRecordedZxid(end, marker, evidence));
   const zxid = Math.min(had, Math.max(loadedZxid, end.zxid));
   const { isCurrentKnown: isKnown, ...lastEpochs } = determineEpochs(findings, had);
   assert(epochOf(had) <= lastEpochs.currentEpoch, "a server has begun the epoch of each txn that it had");
@@ -116,7 +116,11 @@ export function reachVerdict(findings: Findings): DataVerdict {
 }
 
 /** @returns The newest txn that any file refers to, without loading the data. */
-export function newestNamedZxid(end: LogEnd, marker: SyncMarker | null, evidence: readonly Evidence[]): Zxid {
+export function findNewestRecordedZxid(
+  end: LogEnd,
+  marker: SyncMarker | null,
+  evidence: readonly Evidence[],
+): Zxid {
   return Math.max(end.zxid, end.namedZxid, marker?.acknowledgedMax ?? 0, ...evidence.map(({ zxid }) => zxid));
 }
 
@@ -140,7 +144,7 @@ export interface HistoryVerdict {
 }
 
 /** @returns The history files as evidence, unless the data was replaced after the server stopped. */
-export function historyEvidence(findings: HistoryFindings): Evidence[] {
+export function collectHistoryEvidence(findings: HistoryFindings): Evidence[] {
   const { histories, current, accepted } = findings;
   const isApache = isFromApache(findings);
   // The hidden file may be left over from replaced data, because `rm *` and `cp *` skip it.
@@ -241,9 +245,9 @@ function adviseOnCopy({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings): str
     return "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last";
   }
   const needsZooCfg = epochFiles !== null || dirs.logs !== dirs.snapshots;
-  const server = needsZooCfg ? "ZOO.CFG" : quoted(parentOf(dirs.snapshots));
+  const server = needsZooCfg ? "ZOO.CFG" : quoteForShell(parentOf(dirs.snapshots));
   return "If you have put the snapshot there to restore it, stop all servers, and run on each of them " +
-    `\`zoon backup restore --move-old ${quoted(snapshotEnd.path)} ${server}\``;
+    `\`zoon backup restore --move-old ${quoteForShell(snapshotEnd.path)} ${server}\``;
 }
 
 function isMissing(file: EpochFile | undefined): boolean {

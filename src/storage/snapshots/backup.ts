@@ -45,7 +45,7 @@ export function loadBackup(disk: DiskReader, path: string, tree: DataTree): Snap
  *
  * @returns False if the tree is not exact: the loaded snapshot has parts of txns that were not replayed.
  */
-export function certify(tree: DataTree): boolean {
+export function recordTreeDigest(tree: DataTree): boolean {
   // An error txn changes nothing.
   applyTxn(tree, { type: OpCode.error, code: 0 }, 0n, tree.lastProcessedZxid, 0);
   return tree.lastProcessedZxid === 0 || tree.digestAudit.recorded !== null;
@@ -71,7 +71,7 @@ export function bootstrapFrom(tree: DataTree, epoch: number, nowMs: number, keep
   }
   tree.setConfigData("", 0, 0);
   tree.lastProcessedZxid = makeZxid(epoch, counter);
-  certify(tree);
+  recordTreeDigest(tree);
 }
 
 function applyTxn(tree: DataTree, body: TxnBody, clientId: bigint, zxid: Zxid, timeMs: number): void {

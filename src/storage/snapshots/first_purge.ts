@@ -28,7 +28,7 @@ export function* computeFirstPurgeDelay(
   try {
     const files = yield* findPurgeable(dirs, rules);
     if (files.length === 0) return graceMs;
-    const inMs = Math.min(graceMs, (yield* findEndOfGrace(dirs, rules.nowMs)) - rules.nowMs);
+    const inMs = Math.min(graceMs, (yield* findGracePeriodEnd(dirs, rules.nowMs)) - rules.nowMs);
     if (inMs <= soonMs) return soonMs;
     logger.warn(
       `Old snapshots and txn logs will be removed in ${
@@ -47,7 +47,7 @@ export function* computeFirstPurgeDelay(
 }
 
 /** @returns The time in the file, in ms since 1970. If it has none, one is written. */
-function* findEndOfGrace(dirs: DataDirs, nowMs: number): DiskWork<number> {
+function* findGracePeriodEnd(dirs: DataDirs, nowMs: number): DiskWork<number> {
   const path = joinPath(parentOf(dirs.snapshots), ".zoon.purge");
   // The file holds the version of its format, and the time.
   const [, stored] = /^1 (\d+)\n/.exec((yield* readTextInSteps(path)) ?? "") ?? [];

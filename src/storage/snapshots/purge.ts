@@ -1,8 +1,8 @@
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type DatedFile, listDatedInSteps } from "../file_names.ts";
+import { type DatedFile, listByZxidInSteps } from "../file_names.ts";
 import { findLogAtInSteps } from "../log/log_times.ts";
 import { findOldReplaced, removeOldFile } from "../recovery/moved_files.ts";
-import { listWholeInSteps } from "./snapshot_reader.ts";
+import { listCompleteSnapshotsInSteps } from "./snapshot_reader.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import type { DiskWork, ReadWork } from "../disk_work.ts";
 
@@ -36,10 +36,10 @@ export function* findPurgeable(dirs: DataDirs, rules: PurgeRules): ReadWork<stri
 }
 
 function* findUnneeded(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWork<string[]> {
-  const snapshots = yield* listDatedInSteps(dirs.snapshots, "snapshot");
-  const whole = yield* listWholeInSteps(dirs.snapshots);
+  const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
+  const whole = yield* listCompleteSnapshotsInSteps(dirs.snapshots);
   if (whole.length === 0) return [];
-  const logs = yield* listDatedInSteps(dirs.logs, "log");
+  const logs = yield* listByZxidInSteps(dirs.logs, "log");
   const oldestKept = Math.min(
     whole[Math.max(0, whole.length - Math.max(keep, keepMin))].zxid,
     sinceMs === undefined ? Infinity : yield* findSnapshotAt(whole, logs, sinceMs),

@@ -15,7 +15,7 @@ import {
   snapshotHeader,
 } from "./snapshot_format.ts";
 import { unsnappy } from "./unsnappy.ts";
-import { latin1 } from "../../base/text.ts";
+import { decodeLatin1 } from "../../base/text.ts";
 import type { ReadWork } from "../disk_work.ts";
 import { readBytes } from "../small_files.ts";
 
@@ -113,7 +113,7 @@ export class SnapshotInput extends FileWindow {
 
 /** @returns The compression that the first bytes of a file show. */
 export function* readCompression(path: string): ReadWork<Compression> {
-  const first = latin1(yield* readBytes(path, 8));
+  const first = decodeLatin1(yield* readBytes(path, 8));
   if (first.startsWith("\x1f\x8b")) return "gz";
   return first === "\x82SNAPPY\0" ? "snappy" : "none";
 }

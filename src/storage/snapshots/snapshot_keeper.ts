@@ -159,7 +159,7 @@ export class SnapshotKeeper {
 
   /** @param done Gets the time until the first purge after the start, in ms. */
   planFirstPurge(config: PurgeConfig, done: (inMs: number) => void): void {
-    const work = computeFirstPurgeDelay(this.#options, config, this.#rules(config));
+    const work = computeFirstPurgeDelay(this.#options, config, this.#makePurgeRules(config));
     runLater(this.#options.disk, work, (_error, inMs) => done(inMs!));
   }
 
@@ -176,12 +176,16 @@ export class SnapshotKeeper {
 
   *#purge(config: PurgeConfig): DiskWork {
     const { dirs, logger } = this.#options;
-    const { length: files } = yield* purgeFiles(dirs, this.#rules(config), () => this.#isPurgeWanted);
+    const { length: files } = yield* purgeFiles(
+      dirs,
+      this.#makePurgeRules(config),
+      () => this.#isPurgeWanted,
+    );
     if (files === 0) return;
     logger.info("Old snapshots and txn logs removed", { files, keptSnapshots: config.keepSnapshots });
   }
 
-  #rules({ keepSnapshots, keepMs }: PurgeConfig): PurgeRules {
+  #makePurgeRules({ keepSnapshots, keepMs }: PurgeConfig): PurgeRules {
     const nowMs = this.#options.clock.wallMs();
     return { keep: keepSnapshots, sinceMs: keepMs === undefined ? undefined : nowMs - keepMs, nowMs };
   }

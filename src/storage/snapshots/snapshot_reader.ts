@@ -4,9 +4,9 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import { TreeSnapshotLoader, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
 import { FileSource } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
-import { compressionOfName, type DatedFile, listDatedInSteps } from "../file_names.ts";
+import { type DatedFile, listByZxidInSteps, parseCompressionFromName } from "../file_names.ts";
 import { readCompression, type SnapshotEnd, SnapshotInput } from "./snapshot_input.ts";
-import { latin1 } from "../../base/text.ts";
+import { decodeLatin1 } from "../../base/text.ts";
 import { readNow, type ReadWork } from "../disk_work.ts";
 import { readBytes } from "../small_files.ts";
 
@@ -32,7 +32,7 @@ export function loadSnapshot(
   const fileBytes = file.size();
   const input = new SnapshotInput(
     packed,
-    compressionOfName(snapshot.name),
+    parseCompressionFromName(snapshot.name),
     Math.min(windowBytes, fileBytes + 1),
   );
   const { store } = tree;
@@ -58,14 +58,14 @@ export function loadSnapshot(
  *   not.
  * @throws {DiskError}
  */
-export function listWhole(disk: DiskReader, directory: string): DatedFile[] {
-  return readNow(disk, listWholeInSteps(directory));
+export function listCompleteSnapshots(disk: DiskReader, directory: string): DatedFile[] {
+  return readNow(disk, listCompleteSnapshotsInSteps(directory));
 }
 
-/** The generator form of {@link listWhole}. */
-export function* listWholeInSteps(directory: string): ReadWork<DatedFile[]> {
+/** The generator form of {@link listCompleteSnapshots}. */
+export function* listCompleteSnapshotsInSteps(directory: string): ReadWork<DatedFile[]> {
   const whole: DatedFile[] = [];
-  for (const snapshot of yield* listDatedInSteps(directory, "snapshot")) {
+  for (const snapshot of yield* listByZxidInSteps(directory, "snapshot")) {
     try {
       if (yield* looksComplete(snapshot)) whole.push(snapshot);
     } catch (error) {
@@ -85,7 +85,7 @@ export function isUnusable(error: unknown): error is BadSnapshotError | DiskErro
  * (SnapStream.isValidSnapshot).
  */
 export function* looksComplete({ name, path }: DatedFile): ReadWork<boolean> {
-  const compression = compressionOfName(name);
+  const compression = parseCompressionFromName(name);
   if (compression !== "none") return (yield* readCompression(path)) === compression;
-  return latin1(yield* readBytes(path, 10, -10)).slice(5) === "\0\0\0\x01/";
+  return decodeLatin1(yield* readBytes(path, 10, -10)).slice(5) === "\0\0\0\x01/";
 }

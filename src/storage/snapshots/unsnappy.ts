@@ -40,7 +40,7 @@ export function* unsnappy(packed: ByteSource): Generator<Uint8Array, void> {
 function unpackBlock(packed: Uint8Array): Uint8Array {
   let at = 0;
   const number = (bytes: number): number => {
-    if (at + bytes > packed.length) throw damaged();
+    if (at + bytes > packed.length) throw makeDamagedBlockError();
     let value = 0;
     for (let index = bytes - 1; index >= 0; index--) value = value * 256 + packed[at + index];
     at += bytes;
@@ -50,9 +50,9 @@ function unpackBlock(packed: Uint8Array): Uint8Array {
   for (let scale = 1;; scale *= 128) {
     const byte = number(1);
     length += (byte & 0x7f) * scale;
-    if (length > blockBytesMax) throw damaged();
+    if (length > blockBytesMax) throw makeDamagedBlockError();
     if (byte < 0x80) break;
-    if (scale > blockBytesMax) throw damaged();
+    if (scale > blockBytesMax) throw makeDamagedBlockError();
   }
   const block = new Uint8Array(length);
   let end = 0;
@@ -62,7 +62,7 @@ function unpackBlock(packed: Uint8Array): Uint8Array {
     if (kind === 0) {
       const inTag = tag >>> 2;
       const count = (inTag < 60 ? inTag : number(inTag - 59)) + 1;
-      if (at + count > packed.length || end + count > length) throw damaged();
+      if (at + count > packed.length || end + count > length) throw makeDamagedBlockError();
       block.set(packed.subarray(at, at + count), end);
       at += count;
       end += count;
@@ -70,14 +70,14 @@ function unpackBlock(packed: Uint8Array): Uint8Array {
     }
     const count = kind === 1 ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1;
     const offset = kind === 1 ? (tag >>> 5) * 256 + number(1) : number(kind === 2 ? 2 : 4);
-    if (offset === 0 || offset > end || end + count > length) throw damaged();
+    if (offset === 0 || offset > end || end + count > length) throw makeDamagedBlockError();
     // Byte by byte, since a copy may overlap its own output.
     for (const until = end + count; end < until; end++) block[end] = block[end - offset];
   }
-  if (end !== length) throw damaged();
+  if (end !== length) throw makeDamagedBlockError();
   return block;
 }
 
-function damaged(): BadSnapshotError {
+function makeDamagedBlockError(): BadSnapshotError {
   return new BadSnapshotError("a snappy block is damaged");
 }

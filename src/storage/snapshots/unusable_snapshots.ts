@@ -46,7 +46,7 @@ export class UnusableSnapshots {
    */
   onGap(before: Zxid): void {
     for (const snapshot of this.#snapshots) {
-      if (snapshot.file.zxid > before) throw missingTxns(snapshot, before);
+      if (snapshot.file.zxid > before) throw makeMissingTxnsError(snapshot, before);
     }
   }
 
@@ -69,13 +69,13 @@ export class UnusableSnapshots {
       const { file: { zxid }, isCut, isReached, isPassed } = snapshot;
       if (zxid === loadedZxid || isReached || (isCut && !isPassed)) continue;
       if ((isCut || counterOf(zxid) === 0) && agreedZxid > zxid) continue;
-      return missingTxns(snapshot, Math.max(loadedZxid, snapshot.before));
+      return makeMissingTxnsError(snapshot, Math.max(loadedZxid, snapshot.before));
     }
     return null;
   }
 }
 
-function missingTxns({ file, reason, isCut }: UnusableSnapshot, before: Zxid): RecoveryError {
+function makeMissingTxnsError({ file, reason, isCut }: UnusableSnapshot, before: Zxid): RecoveryError {
   return new RecoveryError(
     `The snapshot ${file.path} is ${
       isCut ? "cut short" : "damaged"

@@ -3,12 +3,12 @@
  * product's own storage code.
  */
 import type { WaitingStatus } from "../../../src/admin/status_view.ts";
-import { latin1 } from "../../../src/base/text.ts";
+import { decodeLatin1 } from "../../../src/base/text.ts";
 import type { Decision } from "../../../src/protocol/data_summary.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";
-import { syncMarkerName, zxidOfName } from "../../../src/storage/file_names.ts";
-import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
+import { parseZxidFromName, syncMarkerName } from "../../../src/storage/file_names.ts";
+import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survivor.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/pipeline.ts";
@@ -46,14 +46,14 @@ export function readImage(image: Image): Survivor {
 
 /** @returns Paths of the txn logs, the oldest first. */
 export function logsOf(server: Machine): string[] {
-  const zxidOf = (path: string) => zxidOfName(path.slice(directory.length + 1), "log") ?? -1;
+  const zxidOf = (path: string) => parseZxidFromName(path.slice(directory.length + 1), "log") ?? -1;
   return [...imageOf(server).keys()].filter((path) => zxidOf(path) >= 0).sort((one, other) =>
     zxidOf(one) - zxidOf(other)
   );
 }
 
 export function hasSnapshot({ disk }: Machine): boolean {
-  return disk.list(directory).some((name) => zxidOfName(name, "snapshot") !== null);
+  return disk.list(directory).some((name) => parseZxidFromName(name, "snapshot") !== null);
 }
 
 export function hasSyncMarker({ disk }: Machine): boolean {
@@ -64,7 +64,7 @@ export function hasSyncMarker({ disk }: Machine): boolean {
 export function damage(server: Machine, znode: string): boolean {
   return logsOf(server).some((path) => {
     const bytes = server.disk.bytesOf(path);
-    const at = latin1(bytes).indexOf(znode);
+    const at = decodeLatin1(bytes).indexOf(znode);
     if (at < 0) return false;
     bytes[at]++;
     server.disk.put(path, bytes);
@@ -105,7 +105,7 @@ export function recoverQuorum(server: Machine): boolean {
   if (survivor.old.files.length === 0) return false;
   replace(server, survivor, "recover-quorum", [survivor.old]);
   const alone = withOnlyMember(
-    latin1(server.disk.bytesOf(zooCfg)),
+    decodeLatin1(server.disk.bytesOf(zooCfg)),
     parseMembershipText(`${serverLine(server.id, "participant")}\nversion=0`).servers[0],
   );
   server.disk.put(zooCfg, new TextEncoder().encode(alone));
@@ -122,7 +122,7 @@ function replace(
   kind: Decision["kind"],
   seen: Survivor["old"][],
 ): void {
-  const history = decide(tree, { kind, seen, wallMs: 1 });
+  const history = applyOperatorDecision(tree, { kind, seen, wallMs: 1 });
   replaceData(disk, { dirs, tree, history, old: findOldData(disk, dirs), aside: "version-2.before-1" });
 }
 

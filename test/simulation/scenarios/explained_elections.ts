@@ -1,4 +1,4 @@
-import { electionFigures, electionText, readElection } from "../../../src/admin/election_text.ts";
+import { describeElection, makeElectionMetrics, readElection } from "../../../src/admin/election_text.ts";
 import { viewOf } from "../../kit/status.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
@@ -14,10 +14,12 @@ export const explainedElections: Scenario = {
       onLog: (_server, _level, message) => message.includes(" won ") && lines.push(message),
     });
     const expectLine = (winner: number, rest: string) => {
-      const figures = electionFigures(viewOf(stage.pass(500).leader.running!).ensemble!.election!);
+      const figures = makeElectionMetrics(viewOf(stage.pass(500).leader.running!).ensemble!.election!);
       const read = readElection(new Map(figures.map(([name, value]) => [name, String(value)])))!;
       const expected = `Server ${winner} won the election with the votes of ${rest}`;
-      for (const line of [lines.splice(0).join(), electionText(read)]) stage.expect(line === expected, line);
+      for (const line of [lines.splice(0).join(), describeElection(read)]) {
+        stage.expect(line === expected, line);
+      }
     };
     stage.start();
     expectLine(3, "1, 2 and 3: epochs and zxids were equal, and it had the highest id");

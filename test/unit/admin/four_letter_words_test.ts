@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import {
   answerFourLetter,
   enabledFourLetterWords,
-  fourLetterCommand,
+  findFourLetterCommand,
   FourLetterSettings,
   type FourLetterWord,
   fourLetterWords,
@@ -22,7 +22,7 @@ const intOf = (text: string) => new DataView(new TextEncoder().encode(text).buff
 
 describe("fourLetterCommand()", () => {
   test("knows each word by its four bytes", () => {
-    for (const word of fourLetterWords) expect(fourLetterCommand(intOf(word))).toBe(word);
+    for (const word of fourLetterWords) expect(findFourLetterCommand(intOf(word))).toBe(word);
   });
 
   test("takes nothing else for a word, neither a frame's length nor other letters", () => {
@@ -39,7 +39,7 @@ describe("fourLetterCommand()", () => {
         intOf("ruo\n"),
       ]
     ) {
-      expect(fourLetterCommand(bytes)).toBeUndefined();
+      expect(findFourLetterCommand(bytes)).toBeUndefined();
     }
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { javaDate, javaDouble } from "../../../src/admin/java_text.ts";
+import { formatJavaDate, formatJavaDouble } from "../../../src/admin/java_text.ts";
 
 test("javaDouble() writes numbers as Double.toString does", () => {
   const texts: ReadonlyArray<readonly [number, string]> = [
@@ -15,10 +15,10 @@ test("javaDouble() writes numbers as Double.toString does", () => {
     [12_345_678.5, "1.23456785E7"],
     [-2.5, "-2.5"],
   ];
-  for (const [value, text] of texts) expect(javaDouble(value)).toBe(text);
+  for (const [value, text] of texts) expect(formatJavaDouble(value)).toBe(text);
 });
 
 test("javaDate() writes a time as Date.toString does in UTC", () => {
-  expect(javaDate(Date.UTC(2026, 10, 21, 1, 26, 19, 999))).toBe("Sat Nov 21 01:26:19 UTC 2026");
-  expect(javaDate(Date.UTC(2027, 0, 3, 13, 5, 0))).toBe("Sun Jan 03 13:05:00 UTC 2027");
+  expect(formatJavaDate(Date.UTC(2026, 10, 21, 1, 26, 19, 999))).toBe("Sat Nov 21 01:26:19 UTC 2026");
+  expect(formatJavaDate(Date.UTC(2027, 0, 3, 13, 5, 0))).toBe("Sun Jan 03 13:05:00 UTC 2027");
 });

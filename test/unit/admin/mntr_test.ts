@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { prometheusText } from "../../../src/admin/http/prometheus.ts";
+import { formatPrometheus } from "../../../src/admin/http/prometheus.ts";
 import { mntr } from "../../../src/admin/words/mntr.ts";
 import { statusOf } from "../../kit/status.ts";
 
@@ -55,7 +55,7 @@ describe("mntr", () => {
     expect(mntr(statusOf({ ensemble }))).not.toContain("refused_peers");
     const view = statusOf({ ensemble: { ...ensemble, refusedPeers: new Map([["tls", 2], ["login", 1]]) } });
     expect(mntr(view)).toContain("zk_refused_peers_tls\t2\nzk_refused_peers_login\t1\n");
-    expect(prometheusText(view)).toContain('zoon_refused_peers{cause="tls",} 2.0\n');
+    expect(formatPrometheus(view)).toContain('zoon_refused_peers{cause="tls",} 2.0\n');
   });
 
   test("shows the gauges", () => {

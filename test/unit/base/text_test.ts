@@ -1,5 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import { commaList, decodeText, latin1, plainBytes, plainText, secretText } from "../../../src/base/text.ts";
+import {
+  decodeLatin1,
+  decodePasswordFile,
+  decodeText,
+  plainBytes,
+  plainText,
+  splitCommaList,
+} from "../../../src/base/text.ts";
 
 const utf8 = new TextEncoder();
 const utf16 = (text: string, littleEndian: boolean) => {
@@ -32,7 +39,7 @@ describe("a text file", () => {
   test("keeps its bytes, but for the mark and UTF-16", () => {
     const legacy = Uint8Array.of(0x61, 0xe9, 0x80, 0xff);
     expect(plainBytes(legacy)).toBe(legacy);
-    expect(latin1(legacy)).toBe("a\u00e9\u0080\u00ff");
+    expect(decodeLatin1(legacy)).toBe("a\u00e9\u0080\u00ff");
     expect(plainBytes(utf8.encode("\ufeffa"))).toEqual(utf8.encode("a"));
     expect(plainBytes(utf16("\ufeffzo\u00eb", true))).toEqual(utf8.encode("zo\u00eb"));
   });
@@ -43,6 +50,6 @@ test("text has the same lines, whichever system saved it", () => {
     expect(plainText(saved)).toBe("a\nb\n");
     expect(plainText(Buffer.from(saved, "utf16le"))).toBe("a\nb\n");
   }
-  expect(secretText(Buffer.from("\ufeff open sesame \r\n\r\n", "utf16le"))).toBe(" open sesame ");
-  expect(commaList(" a, b ,,c,")).toEqual(["a", "b", "c"]);
+  expect(decodePasswordFile(Buffer.from("\ufeff open sesame \r\n\r\n", "utf16le"))).toBe(" open sesame ");
+  expect(splitCommaList(" a, b ,,c,")).toEqual(["a", "b", "c"]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { dialProblem, isRefused, isReset } from "../../../src/client/dial_problem.ts";
+import { describeDialError, isRefused, isReset } from "../../../src/client/dial_problem.ts";
 
 /** As node:net fails for a name with two addresses. */
 function failBoth(...codes: [string, string]): Error {
@@ -10,15 +10,15 @@ function failBoth(...codes: [string, string]): Error {
 }
 
 test("a name with several addresses has the problem of each, and one that they share once", () => {
-  expect(dialProblem(failBoth("ECONNREFUSED", "ETIMEDOUT")))
+  expect(describeDialError(failBoth("ECONNREFUSED", "ETIMEDOUT")))
     .toBe("at ::1: connection refused, nothing listens there; at 127.0.0.1: does not answer");
-  expect(dialProblem(failBoth("ECONNREFUSED", "ECONNREFUSED"))).toBe(
+  expect(describeDialError(failBoth("ECONNREFUSED", "ECONNREFUSED"))).toBe(
     "connection refused, nothing listens there",
   );
 });
 
 test("an address that this machine cannot use is left out", () => {
-  expect(dialProblem(failBoth("EADDRNOTAVAIL", "ETIMEDOUT"))).toBe("does not answer");
+  expect(describeDialError(failBoth("EADDRNOTAVAIL", "ETIMEDOUT"))).toBe("does not answer");
 });
 
 test.each([

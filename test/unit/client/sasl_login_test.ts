@@ -36,7 +36,7 @@ function serveLogin(connection: ServerSide): void {
     return server.challenge();
   });
   exchange(connection, (response) => {
-    const outcome = server.judge(response);
+    const outcome = server.verifyResponse(response);
     expect(outcome).toMatchObject({ user: "bob" });
     return (outcome as { token: Uint8Array }).token;
   });

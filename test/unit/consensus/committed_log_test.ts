@@ -42,8 +42,8 @@ describe("the committed txns in memory", () => {
   test("are not copied if nobody changes their bytes", () => {
     const log = new CommittedLog(500, 1000);
     const entry = { zxid: 5, bytes: new Uint8Array(30), start: 10, end: 20 };
-    log.appendKept(entry);
-    log.appendKept({ ...entry });
+    log.appendWithoutCopy(entry);
+    log.appendWithoutCopy({ ...entry });
     expect([log.length, log.at(0)]).toEqual([1, entry]);
   });
 

@@ -2,9 +2,9 @@ import { describe, expect, test } from "bun:test";
 import {
   type Answer,
   compareHistories,
+  cutHistoryAt,
   findLostTxns,
   lacksDecision,
-  upTo,
   withEntries,
 } from "../../../src/consensus/history.ts";
 import type { DataSummary, HistoryEntry } from "../../../src/protocol/data_summary.ts";
@@ -93,13 +93,15 @@ describe("a history", () => {
   const history = [...dataOf("1a5").history, begun];
 
   test("tells the newest txn of data at the beginning of an epoch", () => {
-    expect(upTo(history, zxidOf("2.0"))).toEqual({ history, zxid: zxidOf("1.5") });
-    expect(upTo(dataOf("1001r0:restore:1.5").history, zxidOf("1001.0")).zxid).toBe(zxidOf("1001.0"));
+    expect(cutHistoryAt(history, zxidOf("2.0"))).toEqual({ history, zxid: zxidOf("1.5") });
+    expect(cutHistoryAt(dataOf("1001r0:restore:1.5").history, zxidOf("1001.0")).zxid).toBe(zxidOf("1001.0"));
   });
 
   test("leaves out epochs that its data has not reached, and those without a txn that it has passed", () => {
-    for (const zxid of ["1.7", "3.1"]) expect(upTo(history, zxidOf(zxid)).history).toEqual([history[0]]);
-    expect(upTo(dataOf("1a5 2b1").history, zxidOf("1.5")).history).toEqual([history[0]]);
+    for (const zxid of ["1.7", "3.1"]) {
+      expect(cutHistoryAt(history, zxidOf(zxid)).history).toEqual([history[0]]);
+    }
+    expect(cutHistoryAt(dataOf("1a5 2b1").history, zxidOf("1.5")).history).toEqual([history[0]]);
   });
 
   test("keeps a fingerprint that a leader did not know yet", () => {

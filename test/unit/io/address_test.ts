@@ -4,7 +4,7 @@ import { hostAndPort } from "../../../src/base/host.ts";
 import {
   chooseListenAddress,
   isIpv4,
-  normalAddress,
+  normalizeAddress,
   sortAddresses,
 } from "../../../src/io/network/address.ts";
 
@@ -22,12 +22,12 @@ test("addresses are shown as Java shows them", () => {
     "fe80::1%eth0": "fe80:0:0:0:0:0:0:1%eth0",
     "::ffff:0:0:1": "0:0:0:0:ffff:0:0:1",
   };
-  for (const [raw, expected] of Object.entries(shown)) expect(normalAddress(raw)).toBe(expected);
+  for (const [raw, expected] of Object.entries(shown)) expect(normalizeAddress(raw)).toBe(expected);
 });
 
 test("what is no address stays as it is", () => {
   for (const text of ["", "localhost", "a:b", "1::2::3", "1:2:3:4:5:6:7:8:9", "12345::", "1:2:3"]) {
-    expect(normalAddress(text)).toBe(text);
+    expect(normalizeAddress(text)).toBe(text);
   }
 });
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { AddressInfo } from "node:net";
-import { dialProblem } from "../../../src/client/dial_problem.ts";
+import { describeDialError } from "../../../src/client/dial_problem.ts";
 import type { TlsOptions } from "../../../src/client/types.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 
@@ -37,7 +37,7 @@ function dial(tls: TlsOptions): Promise<string> {
       },
       onDrain() {},
       onClose: () => done("closed"),
-    }), tls).catch((error) => done(dialProblem(error)));
+    }), tls).catch((error) => done(describeDialError(error)));
   });
 }
 

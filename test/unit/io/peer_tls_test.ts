@@ -7,7 +7,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import type { Listener, Network, Socket } from "../../../src/base/network.ts";
 import type { QuorumTlsConfig } from "../../../src/config/tls_config.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
-import { ownCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
+import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { securePeers } from "../../../src/io/network/peer_network.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
@@ -209,7 +209,7 @@ describe("the names in a server's certificate", () => {
 
   test("include the host or the address that was dialled", () => {
     const problemOf = (host: string, address: string, checks = true) =>
-      names([], [], checks).findDialledProblem(certificate, null, { host, address });
+      names([], [], checks).findDialledPeerProblem(certificate, null, { host, address });
     expect(problemOf("localhost", "10.0.0.7")).toBeUndefined();
     expect(problemOf("zk2.example", "127.0.0.1")).toBeUndefined();
     expect(problemOf("zk2.example", "10.0.0.7", false)).toBeUndefined();
@@ -221,7 +221,7 @@ describe("the names in a server's certificate", () => {
   test("are checked in its own certificate, too", async () => {
     const pem = (name: string) => readFileSync(file(name).path, "utf8");
     const problemOf = (host: string, address: string) =>
-      ownCertificateProblem(pem("plain.pem"), [host], () => Promise.resolve([address]));
+      findOwnCertificateProblem(pem("plain.pem"), [host], () => Promise.resolve([address]));
     expect(await problemOf("localhost", "10.0.0.7")).toBeUndefined();
     expect(await problemOf("zk1", "127.0.0.1")).toBeUndefined();
     expect(await problemOf("0.0.0.0", "0.0.0.0")).toBeUndefined();

@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import type { TlsSettings } from "../../../src/config/tls_config.ts";
-import { dialProblem } from "../../../src/client/dial_problem.ts";
+import { describeDialError } from "../../../src/client/dial_problem.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { chooseKey } from "../../../src/io/tls/choose_key.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
@@ -65,7 +65,7 @@ async function meet(serverTrusts: string, clientTrusts: string): Promise<string>
     cert: own,
     key: own,
     serverName: "localhost",
-  }).catch((error) => void (outcome ||= `client: ${dialProblem(error)}`));
+  }).catch((error) => void (outcome ||= `client: ${describeDialError(error)}`));
   await until("an outcome", () => outcome !== "" || undefined);
   socket?.destroy();
   listener.close();

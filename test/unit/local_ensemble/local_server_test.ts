@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { lastReason } from "../../../cli/ensemble/log_reason.ts";
+import { findExitReason } from "../../../cli/ensemble/log_reason.ts";
 import { LocalServer } from "../../../local_ensemble/local_server.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 
@@ -28,7 +28,7 @@ describe("a server's log", () => {
       server.start();
       await server.ready;
       expect(server.log()).toBe(text);
-      expect(lastReason(server.log())).toBe(reason);
+      expect(findExitReason(server.log())).toBe(reason);
     }
   });
 
@@ -36,9 +36,9 @@ describe("a server's log", () => {
     const server = serverOf("");
     writeFileSync(server.logFile, "x".repeat(1_000_000) + "\n" + line("ERROR", "at last"));
     expect(server.log(1000)).toHaveLength(1000);
-    expect(lastReason(server.log(1000))).toBe("at last");
+    expect(findExitReason(server.log(1000))).toBe("at last");
     rmSync(server.logFile);
     expect(server.log()).toBe("");
-    expect(lastReason(server.log())).toBeUndefined();
+    expect(findExitReason(server.log())).toBeUndefined();
   });
 });

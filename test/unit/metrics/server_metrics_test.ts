@@ -3,7 +3,7 @@ import { KeyedCounter, SizeRange } from "../../../src/metrics/counter.ts";
 import { Histogram, Summary } from "../../../src/metrics/histogram.ts";
 import { TreeTraffic } from "../../../src/metrics/namespace_traffic.ts";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
-import { agingTask } from "../../../src/server/periodic/periodic_tasks.ts";
+import { makeMetricsAgingTask } from "../../../src/server/periodic/periodic_tasks.ts";
 
 describe("Summary", () => {
   test("is all zero before the first value", () => {
@@ -185,11 +185,11 @@ test("quantiles forget a burst after five minutes, and count and sum do not", ()
   const metrics = new ServerMetrics();
   const { readLatency } = metrics;
   const minute = (value: number) => {
-    agingTask(metrics).run(0);
+    makeMetricsAgingTask(metrics).run(0);
     readLatency.record(value);
     return readLatency.quantile(0.99);
   };
   expect([439, 1, 2, 1, 1, 1, 1, 1].map(minute)).toEqual([439, 439, 439, 439, 439, 2, 2, 1]);
-  for (let calm = 0; calm < 5; calm++) agingTask(metrics).run(0);
+  for (let calm = 0; calm < 5; calm++) makeMetricsAgingTask(metrics).run(0);
   expect([readLatency.recentCount, readLatency.count, readLatency.sum]).toEqual([0, 8, 447]);
 });

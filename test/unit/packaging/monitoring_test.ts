@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { prometheusText } from "../../../src/admin/http/prometheus.ts";
+import { formatPrometheus } from "../../../src/admin/http/prometheus.ts";
 import { statusWithAllMetrics } from "../../kit/status.ts";
 
 const files = join(import.meta.dir, "../../../packaging/monitoring");
@@ -8,7 +8,7 @@ const files = join(import.meta.dir, "../../../packaging/monitoring");
 const notMetrics =
   /"[^"]*"|\[[^\]]*\]|\$\w+|\b(?:by|ignoring|without) \([^)]*\)|\b(?:zookeeper:up|and|count|increase|label_values|last_over_time|max|max_over_time|min|or|rate|sum|unless)\b|\b\w+(?==~?|!=)|\d+/g;
 
-const exported = prometheusText(statusWithAllMetrics());
+const exported = formatPrometheus(statusWithAllMetrics());
 /** The counters that Apache has, too. From 3.10 on it adds `_total` to their names. */
 const apacheCounters = [...exported.matchAll(/^# TYPE (?!zoon_|process_)(\w+) counter$/gm)].map(([, name]) =>
   name

@@ -7,10 +7,10 @@ test.each([1, 2 ** 31 - 1, 5 * 2 ** 32 - 1, Number.MAX_SAFE_INTEGER - 1])(
     const closing = new ClosingSessions();
     const [own, shared] = [7, 100_000];
     const close = (session: bigint, zxid: number, parents: number[]) => {
-      for (const parent of parents) closing.loseChild(parent, zxid);
+      for (const parent of parents) closing.recordChildDeletion(parent, zxid);
       closing.add(session, zxid, parents);
     };
-    const lost = () => [own, shared].map((parent) => closing.lostChildrenOf(parent));
+    const lost = () => [own, shared].map((parent) => closing.findChildDeletions(parent));
     close(1n, first, [own, shared, shared]);
     close(2n, first + 1, [shared]);
     expect(lost()).toEqual([{ count: 1, pzxid: first }, { count: 3, pzxid: first + 1 }]);

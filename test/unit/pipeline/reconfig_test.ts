@@ -8,7 +8,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat } from "../../../src/protocol/stat.ts";
 import { decodeTxnBody, decodeTxnHeader, txnHeaderBytes } from "../../../src/protocol/txn.ts";
-import { membershipText } from "../../../src/quorum/membership.ts";
+import { formatMembership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { createBody, entryOf, multiBody, pathAndVersion, PipelineBench } from "./pipeline_bench.ts";
 
@@ -64,7 +64,7 @@ describe("reconfig", () => {
       version: -1,
     });
     expect(preparation.newMembership).not.toBeNull();
-    expect(membershipText(preparation.newMembership!)).toBe(expectedText);
+    expect(formatMembership(preparation.newMembership!)).toBe(expectedText);
   });
 
   /**

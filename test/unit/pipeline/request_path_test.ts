@@ -71,9 +71,9 @@ describe("RequestPath", () => {
   });
 
   test("is compared by its bytes", () => {
-    expect(read(utf8.encode("/ab")).is(utf8.encode("/ab"))).toBe(true);
+    expect(read(utf8.encode("/ab")).equals(utf8.encode("/ab"))).toBe(true);
     for (const other of ["/ac", "/a", "/abc"]) {
-      expect(read(utf8.encode("/ab")).is(utf8.encode(other))).toBe(false);
+      expect(read(utf8.encode("/ab")).equals(utf8.encode(other))).toBe(false);
     }
   });
 });

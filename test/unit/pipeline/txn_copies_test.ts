@@ -19,7 +19,7 @@ function copyAll(sizes: readonly number[], unappliedMax: number, keptMax: number
     expect(needed.every(isIntact), `after txn ${zxid}`).toBe(true);
     if (unapplied.length <= unappliedMax) continue;
     const applied = unapplied.shift()!;
-    kept.appendKept(applied);
+    kept.appendWithoutCopy(applied);
     copies.onApplied(applied.zxid, kept);
   }
   return buffers.size;

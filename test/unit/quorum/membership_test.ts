@@ -4,8 +4,8 @@ import { Majority } from "../../../src/quorum/majority.ts";
 import {
   comparableHost,
   findMember,
+  formatMembership,
   makeQuorum,
-  membershipText,
   sameQuorumAddresses,
   votersOf,
   weightOf,
@@ -58,13 +58,13 @@ describe("a membership", () => {
 
 describe("membershipText()", () => {
   test("lists servers by id, always with a role, and the version last without a newline", () => {
-    expect(membershipText(plain)).toBe(
+    expect(formatMembership(plain)).toBe(
       "server.1=a:1:2:participant;0.0.0.0:2181\nserver.2=b:1:2:participant\nserver.3=c:1:2:observer\nversion=1a",
     );
   });
 
   test("lists groups, and the weight of every voter and of others with a weight line", () => {
-    expect(membershipText(grouped).split("\n").slice(4)).toEqual([
+    expect(formatMembership(grouped).split("\n").slice(4)).toEqual([
       "group.1=1:2",
       "group.2=3:4",
       "weight.1=1",
@@ -77,7 +77,7 @@ describe("membershipText()", () => {
 
   test("puts IPv6 addresses in brackets, and several addresses in the order of their hosts", () => {
     const several = membershipOf("server.1=zk:1:2|[fe80::2]:3:4|alpha:5:6:observer;[::]:7", "server.2=b:1:2");
-    expect(membershipText(several).split("\n")[0]).toBe(
+    expect(formatMembership(several).split("\n")[0]).toBe(
       "server.1=alpha:5:6|[fe80::2]:3:4|zk:1:2:observer;[::]:7",
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { makeQuorum, type Membership, membershipText, votersOf } from "../../../src/quorum/membership.ts";
+import { formatMembership, makeQuorum, type Membership, votersOf } from "../../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { randomMembership } from "./_memberships.ts";
 import { countCases } from "../../kit/quick_run.ts";
@@ -52,7 +52,7 @@ describe("parseMembershipText()", () => {
     const random = seededRandom(11);
     for (let round = 0; round < 300; round++) {
       const membership = randomMembership(random);
-      expect(filledIn(parseMembershipText(membershipText(membership)))).toEqual(filledIn(membership));
+      expect(filledIn(parseMembershipText(formatMembership(membership)))).toEqual(filledIn(membership));
     }
   });
 
@@ -130,7 +130,7 @@ describe("parseMembershipText()", () => {
     ];
     let taken = 0;
     for (let round = 0; round < countCases(3000); round++) {
-      let text = membershipText(randomMembership(random));
+      let text = formatMembership(randomMembership(random));
       for (let edit = randomBelow(random, 4); edit > 0; edit--) {
         const at = randomBelow(random, text.length + 1);
         const end = at + randomBelow(random, 3);
@@ -146,8 +146,8 @@ describe("parseMembershipText()", () => {
       taken++;
       const voters = votersOf(membership).map(({ id }) => id);
       expect(makeQuorum(membership).voters).toEqual(voters);
-      const canonical = membershipText(membership);
-      expect(membershipText(parseMembershipText(canonical))).toBe(canonical);
+      const canonical = formatMembership(membership);
+      expect(formatMembership(parseMembershipText(canonical))).toBe(canonical);
     }
     expect(taken).toBeGreaterThan(countCases(500));
   });

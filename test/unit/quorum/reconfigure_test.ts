@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { findPlaintextMembers, type Membership, membershipText } from "../../../src/quorum/membership.ts";
+import { findPlaintextMembers, formatMembership, type Membership } from "../../../src/quorum/membership.ts";
 import {
   isRefusal,
   type ReconfigRefusal,
@@ -43,7 +43,7 @@ function ask(
 function linesAfter(request: Partial<ReconfigRequest>, change?: Partial<ReconfigState>): string[] {
   const result = ask(request, change);
   if (isRefusal(result)) throw new Error(result.reason);
-  return membershipText(result).split("\n");
+  return formatMembership(result).split("\n");
 }
 
 function refusalOf(request: Partial<ReconfigRequest>, change?: Partial<ReconfigState>): ReconfigRefusal {
@@ -254,8 +254,8 @@ describe("ports for clients with TLS", () => {
     ["d:1:2;2181", "d:1:2:participant;0.0.0.0:2181", [4]],
   ])("server.4=%s joins", (given, written, warned) => {
     const next = add(`server.4=${given}`);
-    expect(membershipText(next)).toContain(`server.4=${written}\n`);
-    expect(membershipOf(membershipText(next))).toEqual(next);
+    expect(formatMembership(next)).toContain(`server.4=${written}\n`);
+    expect(membershipOf(formatMembership(next))).toEqual(next);
     expect(findPlaintextMembers(next).map(({ id }) => id)).toEqual(warned);
   });
 

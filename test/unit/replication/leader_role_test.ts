@@ -163,7 +163,7 @@ test("the end of a leadership stops a snapshot only if the tree takes txns that 
     if (isCommitted) commit();
     let isStopped = false;
     bench.hub.becomeIdle();
-    bench.role.finish({ remember() {}, snapshots: { stop: () => isStopped = true } as never });
+    bench.role.finish({ cacheCommittedTxn() {}, snapshots: { stop: () => isStopped = true } as never });
     expect(isStopped).toBe(!isCommitted);
   }
 });

@@ -5,7 +5,7 @@ import type { EnsembleConfig } from "../../../src/config/server_config.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { Membership } from "../../../src/quorum/membership.ts";
-import { membershipText } from "../../../src/quorum/membership.ts";
+import { formatMembership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { MembershipKeeper } from "../../../src/replication/membership_keeper.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -89,10 +89,10 @@ describe("a membership keeper", () => {
       "warn This server lists itself by an address that no other server can connect to",
     ]);
     expect(keeper.own!.addresses[0].host).toBe("0.0.0.0");
-    keeper.read(membershipText(membership(0, [2, 3])), 2);
+    keeper.read(formatMembership(membership(0, [2, 3])), 2);
     expect(keeper.own!.addresses[0].host).toBe("0.0.0.0");
-    keeper.read(membershipText(membership(0, [1, 2, 3])), 2);
-    expect(membershipText(keeper.committed)).toBe(membershipText(membership(0, [1, 2, 3])));
+    keeper.read(formatMembership(membership(0, [1, 2, 3])), 2);
+    expect(formatMembership(keeper.committed)).toBe(formatMembership(membership(0, [1, 2, 3])));
     expect([keeper.isChanging, keeper.listensOnAllAddresses]).toEqual([false, true]);
   });
 
@@ -246,7 +246,7 @@ describe("a membership keeper", () => {
     keeper.commit(keeper.lastSeen);
     expect(keeper.own?.observer).toBe(true);
     expect(keeper.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: true });
-    expect(keeper.toElectionMembership().configText).toBe(membershipText(membership(v1, [2, 3], [1])));
+    expect(keeper.toElectionMembership().configText).toBe(formatMembership(membership(v1, [2, 3], [1])));
     keeper.commit(membership(v2, [2, 3]));
     expect(keeper.own).toBeUndefined();
     expect(keeper.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: false });
@@ -370,7 +370,7 @@ describe("a txn", () => {
   test("of a reconfiguration brings a membership, others none", () => {
     const keeper = keeperOn(diskWith());
     const proposed = membership(v2, [1, 2, 7]);
-    expect(keeper.readProposedMembership(reconfig(membershipText(proposed)), 2)).toEqual(proposed);
+    expect(keeper.readProposedMembership(reconfig(formatMembership(proposed)), 2)).toEqual(proposed);
     expect(keeper.readProposedMembership(reconfig(null), 2)).toBeNull();
     expect(keeper.readProposedMembership(entry(create("/zookeeper/config")), 2)).toBeNull();
   });

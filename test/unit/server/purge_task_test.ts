@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { purgeTask } from "../../../src/server/periodic/server_tasks.ts";
+import { makePurgeTask } from "../../../src/server/periodic/server_tasks.ts";
 import type { Role } from "../../../src/serving/role.ts";
 
 /** @returns The minutes of three hours at which a server purges, if it serves from this minute on. */
@@ -11,7 +11,7 @@ function purgesOf(servesFrom: number): number[] {
     planFirstPurge: (_: unknown, done: (inMs: number) => void) => done(2000),
     purge: () => minutes.push(minute),
   };
-  const chore = purgeTask({ keepSnapshots: 3, everyMs: 3_600_000 }, {
+  const chore = makePurgeTask({ keepSnapshots: 3, everyMs: 3_600_000 }, {
     clock: { monotonicMs: () => 0 },
     hub,
     snapshots,

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { cgroupMemoryLimit, findMemory } from "../../../src/io/process/memory_limit.ts";
+import { cgroupMemoryLimit, findMemoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { TreeSize } from "../../../src/server/tree_size.ts";
 import { stepZnodes } from "../../../src/tree/subtree_search.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
@@ -73,7 +73,7 @@ test("the memory of a service or container is the lowest limit of its control gr
 test("the memory is the lowest of all limits, also that of an LXC container, and has a source", () => {
   const lxc = { "/proc/meminfo": "MemTotal:         524288 kB\nMemFree:          400000 kB\n" };
   const find = (files: Record<string, string>, configured?: number) =>
-    findMemory(configured, (path) => files[path] ?? "");
+    findMemoryLimit(configured, (path) => files[path] ?? "");
   expect(find(lxc)).toEqual({ bytes: 512 * 2 ** 20, source: "/proc/meminfo" });
   expect(find(lxc, 1000)).toEqual({ bytes: 1000, source: "maxMemoryBytes" });
   expect(find({ ...lxc, "/sys/fs/cgroup/memory.max": "600\n" }, 1000))

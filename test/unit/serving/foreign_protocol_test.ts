@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { foreignProtocol } from "../../../src/serving/foreign_protocol.ts";
+import { detectForeignProtocol } from "../../../src/serving/foreign_protocol.ts";
 
 test.each([
   ["GET / HTTP/1.1\r\n", "HTTP"],
@@ -8,5 +8,5 @@ test.each([
   ["\x7f\x7f\x7f\x7f", undefined],
   ["\x00\x00\x00\x2d", undefined],
 ])("a connection that begins with %p is recognised as %p", (start, protocol) => {
-  expect(foreignProtocol(Buffer.from(start, "latin1").readInt32BE(0))).toBe(protocol as "HTTP");
+  expect(detectForeignProtocol(Buffer.from(start, "latin1").readInt32BE(0))).toBe(protocol as "HTTP");
 });

@@ -4,7 +4,7 @@ import { Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, emptyStat, type Stat } from "../../../src/protocol/stat.ts";
-import { auditedChanges } from "../../../src/serving/audit.ts";
+import { listAuditedChanges } from "../../../src/serving/audit.ts";
 import { type BenchClient, HubBench } from "../../kit/hub_bench.ts";
 import {
   createBody,
@@ -64,7 +64,7 @@ test("the audit log names what a client asked to create and delete", () => {
   parts(request);
   const { body } = ask(bench, client, OpCode.multi, parts);
   const reply = body.bytes.subarray(body.position);
-  expect(auditedChanges(OpCode.multi, request.copy(), true, reply)).toEqual([
+  expect(listAuditedChanges(OpCode.multi, request.copy(), true, reply)).toEqual([
     { operation: "create", znode: "/a", znode_type: "persistent" },
     { operation: "delete", znode: "/b" },
     { operation: "delete", znode: "/c" },

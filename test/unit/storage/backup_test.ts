@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { packerFor } from "../../../src/io/packers.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { bootstrapFrom, certify, loadBackup } from "../../../src/storage/snapshots/backup.ts";
+import { bootstrapFrom, loadBackup, recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
 import type { Compression } from "../../../src/storage/file_names.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
@@ -52,7 +52,7 @@ test("what a server recovers is exact, though it had no txn since its snapshot",
   disk.makeDirectory(dirs.snapshots);
   writeSnapshotNow(snapshotOptions(disk, tree));
   const recovered = recoverFrom(disk);
-  expect(certify(recovered.tree)).toBe(true);
+  expect(recordTreeDigest(recovered.tree)).toBe(true);
   expect(backedUp(recovered.tree)).toMatchObject({ zxid: 4, isExact: true });
   expect(dump(recovered.tree)).toBe(dump(tree));
 });
@@ -86,7 +86,7 @@ describe("a snapshot that was written while its tree changed", () => {
     expect(() => recoverFrom(disk)).toThrow(/So txn logs are missing.*copied too early/);
     disk.put(`${dirs.logs}/log.12d`, logFile([301, 302]));
     const { tree } = recoverFrom(disk);
-    expect(certify(tree)).toBe(true);
+    expect(recordTreeDigest(tree)).toBe(true);
     expect(backedUp(tree)).toMatchObject({ zxid: 302, isExact: true });
   });
 });

@@ -6,9 +6,9 @@ import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { compareHistories } from "../../../src/consensus/history.ts";
-import { epochText } from "../../../src/storage/recovery/epoch_files.ts";
+import { formatEpochFile } from "../../../src/storage/recovery/epoch_files.ts";
 import { computeFingerprint, readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
-import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
+import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { RecoveryError } from "../../../src/storage/errors.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -192,10 +192,10 @@ describe("a server that has served a new txn", () => {
   test.each([
     ["currentEpoch is damaged", { currentEpoch: "x" }],
     ["it is missing", { currentEpoch: null }],
-    ["it is cut short, and looks like Apache's", { currentEpoch: "2", acceptedEpoch: epochText(2, 0) }],
+    ["it is cut short, and looks like Apache's", { currentEpoch: "2", acceptedEpoch: formatEpochFile(2, 0) }],
     ["the copy of the history is damaged, too", {
       currentEpoch: "2\n20",
-      acceptedEpoch: epochText(2, 0),
+      acceptedEpoch: formatEpochFile(2, 0),
       epochHistory: "x",
     }],
     ["both epoch files are missing", { currentEpoch: null, acceptedEpoch: null }],
@@ -233,7 +233,7 @@ describe("the history of restored data", () => {
   function restored(changes: Readonly<Record<string, string | null>>): MemoryDisk {
     const [disk, tree] = [diskWith(), makeTree()];
     const old = findOldData(disk, dirs);
-    const history = decide(tree, { kind: "restore", seen: [old], wallMs: 1 });
+    const history = applyOperatorDecision(tree, { kind: "restore", seen: [old], wallMs: 1 });
     replaceData(disk, { dirs, tree, history, old, aside: "version-2.before-1" });
     change(disk, changes);
     return disk;

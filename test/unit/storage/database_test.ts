@@ -9,7 +9,7 @@ import { seededRandom } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
-import { movedName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
+import { makeOldFilesDirName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
 import { loadPast } from "../../../cli/lib/server_files/look_back/past.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -76,7 +76,7 @@ function putLog(disk: MemoryDisk, zxids: readonly Zxid[]): void {
 }
 
 /** Where a database of {@link openDatabase} moves old data, by its clock. */
-const movedDirectory = movedName("replaced", stillClock.wallMs());
+const movedDirectory = makeOldFilesDirName("replaced", stillClock.wallMs());
 const movedDirs = { snapshots: `/data/${movedDirectory}`, logs: `/data/${movedDirectory}` };
 
 /** The txns in logs that moved. */

@@ -3,7 +3,7 @@ import { DiskError } from "../../../src/base/disk.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { type EnsembleConfig } from "../../../src/config/server_config.ts";
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
-import { type Membership, membershipText } from "../../../src/quorum/membership.ts";
+import { formatMembership, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { DynamicConfig } from "../../../src/storage/dynamic_config.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -84,7 +84,7 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
 `);
     expect(textOf(disk, "zoo.cfg.bak")).toBe(staticCfg);
     expect(disk.list("/etc/zk").sort()).toEqual(["zoo.cfg", "zoo.cfg.bak", "zoo.cfg.dynamic.100000000"]);
-    expect(membershipText(begin(disk).membership)).toBe(membershipText(first));
+    expect(formatMembership(begin(disk).membership)).toBe(formatMembership(first));
     expect(disk.openFiles).toBe(0);
   });
 
@@ -93,14 +93,14 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
     const files = new DynamicConfig(zooCfg, 1);
     runNow(disk, files.commit(first, true));
     runNow(disk, files.propose(second));
-    expect(membershipText(begin(disk).membership)).toBe(membershipText(first));
-    expect(membershipText(begin(disk).lastSeen!)).toBe(membershipText(second));
+    expect(formatMembership(begin(disk).membership)).toBe(formatMembership(first));
+    expect(formatMembership(begin(disk).lastSeen!)).toBe(formatMembership(second));
     runNow(disk, files.commit(second, true));
     expect(begin(disk).lastSeen).toBeUndefined();
-    expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
+    expect(formatMembership(begin(disk).membership)).toBe(formatMembership(second));
     runNow(disk, files.propose(third));
     runNow(disk, files.commit(third, true));
-    expect(membershipText(begin(disk).membership)).toBe(membershipText(third));
+    expect(formatMembership(begin(disk).membership)).toBe(formatMembership(third));
     expect(textOf(disk, "zoo.cfg").match(/dynamicConfigFile/g)).toHaveLength(1);
     expect(textOf(disk, "zoo.cfg.dynamic.200000000").split("\n")).toEqual([
       "group.1=1:2",
@@ -122,8 +122,8 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
     runNow(disk, files.commit(first, true));
     runNow(disk, files.propose(third));
     runNow(disk, files.commit(second, false));
-    expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
-    expect(membershipText(begin(disk).lastSeen!)).toBe(membershipText(third));
+    expect(formatMembership(begin(disk).membership)).toBe(formatMembership(second));
+    expect(formatMembership(begin(disk).lastSeen!)).toBe(formatMembership(third));
   });
 
   test("leaves the client port of zoo.cfg where the membership has none", () => {
@@ -206,9 +206,9 @@ describe("when the disk fails or the machine stops", () => {
       else if (told === "proposed") expect([proposed, committed]).toContain(at);
       else expect([old, proposed]).toContain(at);
       if (membership.version === second.version) {
-        expect(membershipText(membership)).toBe(membershipText(second));
+        expect(formatMembership(membership)).toBe(formatMembership(second));
       }
-      if (lastSeen !== undefined) expect(membershipText(lastSeen)).toBe(membershipText(second));
+      if (lastSeen !== undefined) expect(formatMembership(lastSeen)).toBe(formatMembership(second));
     });
   });
 
@@ -217,7 +217,7 @@ describe("when the disk fails or the machine stops", () => {
       const files = new DynamicConfig(zooCfg, 1);
       runNow(disk, files.propose(second));
       runNow(disk, files.commit(second, true));
-      expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
+      expect(formatMembership(begin(disk).membership)).toBe(formatMembership(second));
     });
   });
 
@@ -228,7 +228,7 @@ describe("when the disk fails or the machine stops", () => {
     disk.fault = ({ operation }) => operation === "write" ? "ENOSPC" : null;
     expect(() => runNow(disk, files.propose(second))).toThrow("ENOSPC");
     expect(() => runNow(disk, files.commit(second, true))).toThrow("ENOSPC");
-    expect(membershipText(begin(disk).membership)).toBe(membershipText(first));
+    expect(formatMembership(begin(disk).membership)).toBe(formatMembership(first));
     expect(begin(disk).lastSeen).toBeUndefined();
     expect(disk.openFiles).toBe(0);
   });

@@ -1,14 +1,14 @@
 import { expect, test } from "bun:test";
 import {
-  compressionOfName,
   isPartialName,
   joinPath,
-  listDated,
+  listByZxid,
   logName,
   parentOf,
+  parseCompressionFromName,
+  parseZxidFromName,
   partialName,
   snapshotName,
-  zxidOfName,
 } from "../../../src/storage/file_names.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -41,7 +41,7 @@ test("only logs and snapshots have a zxid, not their copies", () => {
     ["Log.5", null],
     [".log.5.partial", null],
   ];
-  for (const [name, zxid] of cases) expect([name, zxidOfName(name, "log")]).toEqual([name, zxid]);
+  for (const [name, zxid] of cases) expect([name, parseZxidFromName(name, "log")]).toEqual([name, zxid]);
   const snapshots = [
     "snapshot.5",
     "snapshot.5.gz",
@@ -49,14 +49,14 @@ test("only logs and snapshots have a zxid, not their copies", () => {
     "snapshot.5.tmp",
     "snapshot.5.gz.gz",
   ];
-  expect(snapshots.map((name) => zxidOfName(name, "snapshot"))).toEqual([5, 5, 5, null, null]);
+  expect(snapshots.map((name) => parseZxidFromName(name, "snapshot"))).toEqual([5, 5, 5, null, null]);
 });
 
 test("the last part of a name is the compression, in upper or lower case", () => {
-  expect(compressionOfName("snapshot.5")).toBe("none");
-  expect(compressionOfName("snapshot.5.GZ")).toBe("gz");
-  expect(compressionOfName("snapshot.5.old.Snappy")).toBe("snappy");
-  expect(compressionOfName("snapshot.5.gz.old")).toBe("none");
+  expect(parseCompressionFromName("snapshot.5")).toBe("none");
+  expect(parseCompressionFromName("snapshot.5.GZ")).toBe("gz");
+  expect(parseCompressionFromName("snapshot.5.old.Snappy")).toBe("snappy");
+  expect(parseCompressionFromName("snapshot.5.gz.old")).toBe("none");
 });
 
 test("an unfinished file has neither the name of a log nor of a snapshot", () => {
@@ -64,7 +64,7 @@ test("an unfinished file has neither the name of a log nor of a snapshot", () =>
     const partial = partialName(name);
     expect(isPartialName(partial)).toBe(true);
     expect(isPartialName(name)).toBe(false);
-    expect([zxidOfName(partial, "log"), zxidOfName(partial, "snapshot")]).toEqual([null, null]);
+    expect([parseZxidFromName(partial, "log"), parseZxidFromName(partial, "snapshot")]).toEqual([null, null]);
   }
 });
 
@@ -73,7 +73,7 @@ test("files are listed by zxid, and by name where that is the same", () => {
   for (const name of ["log.10", "log.9", "log.a.b", "log.a", "log.0a", "log.x", "snapshot.1"]) {
     disk.put(`/v2/${name}`, new Uint8Array(0));
   }
-  const listed = listDated(disk, "/v2", "log");
+  const listed = listByZxid(disk, "/v2", "log");
   expect(listed.map((file) => file.name)).toEqual(["log.9", "log.0a", "log.a", "log.10"]);
   expect(listed[0]).toEqual({ name: "log.9", path: "/v2/log.9", zxid: 9 });
 });

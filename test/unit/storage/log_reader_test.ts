@@ -7,7 +7,7 @@ import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { CorruptLogError } from "../../../src/storage/errors.ts";
-import { logBytesFrom, LogReader, logsFrom } from "../../../src/storage/log/log_reader.ts";
+import { listLogsFrom, LogReader, sumLogBytesFrom } from "../../../src/storage/log/log_reader.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryOf } from "../../kit/txns.ts";
@@ -397,7 +397,7 @@ describe("the files to be read", () => {
 
   test("are those with the wanted zxid or a later one in their name, and the one before", () => {
     const names = (fromZxid: number) =>
-      logsFrom(diskWith(files), dirs.logs, fromZxid).map((file) => file.name);
+      listLogsFrom(diskWith(files), dirs.logs, fromZxid).map((file) => file.name);
     expect(names(0)).toEqual(["log.1", "log.3", "log.5"]);
     expect(names(3)).toEqual(["log.1", "log.3", "log.5"]);
     expect(names(4)).toEqual(["log.3", "log.5"]);
@@ -421,7 +421,9 @@ describe("the files to be read", () => {
   });
 
   test("are measured without those that are not needed", () => {
-    expect(logBytesFrom(diskWith(files), dirs.logs, 4)).toBe(files["log.3"].length + files["log.5"].length);
+    expect(sumLogBytesFrom(diskWith(files), dirs.logs, 4)).toBe(
+      files["log.3"].length + files["log.5"].length,
+    );
   });
 });
 

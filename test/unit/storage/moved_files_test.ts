@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import {
   findOldReplaced,
+  makeOldFilesDirName,
   MovedFiles,
-  movedName,
   removeOldFile,
 } from "../../../src/storage/recovery/moved_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
@@ -22,7 +22,7 @@ test.skipIf(statSync(scratch).dev === statSync(elsewhere).dev)(
     mkdirSync(join(elsewhere, "version-2"));
     symlinkSync(join(elsewhere, "version-2"), version2);
     for (const name of ["log.1", "snapshot.0"]) writeFileSync(join(version2, name), "x");
-    const name = movedName("replaced", 0);
+    const name = makeOldFilesDirName("replaced", 0);
     const moved = new MovedFiles(name);
     runNow(nodeDisk, moved.move(join(version2, "log.1")));
     runNow(nodeDisk, moved.move(join(version2, "snapshot.0")));

@@ -8,7 +8,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { computeFirstPurgeDelay } from "../../../src/storage/snapshots/first_purge.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { findPurgeable, purgeFiles } from "../../../src/storage/snapshots/purge.ts";
-import { movedName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
+import { makeOldFilesDirName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
 import { prepareDataDirectory } from "../../../src/storage/recovery/prepare.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, namesIn } from "../../kit/log_files.ts";
@@ -168,14 +168,16 @@ describe("files that a leader's data replaced", () => {
   /** @param ages In days, of directories with one snapshot and one log each. */
   function left(ages: readonly number[], rules: { sinceMs?: number } = {}, ending = ""): number[] {
     const disk = diskWith("snapshot.1");
-    const names = new Map(ages.map((age) => [movedName("replaced", nowMs - age * day) + ending, age]));
+    const names = new Map(
+      ages.map((age) => [makeOldFilesDirName("replaced", nowMs - age * day) + ending, age]),
+    );
     for (const name of names.keys()) {
       disk.put(`/data/${name}/snapshot.5`, whole);
       disk.put(`/data/${name}/log.6`, logFile([6]));
     }
-    disk.put(`/data/${movedName("before", 0)}/snapshot.5`, whole);
+    disk.put(`/data/${makeOldFilesDirName("before", 0)}/snapshot.5`, whole);
     runNow(disk, purgeFiles(dirs, { keep: 3, nowMs, ...rules }));
-    expect(disk.exists(`/data/${movedName("before", 0)}/snapshot.5`)).toBe(true);
+    expect(disk.exists(`/data/${makeOldFilesDirName("before", 0)}/snapshot.5`)).toBe(true);
     return disk.list("/data").flatMap((name) => names.get(name) ?? []);
   }
 

@@ -11,7 +11,7 @@ import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";
-import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
+import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { Applier, create, makeTree } from "../../kit/txns.ts";
 import { logFile, writeSnapshotNow } from "../../kit/log_files.ts";
@@ -63,7 +63,7 @@ function restore(disk: Disk, dirs: DataDirs, aside: string): string[] {
   const applier = new Applier(makeTree());
   applier.apply(create("/restored"));
   const old = findOldData(nodeDisk, dirs);
-  const history = decide(applier.tree, { kind: "restore", seen: [old], wallMs: 5000 });
+  const history = applyOperatorDecision(applier.tree, { kind: "restore", seen: [old], wallMs: 5000 });
   return replaceData(disk, { dirs, tree: applier.tree, history, old, aside });
 }
 

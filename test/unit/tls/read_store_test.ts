@@ -9,7 +9,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
 import { type StoreCrypto, StoreError } from "../../../src/tls/store.ts";
-import { tlsErrorText } from "../../../src/tls/library_error.ts";
+import { describeTlsError } from "../../../src/tls/library_error.ts";
 import { toPem } from "../../../src/tls/pem.ts";
 import { countCases } from "../../kit/quick_run.ts";
 
@@ -139,7 +139,7 @@ test("errors of the TLS library are put into plain words", () => {
     try {
       return fail();
     } catch (error) {
-      return tlsErrorText(error);
+      return describeTlsError(error);
     }
   };
   const { key } = read("encrypted.pem").keys[0];
@@ -147,7 +147,7 @@ test("errors of the TLS library are put into plain words", () => {
   const damaged = "a key or certificate is damaged, or has an unknown format";
   expect(textOf(() => createPrivateKey("no key"))).toBe(damaged);
   expect(textOf(() => new X509Certificate(toPem("CERTIFICATE", Uint8Array.of(1, 2, 3))))).toBe(damaged);
-  expect(tlsErrorText(new Error("error:10000410:SSL routines:OPENSSL_internal:SOME_NEW_REASON")))
+  expect(describeTlsError(new Error("error:10000410:SSL routines:OPENSSL_internal:SOME_NEW_REASON")))
     .toBe("TLS fails: some new reason");
-  expect(tlsErrorText(new Error("it has no certificate"))).toBe("it has no certificate");
+  expect(describeTlsError(new Error("it has no certificate"))).toBe("it has no certificate");
 });

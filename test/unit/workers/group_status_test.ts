@@ -7,8 +7,8 @@ import {
 import {
   decodeStatusShare,
   encodeStatusShare,
-  groupStatus,
-  statusShare,
+  makeStatusShare,
+  mergeStatusShares,
 } from "../../../src/workers/group_status.ts";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 import type { StatusView } from "../../../src/admin/status_view.ts";
@@ -53,8 +53,8 @@ const workers = [workerOf(7n, ["/a", "/only-here"]), workerOf(8n, [])];
 const main = statusOf();
 
 function ask(word: FourLetterWord): string {
-  const shares = workers.map((view) => decodeStatusShare(encodeStatusShare(statusShare(view, word))));
-  return answerFourLetter(word, groupStatus(main, shares), settings);
+  const shares = workers.map((view) => decodeStatusShare(encodeStatusShare(makeStatusShare(view, word))));
+  return answerFourLetter(word, mergeStatusShares(main, shares), settings);
 }
 
 describe("a server of three processes", () => {

@@ -89,7 +89,7 @@ export function DataField({ form: owner, before, onChange }: {
       <div class="bar">
         <label for="data">Data</label>
         <small role="status">
-          {problem || (draft.form === "text" ? jsonNote(draft.text) : "")}
+          {problem || (draft.form === "text" ? describeJsonValidity(draft.text) : "")}
           {draft.isPacked && " Shown decompressed. It is gzipped again when saved."}
         </small>
         {formatted !== null && formatted !== draft.text && (
@@ -157,7 +157,7 @@ function formattedJson(text: string): string | null {
 }
 
 /** A note on whether text that looks like JSON is valid. */
-function jsonNote(text: string): string {
+function describeJsonValidity(text: string): string {
   if (!/^\s*[[{]/.test(text)) return "";
   try {
     JSON.parse(text);

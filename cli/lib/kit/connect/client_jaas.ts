@@ -34,7 +34,7 @@ export function readJaasUser(
   const settings = apacheClientSettings(environment);
   const propertyOf: JavaProperties = (name) =>
     settings(name.replace(/^zookeeper\./, ""))?.value ?? builtInProperty(name);
-  if (path !== undefined) return loginIn(path, "Client", propertyOf);
+  if (path !== undefined) return parseLogin(path, "Client", propertyOf);
   const named = settings("java.security.auth.login.config");
   if (named === undefined || settings("sasl.client")?.value.toLowerCase() === "false") return undefined;
   const section = settings("sasl.clientconfig")?.value ?? "Client";
@@ -49,7 +49,7 @@ export function readJaasUser(
     writeErr(`zoon: JVMFLAGS: ${error.message}. Connecting without a SASL login\n`);
     return undefined;
   }
-  return loginIn(namedPath, section, propertyOf, settings("server.principal")?.value);
+  return parseLogin(namedPath, section, propertyOf, settings("server.principal")?.value);
 }
 
 /** @returns undefined if there is no such section. @throws {CliError} */
@@ -67,7 +67,7 @@ function readLoginModules(
 }
 
 /** @param principal The servers' principal; by default `zookeeper/HOST`. */
-function loginIn(
+function parseLogin(
   path: string,
   section: string,
   propertyOf: JavaProperties,

@@ -20,12 +20,12 @@ export async function resolveServers({ server }: Pick<ClientFlags, "server">): P
  * @param wait Without it there must be a session within 5 s.
  * @throws {CliError} There is none in time; says why.
  */
-export async function openFlagged(flags: ClientFlags, wait?: SessionWait): Promise<ZooKeeper> {
+export async function openSessionFromFlags(flags: ClientFlags, wait?: SessionWait): Promise<ZooKeeper> {
   return await openSession(await resolveServers(flags), clientOptions(flags), wait);
 }
 
 /** Opens a new session after the first has expired, and waits for a server without a time limit. */
-export async function reopenFlagged(flags: ClientFlags): Promise<ZooKeeper> {
+export async function reopenSessionFromFlags(flags: ClientFlags): Promise<ZooKeeper> {
   const client = openClient(await resolveServers(flags), clientOptions(flags));
   await client.connected();
   return client;

@@ -4,12 +4,12 @@
  */
 import { isIP } from "node:net";
 import type { TlsOptions } from "../../../../mod.ts";
-import { secretText } from "../../../../src/base/text.ts";
+import { decodePasswordFile } from "../../../../src/base/text.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
 import { listDnsNames, Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
-import { tlsErrorText } from "../../../../src/tls/library_error.ts";
+import { describeTlsError } from "../../../../src/tls/library_error.ts";
 import { readStore } from "../../../../src/tls/read_store.ts";
 import { type Store, type StoredKey } from "../../../../src/tls/store.ts";
 import { apacheClientSettings, type ClientSettings } from "./apache_client_settings.ts";
@@ -37,23 +37,23 @@ export function clientTls(): TlsOptions | undefined {
  */
 export function connectAsServer(config: TlsConfig, { isAlone }: { isAlone: boolean }): void {
   const { keyStore, trustStore } = config.dialStores ?? config;
-  const own = clientKeyIn(keyStore);
+  const own = readClientKey(keyStore);
   const { cert } = serverTls(config.keyStore.path, readStorePassword(config.keyStore));
   const trusted = trustStore === undefined
     ? []
-    : open(trustStore.path, readStorePassword(trustStore)).trusted;
+    : readStoreFile(trustStore.path, readStorePassword(trustStore)).trusted;
   const [name] = listDnsNames(new (process.getBuiltinModule("node:crypto").X509Certificate)(cert));
   const serverName = isAlone ? name?.replace("*", "any") : undefined;
   known = { options: { ...own, ca: [...trusted, cert], serverName } };
 }
 
 /** Reads the key with which to connect from a key store of zoo.cfg. @throws {CliError} */
-export function clientKeyIn(store: StoreFile): KeyAndCertificate {
-  return ownKey(store.path, undefined, readStorePassword(store));
+export function readClientKey(store: StoreFile): KeyAndCertificate {
+  return readOwnKey(store.path, undefined, readStorePassword(store));
 }
 
 function readStorePassword({ password, passwordPath }: Pick<StoreFile, "password" | "passwordPath">): string {
-  return passwordPath === undefined ? password : secretText(readNamedFile(passwordPath));
+  return passwordPath === undefined ? password : decodePasswordFile(readNamedFile(passwordPath));
 }
 
 /** Reads the files that the environment names. They may be PEM, PKCS12 or JKS. @throws {CliError} */
@@ -61,22 +61,22 @@ export function tlsOptions(environment: Environment): TlsOptions | undefined {
   const files = findTlsFiles(environment);
   if (files === undefined) return undefined;
   const { ca, cert, key, caPassword, keyPassword } = files;
-  const trusted = ca === undefined ? undefined : open(ca, caPassword).trusted;
+  const trusted = ca === undefined ? undefined : readStoreFile(ca, caPassword).trusted;
   if (trusted?.length === 0) throw wrongUsage(`${describeKeySource(ca!)} contains no CA certificate`);
   return {
     ...(trusted === undefined ? {} : { ca: trusted }),
-    ...(cert === undefined && key === undefined ? {} : ownKey(cert ?? key!, key, keyPassword)),
+    ...(cert === undefined && key === undefined ? {} : readOwnKey(cert ?? key!, key, keyPassword)),
   };
 }
 
 /** @param keyFile A separate file that holds the private key. */
-function ownKey(file: string, keyFile: string | undefined, password: string): KeyAndCertificate {
-  const { keys, trusted } = open(file, password);
+function readOwnKey(file: string, keyFile: string | undefined, password: string): KeyAndCertificate {
+  const { keys, trusted } = readStoreFile(file, password);
   if (keys.length > 0) return chooseBestKey(file, keys, Usage.clientAuth);
   if (keyFile === undefined) {
     throw wrongUsage(`${describeKeySource(file)} has no private key: name it with --key`);
   }
-  const separate = open(keyFile, password).keys;
+  const separate = readStoreFile(keyFile, password).keys;
   if (separate.length === 0) throw wrongUsage(`${describeKeySource(keyFile)} has no private key`);
   const withChain = separate.map((each) => each.chain.length > 0 ? each : { ...each, chain: trusted });
   return chooseBestKey(keyFile, withChain, Usage.clientAuth);
@@ -91,7 +91,7 @@ function chooseBestKey(file: string, keys: readonly StoredKey[], usage: string):
     const { stored: { key, passphrase }, own, others } = chooseKey(keys, Date.now(), usage);
     return { key, passphrase, cert: [own, ...others].join("") };
   } catch (error) {
-    throw wrongUsage(`${describeKeySource(file)} cannot be used: ${tlsErrorText(error)}`);
+    throw wrongUsage(`${describeKeySource(file)} cannot be used: ${describeTlsError(error)}`);
   }
 }
 
@@ -106,7 +106,7 @@ export interface KeyAndCertificate {
  * @throws {CliError} If the file does not have them.
  */
 export function serverTls(file: string, password = process.env[passwordVariable] ?? ""): KeyAndCertificate {
-  const { keys } = open(file, password);
+  const { keys } = readStoreFile(file, password);
   if (keys.length === 0) {
     throw wrongUsage(`${describeKeySource(file)} must have a private key and its certificate`);
   }
@@ -189,7 +189,7 @@ function describeKeySource(path: string): string {
   return isPem(path) ? "the PEM text in the variable" : path;
 }
 
-function open(path: string, password: string): Store {
+function readStoreFile(path: string, password: string): Store {
   const bytes = isPem(path) ? Buffer.from(path) : readNamedFile(path);
   try {
     const store = readStore(bytes, password, storeCrypto);
@@ -197,7 +197,7 @@ function open(path: string, password: string): Store {
     for (const pem of store.trusted) new (process.getBuiltinModule("node:crypto").X509Certificate)(pem);
     return store;
   } catch (error) {
-    throw wrongUsage(`cannot read ${describeKeySource(path)}: ${tlsErrorText(error)}`);
+    throw wrongUsage(`cannot read ${describeKeySource(path)}: ${describeTlsError(error)}`);
   }
 }
 

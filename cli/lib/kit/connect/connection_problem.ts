@@ -6,7 +6,7 @@ import { explainTimeout, isTooShort } from "../text/timeouts.ts";
 export const nothingListensThere = "nothing listens there";
 
 /** @returns Why no connection could be opened; undefined if one could. */
-export async function connectionProblem(
+export async function findConnectionProblem(
   host: string,
   port: number,
   timeoutMs: number,

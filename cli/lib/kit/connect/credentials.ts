@@ -38,7 +38,7 @@ export function readCredentials(
 let known: ReturnType<typeof readCredentials> | null = null;
 
 /** @returns The credentials in the environment, for commands without flags for them. @throws {CliError} */
-export function ownCredentials(): ReturnType<typeof readCredentials> {
+export function readEnvironmentCredentials(): ReturnType<typeof readCredentials> {
   return known ??= readCredentials({});
 }
 

@@ -65,13 +65,13 @@ async function ask(address: ServerAddress): Promise<Finding> {
     return { server, problem: answer.problem, isLasting: true, nothingListens: true };
   }
   if (answer.kind === "text" && answer.text !== "") {
-    return { server, problem: answerProblem(answer.text), isLasting: false };
+    return { server, problem: explainSrvrReply(answer.text), isLasting: false };
   }
   const problem = answer.kind === "text" ? null : answer.problem;
   const byTls = await tlsProblem(address, problem);
   return {
     server,
-    problem: byTls ?? problem ?? answerProblem(""),
+    problem: byTls ?? problem ?? explainSrvrReply(""),
     isLasting: byTls !== null || answer.kind === "problem" && answer.isTlsRefusal === true,
   };
 }
@@ -120,7 +120,7 @@ function speaksTls({ host, port }: ServerAddress): Promise<boolean> {
 }
 
 /** Reads the reply to `srvr`. */
-function answerProblem(answer: string): string {
+function explainSrvrReply(answer: string): string {
   if (answer.includes("not currently serving requests")) {
     return "is up but serves no clients: it has no quorum, or is still starting";
   }

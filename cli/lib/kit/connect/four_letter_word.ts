@@ -1,7 +1,7 @@
 /** Sends four-letter words to servers, Apache's and ours. */
 import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
-import { dialProblem, isRefused, isReset, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
+import { describeDialError, isRefused, isReset, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
 import { connectSecurely, makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isTooShort } from "../text/timeouts.ts";
 import { clientTls } from "./client_tls.ts";
@@ -76,7 +76,7 @@ export function askWord(
     socket.on("error", (error: NodeJS.ErrnoException) => {
       settle({
         kind: "problem",
-        problem: connected && tls !== null && isReset(error) ? dropsAfterHandshake : dialProblem(error),
+        problem: connected && tls !== null && isReset(error) ? dropsAfterHandshake : describeDialError(error),
         nothingListens: isRefused(error) || error.code === "ENOTFOUND",
         isTlsRefusal: isTlsRefusal(error),
         isDropped: isReset(error),

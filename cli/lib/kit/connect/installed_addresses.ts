@@ -7,7 +7,7 @@ import { hostAndPort } from "../../../../src/base/host.ts";
 import { plainText } from "../../../../src/base/text.ts";
 import { parseMemberLines } from "../../../../src/quorum/member_lines.ts";
 import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../../src/quorum/membership.ts";
-import { lenientProperties } from "../../../../src/quorum/properties.ts";
+import { parsePropertiesLeniently } from "../../../../src/quorum/properties.ts";
 
 export interface InstalledAddresses {
   /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
@@ -27,8 +27,11 @@ export interface InstalledAddresses {
  * @returns Undefined if the zoo.cfg cannot be read, or has no port for clients.
  */
 export function installedAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {
-  const keys = keysIn(zooCfg);
-  const lines = [...keys, ...keysIn(keys.get("dynamicConfigFile"))].map(([key, value]) => ({ key, value }));
+  const keys = readConfigKeys(zooCfg);
+  const lines = [...keys, ...readConfigKeys(keys.get("dynamicConfigFile"))].map(([key, value]) => ({
+    key,
+    value,
+  }));
   const { servers, groups } = parseMemberLines(lines, { version: 0, multiAddress: true }).membership;
   const id = Number(readTextOrEmpty(`${keys.get("dataDir")}/myid`).trim() || NaN);
   const self = servers.length === 1 ? servers[0] : servers.find((each) => each.id === id);
@@ -64,8 +67,8 @@ export function installedAddresses(zooCfg: string, wantsTls: boolean): Installed
 }
 
 /** Ignores errors in the file: the server and `zoon doctor` report them. */
-function keysIn(path: string | undefined): Map<string, string> {
-  return lenientProperties(readTextOrEmpty(path));
+function readConfigKeys(path: string | undefined): Map<string, string> {
+  return parsePropertiesLeniently(readTextOrEmpty(path));
 }
 
 function readTextOrEmpty(path: string | undefined): string {

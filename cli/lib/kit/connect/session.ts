@@ -8,7 +8,7 @@ import {
   type ZooKeeper,
 } from "../../../../mod.ts";
 import { clientTls } from "./client_tls.ts";
-import { ownCredentials } from "./credentials.ts";
+import { readEnvironmentCredentials } from "./credentials.ts";
 import { diagnose, type Finding, findingsText } from "./diagnosis.ts";
 import { failure, wrongUsage } from "../errors.ts";
 import { writeErr } from "../output.ts";
@@ -30,7 +30,7 @@ export interface SessionWait {
   readonly timeoutMs?: number;
   /** Wait the full time even if no server listens: one may be starting. */
   readonly evenIfRefused?: boolean;
-  /** True to wait without a time limit; see {@link waitLong}. */
+  /** True to wait without a time limit; see {@link keepWaitingForSession}. */
   readonly forEver?: boolean;
 }
 
@@ -63,7 +63,7 @@ export async function waitForSession(
  *
  * @param waitMs How long to wait; Infinity for ever.
  */
-export async function waitLong(
+export async function keepWaitingForSession(
   client: ZooKeeper,
   servers: string,
   waitMs: number,
@@ -103,7 +103,7 @@ export async function openSession(
   try {
     client = openClient(servers, {
       ...anyRequestSize,
-      ...ownCredentials(),
+      ...readEnvironmentCredentials(),
       tls: clientTls(),
       connectTimeoutMs: wait.forEver ? undefined : wait.timeoutMs ?? connectTimeoutMs,
       ...options,
@@ -114,7 +114,7 @@ export async function openSession(
   }
   try {
     const problem = wait.forEver === true
-      ? await waitLong(client, servers, Infinity)
+      ? await keepWaitingForSession(client, servers, Infinity)
       : await waitForSession(client, servers, wait);
     if (problem === null) return client;
     throw failure(problem);

@@ -71,7 +71,9 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
   const other = options.isZkCli ? undefined : await findDefaultEnsemble();
   if (dataDir === undefined && typeof other === "object") {
     // A script may compare the first line of stderr, so it gets a notice only if the choice is surprising.
-    if (here !== undefined || options.isVerbose || isatty(2)) tellEnsemble(other.dataDir, here?.problem);
+    if (here !== undefined || options.isVerbose || isatty(2)) {
+      printEnsembleNotice(other.dataDir, here?.problem);
+    }
     return toTarget(other);
   }
   const servers = (dataDir && here?.servers) || await (options.findOthers ?? findInstalledServer)();
@@ -100,7 +102,7 @@ export async function chooseEnsemble(): Promise<string | undefined> {
   if (other === undefined) return undefined;
   if (other === "silent") throw failure(silentDefaultText);
   if (servers !== undefined && !other.owns(servers)) return undefined;
-  tellEnsemble(other.dataDir);
+  printEnsembleNotice(other.dataDir);
   return other.dataDir;
 }
 
@@ -108,7 +110,7 @@ export async function chooseEnsemble(): Promise<string | undefined> {
 let toldDataDir: string | undefined;
 
 /** Names the ensemble on stderr, once, unless it is in the default directory. */
-export function tellEnsemble(dataDir: string, reason?: string): void {
+export function printEnsembleNotice(dataDir: string, reason?: string): void {
   if (dataDir === defaultDataDir || dataDir === toldDataDir) return;
   toldDataDir = dataDir;
   writeErr(`zoon: ${reason === undefined ? "" : `${reason}; `}using the ensemble in ${dataDir}\n`);

@@ -4,7 +4,7 @@ import { DiskError, type DiskErrorCode } from "../../../../src/base/disk.ts";
 const callsWithoutPath: ReadonlySet<string | undefined> = new Set(["read", "write", "fsync", "ftruncate"]);
 
 /** @returns The cause of a file system error, in words and without the path; undefined for other errors. */
-export function refusalOfFile(error: unknown): string | undefined {
+export function describeFileSystemError(error: unknown): string | undefined {
   if (error instanceof DiskError) return error.reason;
   const { code, path, syscall } = error as NodeJS.ErrnoException;
   if (code === undefined || !path && !callsWithoutPath.has(syscall)) return undefined;
@@ -12,7 +12,7 @@ export function refusalOfFile(error: unknown): string | undefined {
   return reason === code ? undefined : reason;
 }
 
-/** Like {@link refusalOfFile}, but returns the message of any other error. */
+/** Like {@link describeFileSystemError}, but returns the message of any other error. */
 export function fileReason(error: unknown): string {
-  return refusalOfFile(error) ?? (error as Error).message;
+  return describeFileSystemError(error) ?? (error as Error).message;
 }

@@ -30,7 +30,7 @@ export class SignalListener implements Disposable {
   }
 }
 
-export function asksToEnd(name: CommandSignal): boolean {
+export function isTerminationSignal(name: CommandSignal): boolean {
   return name !== "SIGUSR1" && name !== "SIGUSR2";
 }
 

@@ -13,11 +13,17 @@ import {
 } from "../../../../mod.ts";
 import type { Lock, LockLostError, WaitOptions } from "../../../../src/recipes/mod.ts";
 import { parentPath } from "../../../../src/protocol/path.ts";
-import { asksToEnd, ChildCommand, type CommandSignal, exitCodeOf, SignalListener } from "./child_command.ts";
+import {
+  ChildCommand,
+  type CommandSignal,
+  exitCodeOf,
+  isTerminationSignal,
+  SignalListener,
+} from "./child_command.ts";
 import type { ClientFlags } from "../connect/client_flags.ts";
 import { clientOptions, resolveServers } from "../connect/client_session.ts";
 import { CliError, ExitCode, wrongUsage } from "../errors.ts";
-import { connectTimeoutMs, waitLong } from "../connect/session.ts";
+import { connectTimeoutMs, keepWaitingForSession } from "../connect/session.ts";
 import { formatTimeout } from "../text/timeouts.ts";
 
 /**
@@ -88,7 +94,7 @@ export class HeldRun implements AsyncDisposable {
     const servers = await resolveServers(this.#flags);
     try {
       const client = this.#client = openClient(servers, clientOptions(this.#flags));
-      const waiting = this.#untilServed(client, servers, isFirst ? this.#waitMs : Infinity);
+      const waiting = this.#waitForServer(client, servers, isFirst ? this.#waitMs : Infinity);
       const asked = new Promise<never>((_, reject) => {
         this.signal.addEventListener("abort", () => reject(this.signal.reason));
       });
@@ -102,8 +108,8 @@ export class HeldRun implements AsyncDisposable {
   }
 
   /** @throws {CliError} No session opened in time. The message gives the reason for each server. */
-  async #untilServed(client: ZooKeeper, servers: string, waitMs: number): Promise<void> {
-    const problem = await waitLong(client, servers, waitMs, this.signal);
+  async #waitForServer(client: ZooKeeper, servers: string, waitMs: number): Promise<void> {
+    const problem = await keepWaitingForSession(client, servers, waitMs, this.signal);
     if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem);
   }
 
@@ -161,7 +167,7 @@ export class HeldRun implements AsyncDisposable {
   }
 
   /** Runs a command that needs no lock. @returns Its exit code. */
-  async runAlone(words: readonly string[], env: Readonly<Record<string, string>>): Promise<number> {
+  async runWithoutLock(words: readonly string[], env: Readonly<Record<string, string>>): Promise<number> {
     using child = this.#child = new ChildCommand(words, env);
     try {
       return await child.ended;
@@ -191,7 +197,7 @@ export class HeldRun implements AsyncDisposable {
 
   #onSignal(name: CommandSignal): void {
     this.#child?.forward(name);
-    if (!asksToEnd(name)) return;
+    if (!isTerminationSignal(name)) return;
     this.#endedBy = name;
     this.#controller.abort(new Error(name));
   }

@@ -51,12 +51,12 @@ export class TerminalControl {
 
   /** Gives the terminal to another process group, if zoon's own group has it. */
   giveTo(group: number): void {
-    this.#pass(this.#libc.getpgrp(), group);
+    this.#passTerminal(this.#libc.getpgrp(), group);
   }
 
   /** Takes the terminal back, if that group has it. */
   takeFrom(group: number): void {
-    this.#pass(group, this.#libc.getpgrp());
+    this.#passTerminal(group, this.#libc.getpgrp());
   }
 
   /** @returns True if a process was stopped since the last call, as by Ctrl-Z. */
@@ -65,7 +65,7 @@ export class TerminalControl {
     return this.#libc.waitid(byId, pid, ptr(info), stoppedNow) === 0 && info[0] !== 0;
   }
 
-  #pass(from: number, to: number): void {
+  #passTerminal(from: number, to: number): void {
     if (this.#libc.tcgetpgrp(standardInput) === from) this.#libc.tcsetpgrp(standardInput, to);
   }
 }

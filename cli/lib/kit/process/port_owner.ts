@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readlinkSync } from "node:fs";
-import { systemFile } from "../../../../src/io/process/system_file.ts";
+import { readSystemFile } from "../../../../src/io/process/system_file.ts";
 
 /** A process that uses a port. */
 export interface PortOwner {
@@ -20,7 +20,7 @@ const listening = "0A";
  *   tell.
  */
 export function findPortOwner(port: number, procDirectory = "/proc"): PortOwner | undefined {
-  if (!existsSync(`${procDirectory}/net/tcp`)) return askSystem(port);
+  if (!existsSync(`${procDirectory}/net/tcp`)) return findOwnerWithSystemTool(port);
   const { listeners, connections } = findSocketInodes(port, procDirectory);
   const listener = findSocketOwner(listeners, procDirectory);
   if (listener !== undefined || listeners.size > 0) return listener;
@@ -41,7 +41,7 @@ export function portOwnerText(owner: PortOwner | undefined): string {
  * Finds the process that listens on a port where there is no /proc: by netstat on Windows, else by lsof,
  * which macOS has.
  */
-function askSystem(port: number): PortOwner | undefined {
+function findOwnerWithSystemTool(port: number): PortOwner | undefined {
   const outputOf = (program: string, ...words: string[]) =>
     process.getBuiltinModule("node:child_process").spawnSync(program, words, {
       encoding: "utf8",
@@ -62,7 +62,7 @@ function findSocketOwner(inodes: ReadonlySet<string>, procDirectory: string): Po
       const target = readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`);
       const [, inode] = /^socket:\[([0-9]+)\]$/.exec(target) ?? [];
       if (inode !== undefined && inodes.has(inode)) {
-        return { pid: Number(pid), name: systemFile(`${procDirectory}/${pid}/comm`).trim() };
+        return { pid: Number(pid), name: readSystemFile(`${procDirectory}/${pid}/comm`).trim() };
       }
     }
   }
@@ -77,7 +77,7 @@ function findSocketInodes(
   const listeners = new Set<string>();
   const connections = new Set<string>();
   for (const table of ["tcp", "tcp6"]) {
-    for (const line of systemFile(`${procDirectory}/net/${table}`).split("\n").slice(1)) {
+    for (const line of readSystemFile(`${procDirectory}/net/${table}`).split("\n").slice(1)) {
       const [, local, , state, , , , , , inode] = line.trim().split(/\s+/);
       if (local === undefined || parseInt(local.slice(local.lastIndexOf(":") + 1), 16) !== port) continue;
       (state === listening ? listeners : connections).add(inode);

@@ -13,7 +13,7 @@ export const nothingToReload = "SIGHUP is ignored: there is nothing to reload. N
  * @param onReloadAsked Called instead of `stop` if a service gets SIGHUP. There that signal asks for a
  *   reload, and a service that stopped with exit code 0 would stay down.
  */
-export function onStopAsked(
+export function onStopRequest(
   exitWithParent: boolean,
   stop: (reason: string) => void,
   onReloadAsked = () => writeErr(`zoon: ${nothingToReload}\n`),

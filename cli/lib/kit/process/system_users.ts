@@ -1,4 +1,4 @@
-import { systemFile } from "../../../../src/io/process/system_file.ts";
+import { readSystemFile } from "../../../../src/io/process/system_file.ts";
 
 export interface SystemUser {
   readonly name: string;
@@ -9,7 +9,7 @@ export interface SystemUser {
 
 /** @returns The first user of /etc/passwd for which `isWanted` is true. */
 export function findUser(isWanted: (user: SystemUser) => boolean): SystemUser | undefined {
-  return systemFile("/etc/passwd").split("\n").map((line) => {
+  return readSystemFile("/etc/passwd").split("\n").map((line) => {
     const [name, , uid, gid, , home] = line.split(":");
     return { name, uid: Number(uid), gid: Number(gid), home };
   }).find(isWanted);

@@ -68,31 +68,31 @@ class Scanner {
   #value(): void {
     this.#skip(blanks);
     this.#onValue(this.#path, this.#at);
-    if (this.#take("{")) {
+    if (this.#consume("{")) {
       const keys = new Set<string>();
-      this.#items("}", () => this.#key(keys));
-    } else if (this.#take("[")) {
+      this.#scanItems("}", () => this.#key(keys));
+    } else if (this.#consume("[")) {
       let index = 0;
-      this.#items("]", () => index++);
-    } else if (this.#take('"')) {
+      this.#scanItems("]", () => index++);
+    } else if (this.#consume('"')) {
       this.#restOfString();
     } else if (!this.#skip(literal)) {
       this.#fail("a value");
     }
   }
 
-  #items(end: string, readKey: () => PropertyKey): void {
-    if (this.#take(end)) return;
+  #scanItems(end: string, readKey: () => PropertyKey): void {
+    if (this.#consume(end)) return;
     do {
       this.#path.push(readKey());
       this.#value();
       this.#path.pop();
-    } while (this.#take(","));
-    if (!this.#take(end)) this.#fail(`"," or "${end}"`);
+    } while (this.#consume(","));
+    if (!this.#consume(end)) this.#fail(`"," or "${end}"`);
   }
 
   #key(earlier: Set<string>): string {
-    if (!this.#take('"')) this.#fail("a key in double quotes");
+    if (!this.#consume('"')) this.#fail("a key in double quotes");
     const start = this.#at - 1;
     this.#restOfString();
     const quoted = this.#text.slice(start, this.#at);
@@ -101,7 +101,7 @@ class Scanner {
       throw new LineError(lineAt(this.#text, start), `the key ${quoted} is given twice`);
     }
     earlier.add(key);
-    if (!this.#take(":")) this.#fail('":"');
+    if (!this.#consume(":")) this.#fail('":"');
     return key;
   }
 
@@ -112,7 +112,7 @@ class Scanner {
     this.#at++;
   }
 
-  #take(char: string): boolean {
+  #consume(char: string): boolean {
     this.#skip(blanks);
     if (this.#text[this.#at] !== char) return false;
     this.#at++;

@@ -11,10 +11,10 @@ import {
 import { type TxnType, typeOfTxn } from "../../../../src/protocol/txn_types.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { listDated } from "../../../../src/storage/file_names.ts";
+import { listByZxid } from "../../../../src/storage/file_names.ts";
 import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
 import { lacksTxns } from "../../../../src/storage/log/log_reader.ts";
-import { logAt } from "../../../../src/storage/log/log_times.ts";
+import { findLogAt } from "../../../../src/storage/log/log_times.ts";
 
 /** A change of one znode, from the txn log. */
 export interface ZnodeChange {
@@ -50,14 +50,14 @@ const clockSkewMs = 600_000;
  */
 export function* readChanges(search: HistorySearch): Generator<ZnodeChange> {
   const { disk, directory, path, below, sinceMs = 0 } = search;
-  const logs = listDated(disk, directory, "log");
+  const logs = listByZxid(disk, directory, "log");
   using reader = new LogFileReader({ disk, logger: silentLogger });
   const pathBytes = new TextEncoder().encode(path);
   const prefix = path === "/" ? "/" : `${path}/`;
   const isWanted = (changed: string) => changed === path || (below && changed.startsWith(prefix));
   let newest: Zxid = -1;
   let hasBegun = false;
-  const first = sinceMs > 0 ? Math.max(0, logAt(disk, logs, sinceMs - clockSkewMs)) : 0;
+  const first = sinceMs > 0 ? Math.max(0, findLogAt(disk, logs, sinceMs - clockSkewMs)) : 0;
   for (let index = first; index < logs.length; index++) {
     reader.open(logs[index].path, index === logs.length - 1);
     while (reader.next()) {
@@ -74,7 +74,7 @@ export function* readChanges(search: HistorySearch): Generator<ZnodeChange> {
       if (!hasBytes(reader.bytes, reader.start, reader.end, pathBytes)) continue;
       const fields = new JuteReader(reader.bytes, reader.start, reader.end);
       const header = decodeTxnHeader(fields);
-      for (const change of changesIn(decodeTxnBody(header.type, fields))) {
+      for (const change of listTxnChanges(decodeTxnBody(header.type, fields))) {
         if (isWanted(change.path)) yield { header, ...change };
       }
     }
@@ -82,13 +82,13 @@ export function* readChanges(search: HistorySearch): Generator<ZnodeChange> {
 }
 
 /** @returns The changes of a txn. */
-export function* changesIn(txn: TxnBody): Generator<Omit<ZnodeChange, "header">> {
+export function* listTxnChanges(txn: TxnBody): Generator<Omit<ZnodeChange, "header">> {
   if (txn.type === OpCode.closeSession) {
     for (const path of txn.paths ?? []) if (path !== null) yield { kind: "delete", path, txn };
   } else if (txn.type === OpCode.multi) {
     // A multi with a failed part changed nothing.
     if (txn.txns.some((part) => part.type === OpCode.error)) return;
-    for (const part of txn.txns) yield* changesIn(part);
+    for (const part of txn.txns) yield* listTxnChanges(part);
   } else {
     const kind = typeOfTxn(txn.type)?.change;
     if (kind !== undefined && "path" in txn) yield { kind, path: txn.path, txn };

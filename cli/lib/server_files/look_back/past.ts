@@ -15,12 +15,16 @@ import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import type { DataDirs } from "../../../../src/storage/data_dirs.ts";
 import { MissingTxnsError } from "../../../../src/storage/errors.ts";
-import { type DatedFile, listDated } from "../../../../src/storage/file_names.ts";
+import { type DatedFile, listByZxid } from "../../../../src/storage/file_names.ts";
 import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
-import { logAt } from "../../../../src/storage/log/log_times.ts";
+import { findLogAt } from "../../../../src/storage/log/log_times.ts";
 import { LogReader } from "../../../../src/storage/log/log_reader.ts";
-import { digestProblem } from "../../../../src/storage/recovery/recovery.ts";
-import { isUnusable, listWhole, loadSnapshot } from "../../../../src/storage/snapshots/snapshot_reader.ts";
+import { findDigestProblem } from "../../../../src/storage/recovery/recovery.ts";
+import {
+  isUnusable,
+  listCompleteSnapshots,
+  loadSnapshot,
+} from "../../../../src/storage/snapshots/snapshot_reader.ts";
 
 /** The files of a server. */
 export interface PastFiles {
@@ -50,14 +54,14 @@ export interface Reach {
  * @throws {CorruptLogError | RecoveryError} If a log is damaged or lacks txns. @throws {DiskError}
  */
 export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
-  const snapshots = listWhole(disk, dirs.snapshots).filter((snapshot) => snapshot.zxid <= zxid);
+  const snapshots = listCompleteSnapshots(disk, dirs.snapshots).filter((snapshot) => snapshot.zxid <= zxid);
   let newer: Zxid | null = null;
   for (const snapshot of snapshots.toReversed()) {
-    const exactFrom = loadOne(disk, snapshot, tree, newer);
+    const exactFrom = tryLoadSnapshot(disk, snapshot, tree, newer);
     newer = snapshot.zxid;
     if (exactFrom === null || exactFrom > zxid) continue;
     const isThere = replayUntil({ disk, dirs }, tree, zxid);
-    const problem = digestProblem(tree, dirs);
+    const problem = findDigestProblem(tree, dirs);
     if (problem !== null) throw problem;
     return isThere;
   }
@@ -72,8 +76,8 @@ export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid):
  * @throws {CorruptLogError | DiskError}
  */
 export function findReach({ disk, dirs }: PastFiles, tree: DataTree): Reach | null {
-  for (const snapshot of listWhole(disk, dirs.snapshots)) {
-    const exactFrom = loadOne(disk, snapshot, tree, null);
+  for (const snapshot of listCompleteSnapshots(disk, dirs.snapshots)) {
+    const exactFrom = tryLoadSnapshot(disk, snapshot, tree, null);
     if (exactFrom === null) continue;
     const oldest = { zxid: exactFrom, timeMs: timeAt({ disk, dirs }, exactFrom) };
     return { oldest, newest: newestMoment({ disk, dirs }) ?? oldest };
@@ -88,9 +92,9 @@ export function findReach({ disk, dirs }: PastFiles, tree: DataTree): Reach | nu
  * @returns Null if all txns in the logs are later. @throws {CorruptLogError | DiskError}
  */
 export function zxidAt({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
-  const logs = listDated(disk, dirs.logs, "log");
-  const index = logAt(disk, logs, timeMs);
-  return index < 0 ? null : lastMomentIn(disk, logs, index, timeMs)?.zxid ?? null;
+  const logs = listByZxid(disk, dirs.logs, "log");
+  const index = findLogAt(disk, logs, timeMs);
+  return index < 0 ? null : findLastMoment(disk, logs, index, timeMs)?.zxid ?? null;
 }
 
 /**
@@ -98,7 +102,7 @@ export function zxidAt({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
  *   txns.
  * @returns Zxid up to which the log must be replayed at least, for an exact tree; null for a damaged file.
  */
-function loadOne(disk: Disk, snapshot: DatedFile, tree: DataTree, newer: Zxid | null): Zxid | null {
+function tryLoadSnapshot(disk: Disk, snapshot: DatedFile, tree: DataTree, newer: Zxid | null): Zxid | null {
   try {
     const { digest, lastZxid } = loadSnapshot(disk, snapshot, tree);
     return Math.max(snapshot.zxid, lastZxid ?? digest?.zxid ?? newer ?? 0);
@@ -138,14 +142,21 @@ function timeAt({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
 }
 
 function newestMoment({ disk, dirs }: PastFiles): Moment | null {
-  const logs = listDated(disk, dirs.logs, "log");
+  const logs = listByZxid(disk, dirs.logs, "log");
   let newest: Moment | null = null;
-  for (let index = logs.length - 1; index >= 0; index--) newest ??= lastMomentIn(disk, logs, index, Infinity);
+  for (let index = logs.length - 1; index >= 0; index--) {
+    newest ??= findLastMoment(disk, logs, index, Infinity);
+  }
   return newest;
 }
 
 /** @returns The newest txn of one log that is not later than `untilMs`. */
-function lastMomentIn(disk: Disk, logs: readonly DatedFile[], index: number, untilMs: number): Moment | null {
+function findLastMoment(
+  disk: Disk,
+  logs: readonly DatedFile[],
+  index: number,
+  untilMs: number,
+): Moment | null {
   using reader = new LogFileReader({ disk, logger: silentLogger });
   reader.open(logs[index].path, index === logs.length - 1);
   let last: Moment | null = null;

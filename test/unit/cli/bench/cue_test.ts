@@ -1,17 +1,17 @@
 import { expect, test } from "bun:test";
 import { resolve } from "node:path";
-import { machineMs } from "../../../../cli/bench/load/cue.ts";
+import { machineClockMs } from "../../../../cli/bench/load/cue.ts";
 import { runProcess } from "../../../kit/process.ts";
 
 const file = resolve(import.meta.dir, "../../../../cli/bench/load/cue.ts");
 
 test("processes with different start times agree on times", async () => {
-  const before = machineMs(performance.now());
+  const before = machineClockMs(performance.now());
   const script = `import { machineMs } from ${
     JSON.stringify(file)
   }; console.log(machineMs(performance.now()));`;
   const other = await runProcess([process.execPath, "-e", script]);
   const between = Number(other.out);
   expect(between).toBeGreaterThan(before);
-  expect(machineMs(performance.now())).toBeGreaterThan(between);
+  expect(machineClockMs(performance.now())).toBeGreaterThan(between);
 });

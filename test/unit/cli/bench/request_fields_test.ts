@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { createdPath, directoriesFor, keyDirectory, keyPath } from "../../../../cli/bench/load/layout.ts";
+import { createdPath, keyDirectory, keyPath, listDirectories } from "../../../../cli/bench/load/layout.ts";
 import type { BenchPlan } from "../../../../cli/bench/load/plan.ts";
 import { RequestFields } from "../../../../cli/bench/load/request_fields.ts";
 import { seededRandom } from "../../../../src/base/random.ts";
@@ -56,7 +56,7 @@ describe("the fields of requests", () => {
 
 describe("the layout", () => {
   test("every key's and every created znode's parent is made before it", () => {
-    const made = directoriesFor(root, new Set(["get", "create", "create-ephemeral", "watch"] as const), {
+    const made = listDirectories(root, new Set(["get", "create", "create-ephemeral", "watch"] as const), {
       keyCount: 250,
       depth: 2,
     });

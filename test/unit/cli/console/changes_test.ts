@@ -1,7 +1,7 @@
 /** How changes are written down before they are sent. */
 import { expect, test } from "bun:test";
 import { groupBySubtree } from "../../../../cli/console/znode_history.ts";
-import { withoutNested, writeRequest } from "../../../../cli/console/write_requests.ts";
+import { dropNestedPaths, writeRequest } from "../../../../cli/console/write_requests.ts";
 import {
   aclText,
   mergeAcl,
@@ -58,8 +58,8 @@ test("an ACL that two people changed has the changes of both", () => {
 });
 
 test("a znode below another one is deleted with it, not twice", () => {
-  expect(withoutNested(["/a/b", "/a", "/ab", "/a/c/d", "/a"])).toEqual(["/a", "/ab"]);
-  expect(withoutNested(["/a", "/"])).toEqual(["/"]);
+  expect(dropNestedPaths(["/a/b", "/a", "/ab", "/a/c/d", "/a"])).toEqual(["/a", "/ab"]);
+  expect(dropNestedPaths(["/a", "/"])).toEqual(["/"]);
 });
 
 test("changes that make no sense are refused", () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { allLines, changedLines, linePairs } from "../../../../cli/console/web/line_diff.ts";
+import { changedLines, diffAllLines, linePairs } from "../../../../cli/console/web/line_diff.ts";
 import { slowTest } from "../../../kit/quick_run.ts";
 
 const diff = (before: string, after: string) =>
@@ -26,7 +26,7 @@ test("lines that were replaced stand beside each other", () => {
 
 slowTest("no line is lost if the comparison takes too long", () => {
   const texts = [3, 7].map((step) => Array.from({ length: 100_000 }, (_, i) => `${i * step % 11}`));
-  const lines = allLines(texts[0], texts[1]);
+  const lines = diffAllLines(texts[0], texts[1]);
   const without = (left: string) => lines.filter(({ sign }) => sign !== left).map(({ text }) => text);
   expect([without("+"), without("-")]).toEqual(texts);
 });

@@ -79,7 +79,7 @@ describe("the live table", () => {
     // The wide lines take two rows each now.
     const broken = before.filter((length) => length > 50).length;
     screen.write("\r\n".repeat(broken));
-    live.resized();
+    live.onResize();
     expect(screen.lines.filter((line) => line.startsWith("node "))).toHaveLength(1);
   });
 });

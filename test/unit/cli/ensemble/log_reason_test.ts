@@ -1,20 +1,20 @@
 import { describe, expect, test } from "bun:test";
-import { lastReason } from "../../../../cli/ensemble/log_reason.ts";
+import { findExitReason } from "../../../../cli/ensemble/log_reason.ts";
 
 const line = (level: string, message: string) => `2026-11-27T10:38:08.866Z ${level.padEnd(5)} ${message}\n`;
 
 describe("lastReason()", () => {
   test("prefers the last error to later lines", () => {
     const text = line("INFO", "Starting") + line("ERROR", "A sync failed") + line("INFO", "Stopping");
-    expect(lastReason(text)).toBe("A sync failed");
-    expect(lastReason(`${line("INFO", "Starting")}zoon: cannot listen on 127.0.0.1:2181\n`))
+    expect(findExitReason(text)).toBe("A sync failed");
+    expect(findExitReason(`${line("INFO", "Starting")}zoon: cannot listen on 127.0.0.1:2181\n`))
       .toBe("cannot listen on 127.0.0.1:2181");
   });
 
   test("else gives the last line, if there is one", () => {
-    expect(lastReason(line("INFO", "Starting") + line("INFO", "Stopping reason=SIGTERM")))
+    expect(findExitReason(line("INFO", "Starting") + line("INFO", "Stopping reason=SIGTERM")))
       .toBe("Stopping reason=SIGTERM");
-    expect(lastReason("panic: out of memory")).toBe("panic: out of memory");
-    expect(lastReason("")).toBeUndefined();
+    expect(findExitReason("panic: out of memory")).toBe("panic: out of memory");
+    expect(findExitReason("")).toBeUndefined();
   });
 });

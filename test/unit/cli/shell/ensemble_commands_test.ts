@@ -13,7 +13,7 @@ import {
   ZkError,
   type ZooKeeper,
 } from "../../../../mod.ts";
-import { extractMemberLines, reconfigProblem } from "../../../../cli/shell/config_text.ts";
+import { explainBadReconfig, extractMemberLines } from "../../../../cli/shell/config_text.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
 
@@ -188,8 +188,9 @@ test("the members of a file are checked and put in order", () => {
 });
 
 test("a problem is found only in a config that is one", () => {
-  expect(reconfigProblem({ leaving: "1" }, config)).toBe("it would leave 1 voter, and 2 are needed");
-  expect(reconfigProblem({ leaving: ["1", 2] }, config)).toBe("it would leave 0 voters, and 2 are needed");
-  expect(reconfigProblem({ newMembers: ["server.1=a:1:2;3", "server.4=d:1:2;3"] }, config)).toBeUndefined();
-  expect(reconfigProblem({ leaving: "1" }, "")).toBeUndefined();
+  expect(explainBadReconfig({ leaving: "1" }, config)).toBe("it would leave 1 voter, and 2 are needed");
+  expect(explainBadReconfig({ leaving: ["1", 2] }, config)).toBe("it would leave 0 voters, and 2 are needed");
+  expect(explainBadReconfig({ newMembers: ["server.1=a:1:2;3", "server.4=d:1:2;3"] }, config))
+    .toBeUndefined();
+  expect(explainBadReconfig({ leaving: "1" }, "")).toBeUndefined();
 });

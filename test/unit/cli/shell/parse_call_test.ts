@@ -1,10 +1,16 @@
 import { describe, expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { ExitCode } from "../../../../cli/lib/kit/errors.ts";
-import { findCommand, unknownCommand } from "../../../../cli/shell/find_command.ts";
+import { describeUnknownCommand, findCommand } from "../../../../cli/shell/find_command.ts";
 import { commandHelp } from "../../../../cli/shell/help_text.ts";
-import { nearest } from "../../../../src/base/nearest.ts";
-import { findFlag, flagNames, flagsIn, parseCall, usageLine } from "../../../../cli/shell/parse_call.ts";
+import { findClosestWord } from "../../../../src/base/nearest.ts";
+import {
+  findFlag,
+  findFlagsInUsage,
+  flagNames,
+  parseCall,
+  usageLine,
+} from "../../../../cli/shell/parse_call.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
 
 function parse(line: string) {
@@ -150,7 +156,7 @@ describe("the table", () => {
 
   test("has usage lines that name each flag of their command, and no other", () => {
     for (const command of commandTable) {
-      const named = new Set(flagsIn(usageLine(command)).map((word) => findFlag(command, word)));
+      const named = new Set(findFlagsInUsage(usageLine(command)).map((word) => findFlag(command, word)));
       expect([command.name, named]).toEqual([command.name, new Set(Object.values(command.flags))]);
     }
   });
@@ -161,16 +167,16 @@ describe("the table", () => {
   });
 
   test("suggests a name that resembles an unknown one", () => {
-    expect(unknownCommand(commandTable, "craete")).toContain("did you mean create?");
-    expect(unknownCommand(commandTable, "zzzzzz")).not.toContain("did you mean");
+    expect(describeUnknownCommand(commandTable, "craete")).toContain("did you mean create?");
+    expect(describeUnknownCommand(commandTable, "zzzzzz")).not.toContain("did you mean");
   });
 });
 
 test("nearest() recognises typing errors, swaps and beginnings, and nothing else", () => {
   const names = ["get", "getAcl", "delete", "deleteall", "ls"];
-  expect(nearest("gte", names)).toBe("get");
-  expect(nearest("deletall", names)).toBe("deleteall");
-  expect(nearest("dele", names)).toBe("delete");
-  expect(nearest("sl", names)).toBe("ls");
-  expect(nearest("printwatches", names)).toBeNull();
+  expect(findClosestWord("gte", names)).toBe("get");
+  expect(findClosestWord("deletall", names)).toBe("deleteall");
+  expect(findClosestWord("dele", names)).toBe("delete");
+  expect(findClosestWord("sl", names)).toBe("ls");
+  expect(findClosestWord("printwatches", names)).toBeNull();
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { defineShellCommand } from "../../../../cli/shell/command.ts";
 import { zoonCommands } from "../../../../cli/shell/find_command.ts";
-import { inColumns } from "../../../../cli/shell/commands/list_text.ts";
+import { formatColumns } from "../../../../cli/shell/commands/list_text.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
@@ -117,8 +117,8 @@ describe("a script", () => {
 test("ls sets names down the columns that fit", async () => {
   const tree = new FakeTree().add("/alpha", "/b", "/c d", "/e", "/漢字");
   const children = await ChildList.read(fakeZooKeeper(tree), "/");
-  expect([...inColumns(children, 18)]).toEqual(['alpha  "c d"  漢字\n', "b      e\n"]);
-  expect([...inColumns(children, 3)]).toHaveLength(5);
+  expect([...formatColumns(children, 18)]).toEqual(['alpha  "c d"  漢字\n', "b      e\n"]);
+  expect([...formatColumns(children, 3)]).toHaveLength(5);
 });
 
 test("the help, and so the manual page, names every command", () => {

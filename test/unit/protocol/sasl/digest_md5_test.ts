@@ -36,7 +36,7 @@ describe("a login as it went between Apache and its clients", () => {
     expect(textOf(one.challenge())).toBe(
       'realm="zk-sasl-md5",nonce="xxI/CjSAWw/u6a6o2ND00L2u8hP7OOORElhvuslf",charset=utf-8,algorithm=md5-sess',
     );
-    const outcome = one.judge(bytes(
+    const outcome = one.verifyResponse(bytes(
       'charset=utf-8,username="bob",realm="zk-sasl-md5",nonce="xxI/CjSAWw/u6a6o2ND00L2u8hP7OOORElhvuslf",' +
         'nc=00000001,cnonce="OA6MHXh6VqTrRk",digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,' +
         "response=3bab7e8023d62fa342cb0336a670d446,qop=auth",
@@ -53,7 +53,7 @@ describe("client and server of ours", () => {
   const login = (user: string, password: string, realm = clientRealm) => {
     const one = server(seededRandom(1), realm);
     const client = new DigestClient(systemHasher, seededRandom(2), realm, user, password);
-    return { client, outcome: one.judge(client.answer(one.challenge())!) };
+    return { client, outcome: one.verifyResponse(client.answer(one.challenge())!) };
   };
 
   test.each(Object.entries(passwords))("agree about user %s", (user, password) => {
@@ -74,10 +74,10 @@ describe("client and server of ours", () => {
 test("an answer to another challenge, realm or service is refused", () => {
   const client = new DigestClient(systemHasher, seededRandom(2), clientRealm, "bob", "bob secret");
   const answer = client.answer(server(seededRandom(1)).challenge())!;
-  expect(server(seededRandom(3)).judge(answer)).toMatchObject({
+  expect(server(seededRandom(3)).verifyResponse(answer)).toMatchObject({
     reason: expect.stringContaining("nonce is not"),
   });
-  expect(server(seededRandom(1), quorumRealm).judge(answer)).toMatchObject({
+  expect(server(seededRandom(1), quorumRealm).verifyResponse(answer)).toMatchObject({
     reason: expect.stringContaining("realm"),
   });
 });
@@ -85,7 +85,7 @@ test("an answer to another challenge, realm or service is refused", () => {
 test("a user who asks to act as another one is refused", () => {
   const client = new DigestClient(systemHasher, seededRandom(2), clientRealm, "bob", "bob secret");
   const answer = textOf(client.answer(server(seededRandom(1)).challenge())!);
-  expect(server(seededRandom(1)).judge(bytes(`${answer},authzid="qp"`))).toEqual({
+  expect(server(seededRandom(1)).verifyResponse(bytes(`${answer},authzid="qp"`))).toEqual({
     kind: "refused",
     reason: "user bob asks to act as qp",
   });
@@ -102,11 +102,13 @@ test("any input from a peer gives a verdict and no exception", () => {
     for (let change = random.uint32() % 4 + 1; change > 0; change--) {
       token[random.uint32() % token.length] = random.uint32() & 0xff;
     }
-    const outcome = server(seededRandom(1)).judge(token.subarray(0, random.uint32() % (token.length + 1)));
+    const outcome = server(seededRandom(1)).verifyResponse(
+      token.subarray(0, random.uint32() % (token.length + 1)),
+    );
     if ("user" in outcome) expect(outcome.user).toBe("bob");
     else expect(outcome.reason).not.toContain("bob secret");
   }
-  expect(server(random).judge(new Uint8Array(100_000))).toEqual({
+  expect(server(random).verifyResponse(new Uint8Array(100_000))).toEqual({
     kind: "refused",
     reason: "a token of 100000 bytes",
   });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { otherMember } from "../../../../../cli/data/backup/other_member.ts";
+import { suggestOtherMember } from "../../../../../cli/data/backup/other_member.ts";
 import { findStorage } from "../../../../../cli/lib/server_files/server_storage.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
@@ -19,7 +19,8 @@ function makeMember(dataDir: string, zooCfg: string): void {
 }
 
 const nowhere = join(directory, "no.cfg");
-const adviceFor = (word: string, installed = nowhere) => otherMember(findStorage(word).config, installed);
+const adviceFor = (word: string, installed = nowhere) =>
+  suggestOtherMember(findStorage(word).config, installed);
 
 describe("if the data of a member is damaged, a backup", () => {
   const local = join(directory, "ensemble");

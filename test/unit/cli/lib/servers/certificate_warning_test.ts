@@ -3,14 +3,14 @@ import { statusOf } from "../../../../kit/status.ts";
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
 import { readReplies } from "../../../../../cli/lib/servers/server_evidence.ts";
 import { statusText } from "../../../../../cli/lib/servers/status_text.ts";
-import { prometheusText } from "../../../../../src/admin/http/prometheus.ts";
+import { formatPrometheus } from "../../../../../src/admin/http/prometheus.ts";
 import { mntr } from "../../../../../src/admin/words/mntr.ts";
 import { srvr } from "../../../../../src/admin/words/stat.ts";
 
 test("a certificate that ends within 30 days is in mntr, for Prometheus, and named by zoon status", () => {
   const textOf = (certificateDaysLeft?: number) => {
     const view = statusOf({ certificateDaysLeft });
-    expect(prometheusText(view).includes(`zoon_tls_certificate_days_left ${certificateDaysLeft}.0\n`)).toBe(
+    expect(formatPrometheus(view).includes(`zoon_tls_certificate_days_left ${certificateDaysLeft}.0\n`)).toBe(
       certificateDaysLeft !== undefined,
     );
     const status = readReplies("a:1", { srvr: srvr(view), mntr: mntr(view) });

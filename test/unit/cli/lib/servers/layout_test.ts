@@ -8,7 +8,7 @@ import {
   sizeText,
   votersOf,
 } from "../../../../../cli/lib/servers/layout.ts";
-import { portsOf } from "../../../../../cli/ensemble/ports.ts";
+import { listNodePorts } from "../../../../../cli/ensemble/ports.ts";
 
 describe("planLayout()", () => {
   test("numbers voters from 1, observers after them, and spreads ports by hundreds", () => {
@@ -25,7 +25,7 @@ describe("planLayout()", () => {
 
   test("gives each port once, and none above 65535, even to the largest ensemble", () => {
     const layout = planLayout({ voters: 50, observers: 50, basePort: basePortMax });
-    const ports = portsOf(layout).map(({ port }) => port);
+    const ports = listNodePorts(layout).map(({ port }) => port);
     expect(new Set(ports).size).toBe(300);
     expect(Math.max(...ports)).toBe(65_535);
     expect(layoutSchema.parse(layout)).toEqual(layout);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { containerFiles } from "../../../../../cli/setup/container/variables.ts";
+import { buildContainerFiles } from "../../../../../cli/setup/container/variables.ts";
 import { Variables } from "../../../../../cli/setup/container/variable_reader.ts";
 import { readJavaFlags } from "../../../../../src/config/java_flags.ts";
 import { load } from "../../../../kit/load_config.ts";
@@ -12,7 +12,7 @@ function filesOf(values: Record<string, string>) {
   const variables = variablesOf(values);
   const { entries } = readJavaFlags(undefined, values, { readFile: () => undefined });
   const paths = { confDir: "/conf", dataDir: "/data", dataLogDir: values.ZOO_DATA_LOG_DIR };
-  return containerFiles(variables, paths, entries.map(({ key }) => key));
+  return buildContainerFiles(variables, paths, entries.map(({ key }) => key));
 }
 
 function configOf(environment: Record<string, string>) {
