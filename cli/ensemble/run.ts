@@ -168,7 +168,7 @@ async function lockEnsemble(dataDir: string): Promise<DataLock> {
   const pid = readPid(launcherPidFile(dataDir));
   const flag = dataDirFlag(dataDir);
   const running = await askLauncher(dataDir, { command: "status" });
-  const state = running === undefined ? "is being started or stopped" : "runs already";
+  const state = running === undefined ? "is being started or stopped" : "is already running";
   throw failure(
     `the ensemble in ${dataDir} ${state}${pid === undefined ? "" : ` (process ${pid})`}: ` +
       `"${selfName()} ensemble status${flag}" shows it, "${selfName()} ensemble down${flag}" stops it`,

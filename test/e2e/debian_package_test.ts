@@ -121,7 +121,7 @@ test.skipIf(!canInstall)(
 );
 
 test.skipIf(!canInstall)(
-  "Debian's package zookeeper does not replace the configuration of a server that runs already",
+  "Debian's package zookeeper does not replace the configuration of a server that is already running",
   async () => {
     const { file } = await buildSmallPackage(debianArchitecture());
     const { code, output } = onSystemCopy(`

@@ -239,7 +239,7 @@ describe("the directory", () => {
       expect(code).toBe(1);
       expect(out).toBe("");
       expect(err).toContain(
-        `the ensemble in ${ensemble.dataDir} runs already (process ${ensemble.pid})`,
+        `the ensemble in ${ensemble.dataDir} is already running (process ${ensemble.pid})`,
       );
       expect(err).toContain(`ensemble status --data-dir ${ensemble.dataDir}"`);
       expect(err).toContain(`ensemble down --data-dir ${ensemble.dataDir}"`);

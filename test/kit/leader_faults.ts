@@ -19,7 +19,7 @@ export async function depose(ensemble: Ensemble, leader: Member, fault: LeaderFa
   await leaderFaults[fault](leader);
   return await until("another leader", async () => {
     const next = await ensemble.leader(othersThan(ensemble, leader));
-    // A hand-over is called off if the successor is slow.
+    // A hand-over is cancelled if the successor is slow.
     if (next === undefined && fault === "hands over") await leaderFaults[fault](leader);
     return next;
   });

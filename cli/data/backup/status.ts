@@ -9,7 +9,7 @@ import { examineBackup, fuzzyRemedy } from "../../lib/server_files/read_backup.t
 
 /**
  * @returns The exit code: 0 if the backup can be restored.
- * @throws {CliError} If the file is no whole snapshot.
+ * @throws {CliError} If the file is not a complete snapshot.
  */
 export function showBackup(file: string, { json }: { readonly json?: true }): ExitCode {
   const { isExact, zxid, newestChangeMs, ...counts } = examineBackup(file);

@@ -25,7 +25,7 @@ const interactiveHelp = `- Press enter to move to print current depth layer;
 /**
  * Compares the sizes of the subtrees of two snapshots, with the output of Apache's SnapshotComparer.
  *
- * @returns The exit code. @throws {CliError} If a file is no whole snapshot.
+ * @returns The exit code. @throws {CliError} If a file is not a complete snapshot.
  */
 export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
   const output = new LineOutput();

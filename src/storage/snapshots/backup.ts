@@ -20,7 +20,7 @@ import { readNow } from "../disk_work.ts";
  * Checks a backup, or any other snapshot file, without making a tree of it.
  *
  * @param path May have any name: the compression is recognised by the first bytes.
- * @throws {BadSnapshotError} If it is no whole snapshot. @throws {DiskError}
+ * @throws {BadSnapshotError} If it is not a complete snapshot. @throws {DiskError}
  */
 export function checkBackup(disk: DiskReader, path: string): SnapshotSummary {
   using file = disk.open(path, "read");
