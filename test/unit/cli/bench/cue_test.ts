@@ -7,9 +7,9 @@ const file = resolve(import.meta.dir, "../../../../cli/bench/load/cue.ts");
 
 test("processes with different start times agree on times", async () => {
   const before = machineClockMs(performance.now());
-  const script = `import { machineMs } from ${
+  const script = `import { machineClockMs } from ${
     JSON.stringify(file)
-  }; console.log(machineMs(performance.now()));`;
+  }; console.log(machineClockMs(performance.now()));`;
   const other = await runProcess([process.execPath, "-e", script]);
   const between = Number(other.out);
   expect(between).toBeGreaterThan(before);
