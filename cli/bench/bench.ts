@@ -25,9 +25,9 @@ export interface Measurement {
 export interface Cluster {
   readonly hosts: string;
   readonly servers: ServerFacts[];
-  /** What preparation, warm-up and measurement have added to the log of each server. */
+  /** Txns and bytes that preparation, warm-up and measurement have added to each server's txn log. */
   readonly written: { readonly txns: number; readonly bytes: number };
-  /** Parent znodes of other runs, which are still running or were killed. */
+  /** Parent znodes of other bench runs that are still running or were killed. */
   readonly leftovers: readonly string[];
   readonly temporary?: Target["temporary"];
 }
@@ -46,9 +46,9 @@ export interface RoundSettings {
 /** Runs loads on one ensemble. It creates the znodes that they need, and {@link cleanUp} deletes those. */
 export class Bench {
   readonly target: Target;
-  /** What the servers said before the first load. */
+  /** What each server reported about itself before the first load. */
   facts: ServerFacts[] = [];
-  /** All existing trees. `#treesByShape` has those that loads may use, keyed by {@link describeShape}. */
+  /** All trees not yet deleted. `#treesByShape` has the reusable ones, keyed by {@link describeShape}. */
   readonly #trees = new Set<BenchTree>();
   readonly #treesByShape = new Map<string, BenchTree>();
   readonly #written = new Written();

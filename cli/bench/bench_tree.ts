@@ -16,7 +16,7 @@ import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
 import { checkDataSize, writesInFlight } from "../lib/kit/connect/large_requests.ts";
 
-/** Attempts to delete the parent. Requests of broken connections may still create znodes meanwhile. */
+/** Maximum attempts to delete the parent znode. Requests of broken connections may still add children. */
 const removalsMax = 5;
 const removalMaxMs = 120_000;
 /** Deletion is abandoned if no server has granted a session for this long. */
@@ -76,7 +76,7 @@ export class BenchTree {
     return `${selfName()} shell -s ${shellWord(this.hosts)} deleteall ${path}`;
   }
 
-  /** Creates the znodes of the load. @throws {CliError} It failed, or the signal aborted. */
+  /** Creates the znodes of the load. @throws {CliError} If creating fails or the signal aborts. */
   async fill(signal: AbortSignal, onProgress: (part: number) => void): Promise<void> {
     const { mix, keyCount, depth, valueBytesMin, valueBytesMax, seed } = this.#load;
     const operations = new Set(mix.map(({ operation }) => operation));

@@ -16,15 +16,15 @@ import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./sta
 
 /** How variants are compared. */
 export interface Method {
-  /** What a round measures. Under `--rate` all variants have the same rate, so it is the median latency. */
+  /** The figure to compare. Under `--rate` it is the median latency, as all variants have the same rate. */
   readonly figure: "opsPerSecond" | "p50Ms" | "highestRate" | "pauseMs";
-  /** Where the variants come from. Saved runs were not interleaved. A plain run is a list of one. */
+  /** Where the variants come from. Runs in "files" were not interleaved. A plain run is a one-item "list". */
   readonly source: "list" | "against" | "files";
   /** The value of `--fail-if-slower`. */
   readonly slowerMax?: number;
 }
 
-/** The rounds that each variant gets. */
+/** How many rounds each variant runs. */
 export interface Rounds {
   readonly count: number;
   /** True if the duration of the load is divided among the rounds. */
@@ -33,7 +33,7 @@ export interface Rounds {
   readonly mayGrow: boolean;
 }
 
-/** What a variant has measured. Its `results` are its rounds. */
+/** The measurements of one variant. `results` has one entry per round. */
 export interface Side extends SavedRun {
   /** Name in sentences, such as `3 servers`. */
   readonly name: string;
@@ -73,7 +73,9 @@ interface FigureEstimate extends Estimate {
 
 /** The estimate that the report's answer quotes. */
 export interface Verdict extends FigureEstimate {
-  /** The estimate for all requests; then, with `--rate` or saved runs, each operation's median latency. */
+  /**
+   * Estimates for all requests and then, with `--rate` or saved runs, for each operation's median latency.
+   */
   readonly estimates: readonly FigureEstimate[];
   /** True if the interval does not contain 1. */
   readonly isDifferent: boolean;
@@ -102,7 +104,7 @@ export function readFigure(result: SavedResult, name: Method["figure"] | "p99Ms"
   return (operation === "all" ? all : operations.find((each) => each.operation === operation))?.[name] ?? 0;
 }
 
-/** @returns For each side after the first: its comparison with the first; null if one lacks the figure. */
+/** @returns Each later variant's comparison with the first variant; null if either lacks the figure. */
 export function compare(sides: readonly Side[], method: Method): (Comparison | null)[] {
   return sides.slice(1).map((other) => comparePair([sides[0], other], method, sides));
 }
@@ -150,7 +152,7 @@ function comparePair(
   // Two runs that are too short for alternating rounds can still be compared segment by segment.
   const hasParts = !tookTurns || (a.length === 1 && source === "against" && figure !== "highestRate");
   const { mix, rate } = sides[0].parameters;
-  // The rates of two saved runs are uncertain, and a slow operation may stand out where the rate does not.
+  // Saved runs are also compared by operation: one may be clearly slower while the total rate is uncertain.
   const operations = names.length > 1 && (figure === "p50Ms" || !tookTurns)
     ? names.toSorted((one, other) => mix[other] - mix[one])
     : [];
@@ -224,7 +226,7 @@ function selectJudged(estimates: readonly FigureEstimate[]): FigureEstimate[] {
   return [main, ...others.filter((each) => !isSideEffect(each))];
 }
 
-/** The side with the larger figure is the subject, so that the ratio is above 1. */
+/** Describes a difference. The variant with the larger figure is named first, so the ratio exceeds 1. */
 function describeDifference(
   { ratio, low, high, figure }: FigureEstimate,
   [a, b]: string[],
@@ -297,7 +299,7 @@ function chooseHeadlineEstimate(estimates: readonly FigureEstimate[]): FigureEst
  */
 function findUnfairness(...sides: (readonly SavedResult[])[]): number {
   if (!sides.flat().some(({ cpu }) => cpu?.othersWereLimit)) return 1;
-  // Earlier releases did not save it.
+  // Runs saved by earlier releases have no CPU figures.
   const left = ({ cpu }: SavedResult) => cpu ? Math.max(0.05, 1 - cpu.others / cpu.cores) : 1;
   const [one, other] = sides.map((side) => medianOf(side.map(left)));
   return one / other;
@@ -312,11 +314,11 @@ function toSlowdown(ratio: number, figure: Method["figure"]): number {
   return isTime(figure) ? ratio - 1 : 1 - ratio;
 }
 
-/** @returns Whether B is slower by more than this share; null if the interval allows both answers. */
+/** @returns Whether B is slower than A by more than `share`; null if the interval is too wide to tell. */
 export function isSlowerBy({ estimates }: Verdict, share: number): boolean | null {
   const judged = selectJudged(estimates);
   if (judged.some((each) => boundSlowdown(each)[0] > share)) return true;
-  // A rare operation has a wide interval. That alone must not prevent a PASS.
+  // A rare operation has a wide confidence interval, which alone must not prevent a PASS.
   const slowdowns = [
     boundSlowdown(judged[0])[1],
     ...judged.map(({ ratio, figure }) => toSlowdown(ratio, figure)),
@@ -342,7 +344,7 @@ function isSettled(verdict: Verdict, slowerMax?: number): boolean {
     (slowerMax === undefined || isSlowerBy(verdict, slowerMax) !== null || isAtLimit(verdict, slowerMax));
 }
 
-/** @returns The speed of a side in each third of its run; empty if the figure has no time series. */
+/** @returns A variant's speed in each third of its run; empty if the figure has no time series. */
 function measureThirds({ total }: Side, figure: Method["figure"]): number[] {
   if (figure === "highestRate" || figure === "pauseMs") return [];
   return splitEvenly(readSeries(total, figure), 3).map((part) =>
@@ -350,7 +352,7 @@ function measureThirds({ total }: Side, figure: Method["figure"]): number[] {
   );
 }
 
-/** @returns True if a side kept getting faster until its end, as a fresh JVM does. */
+/** @returns True if a variant kept getting faster until the end of its run, as a fresh JVM does. */
 export function isSpeedingUp(side: Side, figure: Method["figure"]): boolean {
   const [first, second, third] = measureThirds(side, figure);
   return second > 1.05 * first && third > 1.05 * second;
@@ -379,6 +381,6 @@ export function chooseNextStep(
   if (slowerMax !== undefined && hasFailed) return "end";
   const verdicts = compare(sides, method).flatMap((found) => found?.verdict ?? []);
   if (verdicts.every((verdict) => isSettled(verdict, slowerMax))) return "end";
-  // Keep half of the rounds: fewer would not reveal a slow trend.
+  // Discard at most half of the rounds as warm-up: fewer remaining rounds would not reveal a slow trend.
   return verdicts.some(hasTrend) && done > (sides[0].warmUps?.length ?? 0) ? "warm up" : "measure";
 }

@@ -34,11 +34,11 @@ interface Trend {
 const pairedAllowance = 0.03;
 const apartAllowance = 0.05;
 
-/** The chance that noise alone makes any interval of a run miss the true ratio, or looks like a trend. */
+/** Accepted probability that noise makes any confidence interval of a run wrong, or fakes a trend. */
 const risk = 0.02;
 /** How long a trend is assumed to continue. */
 const trendSeconds = 120;
-/** A cold server is assumed to catch up with at most this time constant, in seconds of measurement. */
+/** Longest assumed time constant of a cold server's warm-up, in seconds of measurement. */
 const coldSeconds = 30;
 
 export function isDifferent({ low, high }: Estimate): boolean {
@@ -49,7 +49,7 @@ export function hasTrend({ trend: { slope, margin } }: Pick<Estimate, "trend">):
   return Math.abs(slope) > margin;
 }
 
-/** @returns True if there is a difference, but it may be closing as fast as that of a cold server. */
+/** @returns True if the variants differ, but the gap may be shrinking as fast as a cold server warms up. */
 export function mayBeCatchingUp(estimate: Estimate): boolean {
   const { ratio, trend: { slope, margin } } = estimate;
   const gap = Math.log(ratio);
@@ -70,13 +70,13 @@ export function findStudentT(probability: number, freedom: number): number {
   return Math.sqrt(freedom) * Math.tan(angle);
 }
 
-/** @param fitted Number of parameters that were taken from the same values. */
+/** @param fitted Number of parameters estimated from these values: the degrees of freedom that are lost. */
 function computeDeviation(values: readonly number[], fitted = 1): number {
   const mean = meanOf(values);
   return Math.sqrt(sumOf(values.map((value) => (value - mean) ** 2)) / (values.length - fitted));
 }
 
-/** Fits a line by least squares. @param ratios One for each step of time. */
+/** Fits a line by least squares. @param ratios A time series with one ratio every `stepMs`. */
 function fitTrend(ratios: readonly number[], stepMs: number, allowance: number): Trend {
   const { length } = ratios;
   if (length < 3) return { slope: 0, margin: Infinity };
@@ -101,7 +101,7 @@ function estimate(ratio: number, logNoise: number, allowance: number, trend: Tre
 interface PairedRun {
   /** The ratios of the rounds that were left out as warm-up. */
   readonly warmUps: readonly number[];
-  /** Ratios of all variants. One may be steady by luck, so its noise is taken as at least half the mean. */
+  /** Ratios of all variants. A variant may be steady by luck, so it gets at least half their mean noise. */
   readonly all: readonly (readonly number[])[];
   /** Number of estimates in the run. The error probability is divided among them. */
   readonly count: number;

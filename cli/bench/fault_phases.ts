@@ -22,7 +22,7 @@ export class FaultPhases {
     this.#durationMs = durationMs;
   }
 
-  /** Adds the next interval. @param faults The faults that have begun. */
+  /** Adds the measurements of the next interval. @param faults The faults that have begun so far. */
   add({ atMs, tally }: Interval, faults: readonly FaultSpan[]): void {
     let phase = this.#phases.at(-1);
     const fromMs = phase?.toMs ?? 0;

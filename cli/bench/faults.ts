@@ -43,21 +43,21 @@ export interface FaultEvent {
   readonly fault: string;
   readonly action: Fault["action"];
   atMs: number;
-  /** The node and its state before the fault; null for a command. */
+  /** Id of the affected server, and its state before the fault; both null for a `run:` command. */
   node: number | null;
   state: string | null;
-  /** When it was undone, or its command ended; null if that did not happen. */
+  /** When the fault was undone, or its command ended; null if neither happened. */
   endedAtMs: number | null;
   /** Why the fault could not be injected or undone. */
   problem: string | null;
 }
 
 export interface FaultReport {
-  /** The figures of a fault cover the time until the next one. */
+  /** One entry per fault. Its figures cover the time until the next fault. */
   readonly events: (FaultEvent & {
     /** Longest wait of a single request. */
     readonly longestWaitMs: number;
-    /** The longest time in which a request waited and none succeeded, and the same for writes. */
+    /** The longest time in which requests waited and none succeeded. `writeSilenceMs` counts only writes. */
     readonly silenceMs: number;
     readonly writeSilenceMs: number | null;
   })[];
@@ -94,7 +94,7 @@ export class Faults {
   readonly #events: FaultEvent[] = [];
   readonly #isOver = Promise.withResolvers<true>();
   readonly #env: Readonly<Record<string, string>>;
-  /** The value of `--fsync-delay`. A fault adds to it, and its end goes back to it. */
+  /** The value of `--fsync-delay`. A `slow` fault adds to this delay, and undoing the fault restores it. */
   readonly #baseDelayMs: number;
   #beganMs = 0;
 
@@ -130,7 +130,7 @@ export class Faults {
    */
   async check(flag: string, { hosts, temporary }: Target): Promise<void> {
     const local = this.#faults.filter(({ action }) => action !== "run");
-    // A run without such faults does not depend on the launcher.
+    // A run whose faults are all `run:` commands must work even if the launcher does not answer.
     const nodes = await (local.length > 0 ? this.#fetchNodes() : this.#fetchNodes().catch(() => []));
     for (const node of nodes) {
       for (const [action, state] of listFaults(node)) {
@@ -183,7 +183,7 @@ export class Faults {
     if (round === undefined) return undefined;
     await this.#awaitRejoin(bench);
     const faults = this.#report(round, phases.figures(), await findMissingWrites(bench, round.outcome));
-    // Use new znodes in the next round. Otherwise these writes could mask writes that it loses.
+    // Use new znodes in the next round. Otherwise this round's writes could mask writes lost in the next.
     bench.retireTree(load);
     return { ...round, result: { ...round.result, ...measureOutage(faults.events), faults } };
   }
@@ -296,7 +296,7 @@ export class Faults {
   }
 }
 
-/** @param events A role such as `follower` does not select a node that one of these faults still affects. */
+/** @param events Earlier faults. A role such as `follower` skips the servers that they still affect. */
 function selectNodes(subject: string, nodes: readonly NodeView[], events: readonly FaultEvent[] = []) {
   const isHit = (id: number) => events.some(({ node, endedAtMs }) => node === id && endedAtMs === null);
   const hasRole = ({ id, state }: NodeView) =>
@@ -304,7 +304,7 @@ function selectNodes(subject: string, nodes: readonly NodeView[], events: readon
   return nodes.find((node) => String(node.id) === subject || hasRole(node));
 }
 
-/** @returns The faults that a node has, and a word for each. */
+/** @returns The faults that currently affect a server, each with a description such as "paused". */
 function listFaults({ state, isCut, fsyncDelayMs }: NodeView): (readonly [keyof typeof remedies, string])[] {
   return [
     ...state === "down" ? [["kill", state] as const] : state === "paused" ? [["pause", state] as const] : [],

@@ -15,7 +15,7 @@ export interface Figure<Name extends string = string> {
   readonly title: string;
   /** @returns The figure's value, formatted for a table. */
   format(value: number): string;
-  /** If set, comparisons omit the figure. Narrow terminals omit it too, highest number first. */
+  /** Set for an optional column. Comparisons omit these; narrow terminals drop the highest value first. */
   readonly expendable?: number;
 }
 
@@ -63,7 +63,7 @@ export const roundFigures = [
     title: "watch events",
     format: (events: number) => events.toFixed(1),
   },
-  // Each server reports its mean, and this is the median of the servers. Only for a load with writes.
+  // The median of the servers' mean fsync times. Reported only for a load with writes.
   { name: "fsyncMs", csv: "fsync_ms", title: "fsync ms", format: milliseconds },
 ] as const satisfies readonly Figure[];
 
@@ -96,7 +96,7 @@ export function findRoundFigures(rounds: readonly RoundFigures[]) {
   return roundFigures.filter(({ name }) => rounds.some((round) => round[name] !== undefined));
 }
 
-/** @returns The median of each round figure. */
+/** @returns For each per-round figure, its median over these rounds. */
 export function takeMedians(rounds: readonly RoundFigures[]): RoundFigures {
   return mapFigures(
     findRoundFigures(rounds),

@@ -1,4 +1,4 @@
-/** Answers flags that people often guess with a pointer to the real ones. */
+/** Recognizes common mistakes in the arguments of `zoon bench`, and suggests the correct command line. */
 import { Command } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { selfName } from "../lib/kit/self.ts";
@@ -47,7 +47,7 @@ export class CommandWithHints extends Command {
       if (more.length > 0) return `saved runs are compared with: ${compare}`;
       return `${saved} is a saved run, not a server. Save a second one, and compare them: ${bench} --json > after.json && ${compare}`;
     }
-    // The program's own message answers a misspelt command.
+    // Leave a misspelt command to the general "unknown command" message.
     if (excess.length !== 1 || findClosestWord(excess[0], commands) !== null) return undefined;
     const flag = server === undefined
       ? "-s"

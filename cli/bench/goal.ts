@@ -151,7 +151,7 @@ export async function findRate(
       if (rate === high() && !isFirstMiss) break;
       rate = high();
     } else if (isFirstMiss && rate === Math.max(...misses) && step.reached >= keptShare * rate) {
-      // The servers kept up with the doubled rate. A second try is cheaper than a search below it.
+      // The doubled rate was reached but missed the goal. Retrying it is cheaper than searching below it.
       continue;
     } else if (low > 0) rate = roundRate(high() === Infinity ? 2 * low : Math.sqrt(low * high()));
     else {rate = rate === lowestRate

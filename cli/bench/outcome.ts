@@ -30,7 +30,7 @@ export class Outcome {
   cpu: CpuUse | null = null;
   /** True if the user stopped the round before its end. */
   isStopped = false;
-  /** The longest latency or wait in each interval, also in those after the measurement. */
+  /** The longest latency or wait in each interval, including the intervals after the measurement. */
   readonly #waits: { readonly atMs: number; readonly ms: number }[] = [];
   readonly #operations = new Map<OperationName, Tally>();
   #atMs = 0;
@@ -58,7 +58,7 @@ export class Outcome {
     return sum;
   }
 
-  /** Adds the next interval. @param ticks One of each worker that still runs. */
+  /** Adds the next interval. @param ticks One tick from each worker that is still running. */
   add(ticks: readonly Tick[]): Interval {
     // Later intervals only wait for the last replies.
     const isMeasuring = this.load.ops !== null || this.#atMs < this.load.durationMs;
@@ -190,7 +190,7 @@ export class Seconds {
   }
 
   add({ atMs, tally }: Interval): void {
-    // The short wait for the last replies belongs to the second before.
+    // Count the short final wait for replies as part of the previous second.
     if (atMs >= this.#second * 1000 + tickMs) this.end();
     this.#tallies.push(tally);
   }

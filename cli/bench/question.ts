@@ -11,10 +11,10 @@ import { tickMs } from "./load/tick.ts";
 import { joinWords } from "./report/names.ts";
 import { maxOf } from "./statistics.ts";
 
-/** Servers plus a load. */
+/** One configuration to measure: a set of servers and a load. */
 export interface Variant {
   readonly load: LoadPlan;
-  /** Its column in the table: a value of the list as the user wrote it, else `A` or `B`. */
+  /** The variant's column heading: its list value as the user wrote it, or else `A` or `B`. */
   readonly label: string;
   /** The servers of `--against`; undefined for those of `-s` or `--servers`. */
   readonly against?: string;
@@ -31,7 +31,7 @@ export interface Question extends Method {
   readonly remarks: readonly string[];
 }
 
-/** @throws {CliError} The flags contradict each other. */
+/** @throws {CliError} If the flags contradict each other. */
 export function readQuestion(flags: BenchFlags): Question {
   const { connections = [50], inFlight, valueSize = [{ min: 100, max: 100 }], keys = [1000], rate } = flags;
   const { servers, observers, fsyncDelay = [0], set = [], vary, against } = flags;
@@ -152,7 +152,7 @@ export function planRound(load: LoadPlan, { count, isDivided }: Rounds, round: n
   return { ...load, warmUpMs, durationMs, ops: load.ops && share(load.ops) };
 }
 
-/** The variants of a run come from one flag, and its rounds measure one thing. */
+/** Rejects conflicting flags: only one flag may define variants, and rounds can measure only one thing. */
 function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boolean): void {
   const { against, fault, killLeader, ops, vary } = flags;
   const faultFlags = [...fault === undefined ? [] : ["--fault"], ...killLeader ? ["--kill-leader"] : []];

@@ -13,11 +13,11 @@ import { formatCount } from "../lib/kit/text/quantities.ts";
 const saturatedShare = 0.9;
 /** A machine counts as saturated if this share of its cores is busy. */
 const busyShare = 0.8;
-/** Other work is a bottleneck from this CPU share up. Less may be kernel work for the load itself. */
+/** Share of CPU from which other work counts as a bottleneck. Less may be kernel work for the load itself. */
 const othersShare = 0.25;
 /** An open loop has kept its schedule if this share of its rate succeeded. */
 export const keptShare = 0.95;
-/** Shorter silences and stalls are not remarked on. */
+/** Periods without a success, and stalls, are reported only if they last at least this long. */
 const remarkableMs = 500;
 /** CPU times have a resolution of 10 ms, so shorter runs are too imprecise. */
 const cpuMinMs = 250;
@@ -166,7 +166,7 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   return remarks;
 }
 
-/** Says when something has disturbed the measurement. */
+/** @returns Warnings about anything that disturbed the measurement, such as a stalled load generator. */
 function listDisturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof computeCpuUse>): string[] {
   const remarks: string[] = [];
   const stallMs = outcome.findMax((end) => end.stallMs);

@@ -33,7 +33,7 @@ import { maxOf, orderForRound } from "./statistics.ts";
 import { resolveTarget } from "./target.ts";
 import { findSearchMaxMs, RunClock } from "./time_left.ts";
 
-/** A preset of `zoon bench`, with its own question and output formats. */
+/** A preset of `zoon bench`, with its own variants, rounds and output formats. */
 export interface Preset {
   readonly question: Question;
   formats(report: Report, presentation: Presentation): Parameters<typeof writeReport>[2];
@@ -235,7 +235,7 @@ class Run {
     if (measured !== undefined) rounds.push(measured);
   }
 
-  /** @param label Empty if this search is the whole run. It then prints each step. */
+  /** @param label Empty if this search is the whole run. In that case each step is printed. */
   async #search(bench: Bench, load: LoadPlan, label: string[], ticks: RoundSettings["ticks"]) {
     const [goal, flags] = [this.#question.goal!, this.#flags];
     const endMs = performance.now() + findSearchMaxMs(load);

@@ -6,7 +6,7 @@ import { checkPage, type OutputFlags, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import { averageRounds, findDifferences, readSavedRun } from "./saved_run.ts";
 
-/** Compares two saved runs. @throws {CliError} A file is not such a run, or their loads differ. */
+/** Compares two saved runs. @throws {CliError} If a file is not a saved run, or the loads differ. */
 export function runCompare(
   files: readonly [string, string],
   flags: OutputFlags & { readonly failIfSlower?: number },

@@ -94,7 +94,7 @@ const run = z.object({
   failover: z.unknown().optional(),
 });
 
-/** The report of an earlier `zoon bench check`, as a run. */
+/** Reads the report of `zoon bench check` from an earlier release, and converts it to a saved run. */
 const check = z.object({
   cluster: z.string(),
   profile: z.object({ connections: amount, keys: amount, valueBytes: amount, rate: amount }),
@@ -116,7 +116,7 @@ const check = z.object({
 export type SavedResult = z.infer<typeof result>;
 export type SavedRun = z.infer<typeof run>;
 
-/** @throws {CliError} The file cannot be read, or is not a run of one load on one ensemble. */
+/** @throws {CliError} If the file cannot be read, or is not a run of one load on one ensemble. */
 export function readSavedRun(file: string): SavedRun {
   const refuse = (reason: string) => wrongUsage(`${file} cannot be compared: ${showText(reason)}`);
   const text = decodeText(readNamedFile(file)).trim();
@@ -189,7 +189,7 @@ function tryParseJson(text: string): unknown {
   }
 }
 
-/** @returns The flags that make the load of a run. Duration and seed are not among them. */
+/** @returns The flags that define a run's load, except for duration and seed. */
 function listLoadFlags({ parameters, faults, failover }: SavedRun): Record<string, string | number> {
   const { mix, valueBytes, keys, distribution, depth, connections, inFlight, workers, rate } = parameters;
   const all = Object.values(mix).reduce((sum, weight) => sum + weight);

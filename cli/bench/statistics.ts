@@ -7,7 +7,7 @@ export interface Spread {
   readonly max: number;
 }
 
-/** @throws {RangeError} There are no measurements. */
+/** @throws {RangeError} If there are no measurements. */
 export function computeSpread(measurements: readonly number[]): Spread {
   if (measurements.length === 0) throw new RangeError("A spread needs at least one measurement");
   return { median: medianOf(measurements), min: Math.min(...measurements), max: Math.max(...measurements) };

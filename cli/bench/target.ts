@@ -16,7 +16,7 @@ export interface Target {
   readonly temporary?: { readonly directory: string; readonly isInMemory: boolean };
 }
 
-/** @throws {CliError} The connection string is not valid. */
+/** @throws {CliError} If the connection string is not valid. */
 export async function resolveTarget(text: string): Promise<Target> {
   const { servers, chroot } = readConnectionString(text);
   const hosts = servers.map(formatServer).join(",") + chroot;

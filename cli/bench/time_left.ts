@@ -22,11 +22,11 @@ export class RunClock {
   roundsMin: number;
   readonly #question: Question;
   readonly #now: () => number;
-  /** For each finished turn, how much longer it took than planned. */
+  /** For each finished round of a variant, how much longer it took than planned. */
   readonly #extrasMs: number[] = [];
   #beganMs: number | undefined;
   #turnBeganMs = 0;
-  /** With `--ops`: the requests of this turn so far, and the time that all of them will take. */
+  /** With `--ops`: requests made so far in the current round, and the round's projected duration. */
   #requests = 0;
   #requestsMs: number | undefined;
 
@@ -42,7 +42,7 @@ export class RunClock {
       this.#now() - this.#beganMs! > growthMax.ms;
   }
 
-  /** The first turn begins. */
+  /** Call when the first round begins. */
   start(): void {
     this.#beganMs = this.#turnBeganMs = this.#now();
   }
@@ -58,7 +58,7 @@ export class RunClock {
     this.#requests = 0;
   }
 
-  /** @returns Undefined before the first turn, and with `--ops` before its first replies. */
+  /** @returns Undefined before the first round, and with `--ops` before that round's first replies. */
   estimate(): TimeLeft | undefined {
     const { variants, figure, rounds } = this.#question;
     const [{ load }] = variants;

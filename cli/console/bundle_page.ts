@@ -10,7 +10,7 @@ export interface PageBundle {
   readonly style: string;
 }
 
-/** @throws {Error} With the bundler's messages. */
+/** @throws {Error} If bundling fails. The error contains the bundler's messages. */
 export function bundlePage(): PageBundle {
   return { script: bundle("main.tsx"), style: bundle("style.css") };
 }

@@ -6,7 +6,7 @@ import { ZkError } from "../../mod.ts";
 import type { Probe } from "./ensemble_messages.ts";
 
 const intervalMs = 250;
-/** A request that is pending for longer is shown before its reply comes. */
+/** A request that is pending longer than this is shown without waiting for its reply. */
 const shownAfterMs = 100;
 const probesMax = 720;
 

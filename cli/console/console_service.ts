@@ -65,7 +65,7 @@ class RequestError extends Error {
   }
 }
 
-/** Expects requests that the guard has let through. */
+/** Handles the page's requests. They must have passed the checks in `guard.ts` first. */
 export class ConsoleService {
   readonly #options: ConsoleServiceOptions;
 
@@ -258,7 +258,7 @@ function jsonResponse(value: unknown): Response {
   return Response.json(value, { headers: safeHeaders });
 }
 
-/** An error. The page shows the message. */
+/** @returns An error response. The page shows its message. */
 export function problemResponse(status: number, message: string): Response {
   return Response.json({ problem: message }, { status, headers: safeHeaders });
 }

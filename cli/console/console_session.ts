@@ -7,9 +7,9 @@ import type { ConnectionView } from "./messages.ts";
 import { anyRequestSize } from "../lib/kit/connect/large_requests.ts";
 
 export interface SessionEvents {
-  /** The state, the server or the reason has changed. */
+  /** Called when the connection's state, server or failure reason changes. */
   onState(view: ConnectionView, before: ConnectionView): void;
-  /** Children of an open znode changed. */
+  /** Called when the children of an expanded znode change. */
   onTree(): void;
 }
 
@@ -31,7 +31,7 @@ export class ConsoleSession {
     return this.#view;
   }
 
-  /** Opens a session if there is none. Requests wait until it is served. */
+  /** @returns The session, opened on first use. Its requests wait until a server accepts it. */
   use(): { readonly client: ZooKeeper; readonly lists: ChildLists } {
     if (this.#open !== null) return this.#open;
     const client = openClient(this.#servers, {

@@ -169,7 +169,7 @@ export class EnsembleWatch {
     const round = this.#round;
     while (this.#isRunning && round === this.#round && !isOver()) {
       await work();
-      // A change found by another server's poll also ends this long pause.
+      // Sleep in short steps, so that a change found by another server's poll ends the wait early.
       const dueMs = performance.now() + quietMs;
       do await Bun.sleep(busyMs); while (
         performance.now() < dueMs && performance.now() >= this.#watchfulUntilMs

@@ -29,7 +29,7 @@ const serviceInstance = z.object({
   enabled: z.boolean().default(true),
 });
 
-/** @throws {ZkError} The connection was lost. */
+/** @throws {ZkError} If the connection is lost. */
 export async function findRecipes(
   client: ZooKeeper,
   from: string,
@@ -88,7 +88,7 @@ async function readRecipeView(
           session: hex(stat.ephemeralOwner),
         };
       } catch (error) {
-        // It was deleted meanwhile, or its data may not be read.
+        // The znode was deleted meanwhile, or its data may not be read.
         if (!(error instanceof ZkError)) throw error;
         return error.name === "NoNodeError" ? null : { name, state, label: "", sinceMs: 0, session: "0x0" };
       }

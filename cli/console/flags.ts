@@ -18,11 +18,11 @@ export interface ConsoleFlags extends ClientFlags {
   readonly write?: true;
   readonly dataDir?: string;
   readonly logDir?: string;
-  /** dataDir of that server, if `logDir` has only its logs. */
+  /** The server's dataDir, if `logDir` holds only its txn logs. */
   readonly snapshotDir?: string;
   /** A Unix socket to listen on instead of a port: for `zoon server --console`. */
   readonly socket?: string;
-  /** A Unix socket of that server, which answers all four-letter words. */
+  /** Unix socket on which the server that started this console answers all four-letter words. */
   readonly words?: string;
   /** Prints a deleted subtree from `--log-dir` and ends. The console starts itself with this flag. */
   readonly printDeleted?: string;

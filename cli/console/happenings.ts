@@ -11,7 +11,7 @@ import type { Happening } from "./ensemble_messages.ts";
 export const Stage = {
   /** An election that took place before the console began to watch. */
   earlier: 0,
-  /** A command of the user. An event that is found later is never sorted before it. */
+  /** A command given by the user. Events that are detected later never sort before it. */
   order: 1,
   serverLost: 2,
   leadershipEnded: 3,

@@ -49,7 +49,7 @@ export class Logins {
     this.#timer = setInterval(() => void this.#checkAgain(), validMs);
   }
 
-  /** @returns The site of this login; null if it may not enter, or too many logins are being checked. */
+  /** @returns The site for this login; null if the login is refused, or too many logins are being checked. */
   async findSite(login: Login): Promise<ConsoleSite | null> {
     const key = createHash("sha256").update(JSON.stringify([login.user, login.password])).digest("hex");
     const known = this.#visitors.get(key);

@@ -113,7 +113,7 @@ export interface HistoryReply {
   readonly changes: readonly HistoryEntry[];
   /** Number of older changes that are not listed. */
   readonly older: number;
-  /** How far the logs reach, or why something may be missing; null if there is nothing to say. */
+  /** A note on how far back the txn logs go, or why changes may be missing; null if none is needed. */
   readonly note: string | null;
 }
 
@@ -134,7 +134,7 @@ export interface HistoryEntry {
 export interface DeletedReply {
   readonly znodes: readonly DeletedZnode[];
   readonly more: boolean;
-  /** How far the logs reach, or why something may be missing; null if there is nothing to say. */
+  /** A note on how far back the txn logs go, or why deletions may be missing; null if none is needed. */
   readonly note: string | null;
 }
 
@@ -246,11 +246,11 @@ export interface PageEvents {
     readonly servers: string;
     readonly chroot: string;
     readonly mayWrite: boolean;
-    /** The servers belong to a local ensemble. */
+    /** True if the servers belong to a local ensemble. */
     readonly isLocal: boolean;
     /** Who has logged in; null if there is no login. */
     readonly user: string | null;
-    /** The console can read the txn logs of a server. */
+    /** True if the console can read the txn logs of a server. */
     readonly hasHistory: boolean;
     readonly version: string;
     /** Differs each time the console is started. */

@@ -41,7 +41,7 @@ export class PageStreams {
     }, { highWaterMark: unreadMax });
   }
 
-  /** Sends an event soon. A later one with the same key replaces it. `data` is made when it is sent. */
+  /** Queues an event, replacing any queued event with the same key. `data` is called at send time. */
   send<Name extends keyof PageEvents>(name: Name, data: () => PageEvents[Name], key: string = name): void {
     if (this.#streams.size === 0) return;
     this.#pending.set(key, () => eventText(name, data()));

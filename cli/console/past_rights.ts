@@ -8,7 +8,7 @@ import { systemHasher } from "../../src/io/system_hasher.ts";
 const algorithms = Object.keys(digestBytes);
 const addresses = new IpAuth();
 
-/** Decides whether an earlier ACL would let a session read. A server can check only present ACLs. */
+/** Decides whether a past ACL would let this session read. Servers can check only current ACLs. */
 export type PastRights = (acl: readonly Acl[]) => boolean;
 
 /** @param options The options with which the session was opened. */

@@ -87,7 +87,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   writeOut(`${scheme}://${hostAndPort(flags.host, server.port ?? flags.port)}/  ${access}  ${hosts}\n`);
   await new Promise<void>((done) => onStopRequest(flags.socket !== undefined, () => done()));
   await Promise.all([server.stop(true), sites.close()]);
-  // The server that started this console removes these itself, unless it was killed.
+  // Remove the sockets and their directory, in case the server that started this console was killed.
   if (flags.socket !== undefined) {
     for (const path of [flags.socket, flags.words ?? flags.socket]) rmSync(path, { force: true });
     await rmdir(dirname(flags.socket)).catch(() => {});
@@ -99,7 +99,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
 async function askForLogin(request: Request, message: string): Promise<Response> {
   if (request.headers.has("authorization")) await Bun.sleep(wrongPasswordMs);
   const response = problemResponse(401, message);
-  // The page has a form of its own. With this header the browser would show another one.
+  // The page has its own login form. Omit this header for its requests, or the browser would prompt, too.
   if (!request.headers.has(tokenHeader)) {
     response.headers.set("www-authenticate", 'Basic realm="Zoon console", charset="UTF-8"');
   }

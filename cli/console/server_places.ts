@@ -20,7 +20,7 @@ export async function findServers(
   if (flags.dataDir !== undefined && !ensemble?.isRunning) {
     throw failure(`--data-dir ${flags.dataDir}: no ensemble is running there`);
   }
-  // The page knows the servers of an ensemble by their addresses, so it cannot use a proxy's.
+  // The page identifies a local ensemble's servers by address, so they must be named without a proxy.
   return {
     hosts: servers,
     ensembleDir: ensemble?.isRunning && ensemble.owns(servers) ? ensemble.dataDir : null,

@@ -17,7 +17,7 @@ export interface Sites {
   close(): Promise<void>;
 }
 
-/** @throws {CliError} Everybody could log in. */
+/** @throws {CliError} If the settings would let anyone log in. */
 export async function openSites({ login: path }: ConsoleFlags, options: SiteOptions): Promise<Sites> {
   if (path === undefined) {
     const site = new ConsoleSite(options);

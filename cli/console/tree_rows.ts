@@ -12,7 +12,7 @@ import {
 } from "./visible_rows.ts";
 import { readKind } from "./znode_details.ts";
 
-/** @throws {ZkError} The root cannot be read. */
+/** @throws {ZkError} If the root cannot be read. */
 export async function readRows(
   client: ZooKeeper,
   lists: ChildLists,
@@ -23,7 +23,7 @@ export async function readRows(
     try {
       names.set(path, await lists.names(path));
     } catch (error) {
-      // Deleted, or not readable: it has no lines below it.
+      // A znode that is deleted or unreadable is shown without children.
       if (!(error instanceof ZkError)) throw error;
     }
   }));
@@ -36,7 +36,7 @@ export async function readRows(
   return { total, from: first, found, rows: await Promise.all(lines.map((line) => readRow(client, line))) };
 }
 
-/** Links the open znodes to their parents. One whose parent is closed is left out. */
+/** Links the expanded znodes to their parents. A znode whose parent is collapsed is left out. */
 function openTree(names: ReadonlyMap<string, readonly string[]>): OpenZnode {
   const below = new Map<string, string[]>();
   for (const path of names.keys()) {
@@ -63,7 +63,7 @@ async function readRow(client: ZooKeeper, line: Line): Promise<TreeRow> {
   return { ...line, info: await readRowInfo(client, line.path) };
 }
 
-/** This session may not read it. */
+/** This session may not read the znode. */
 const hidden: RowInfo = { children: 0, dataBytes: 0, kind: "lasting", isHidden: true };
 
 async function readRowInfo(client: ZooKeeper, path: string): Promise<RowInfo | null> {

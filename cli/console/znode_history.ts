@@ -26,11 +26,11 @@ export interface LogPlace {
   readonly files: ServerFiles;
   /** Prefix of all paths; "" for none. */
   readonly chroot: string;
-  /** What this session may read there. */
+  /** Decides whether this session may read a znode with an ACL found in the logs. */
   readonly mayRead: PastRights;
 }
 
-/** @throws {ZkError} The znode may not be read now. */
+/** @throws {ZkError} If the znode's current ACL forbids reading. */
 export async function readHistory(client: ZooKeeper, place: LogPlace, path: string): Promise<HistoryReply> {
   const isThere = await checkRead(client, path);
   const changes: { readonly entry: HistoryEntry; readonly isReadable: boolean | undefined }[] = [];
@@ -43,7 +43,7 @@ export async function readHistory(client: ZooKeeper, place: LogPlace, path: stri
     changes.push({ entry: toHistoryEntry(change), isReadable });
     if (changes.length > changesMax) changes.shift();
   });
-  // If the logs have no ACL at all, the present one is older than they are.
+  // If the logs contain no ACL for the znode, its current ACL predates them and applies to all changes.
   const isUnknownReadable = isThere && isReadable === undefined;
   return {
     changes: changes.toReversed().map(({ entry, isReadable = isUnknownReadable }) =>
@@ -116,7 +116,7 @@ class NameRights {
   readonly #isReadable = new Map<string, boolean>();
   /** Ancestors of a deleted znode whose ACL was unknown at the time of the deletion. */
   readonly #unknown = new Map<string, readonly string[]>();
-  /** Znodes whose ACL may have changed since. */
+  /** Znodes whose ACL may have changed since a deletion below them. */
   readonly #changed = new Set<string>();
 
   /** @param top The znode below which names are searched. */

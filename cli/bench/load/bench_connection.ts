@@ -36,7 +36,7 @@ export interface ConnectionHost {
   onReplies?(connection: BenchConnection, nowMs: number): void;
   /** A watch fired. */
   onEvent?(connection: BenchConnection, nowMs: number): void;
-  /** The connection was lost. It still lists the requests that were in flight, and reconnects by itself. */
+  /** The connection was lost, and will reconnect by itself. `forEachInFlight` still lists its requests. */
   onLost?(connection: BenchConnection): void;
   /** The session expired. The connection continues with a new one. */
   onExpired?(connection: BenchConnection): void;
@@ -58,7 +58,7 @@ export interface ConnectionOptions {
   readonly written: Written;
   /** Counts lost connections and sessions. */
   readonly lost: { connections: number; sessions: number };
-  /** True to begin with a sync. A server that lags behind may not have the znodes of the load yet. */
+  /** True to send a `sync` first, because a lagging server may not have the load's znodes yet. */
   readonly syncsFirst?: boolean;
 }
 
@@ -114,11 +114,11 @@ export class BenchConnection {
   #zxid = 0;
   #heardMs = 0;
   #spokeMs = 0;
-  /** Frames to send. The socket has taken the first `#sentBytes`, and the last begins at `#frameStart`. */
+  /** Frames to send. The first `#sentBytes` are already written. The last frame begins at `#frameStart`. */
   readonly #out = new JuteWriter(64);
   #sentBytes = 0;
   #frameStart = 0;
-  /** Start time and tag of each request in flight, by xid modulo the length. */
+  /** Start time and tag of each request in flight, in ring buffers indexed by xid. */
   readonly #sentMs: Float64Array;
   readonly #tags: Uint8Array;
   readonly #slotMask: number;
@@ -146,7 +146,9 @@ export class BenchConnection {
     return this.#state === "open";
   }
 
-  /** The first sync waits for the writes of other connections, so it gets time of its own. */
+  /**
+   * Extra time allowed for opening: for a slow disk, and for the first sync, which waits for other writes.
+   */
   get #extraOpenMs(): number {
     const syncMs = this.#state === "loggingIn" && this.#opened !== null ? this.#session.timeoutMs : 0;
     return syncMs + (this.#options.diskWaitMs ?? 0);
@@ -358,7 +360,7 @@ export class BenchConnection {
       return this.drop();
     }
     this.#session = decodeConnectResponse(new JuteReader(bytes, start, end));
-    // One txn has opened the session, and one will close it.
+    // A new session costs two txns: one to open it and one to close it.
     for (let txn = 0; txn < 2 && !hadSession; txn++) this.#options.written.add(bareBytes.session);
     this.#state = "loggingIn";
     const begin = chooseMechanism(loginWorld, readEnvironmentCredentials().sasl);

@@ -100,7 +100,7 @@ export class FanOutLoad extends WatchLoad {
     if (this.#step !== "telling") return;
     this.#toldMs = Math.max(this.#toldMs, atMs);
     if (--this.#missing > 0) return;
-    // `--ops` did not count a round that began in the warm-up.
+    // With `--ops`, ignore a round that began in the warm-up: it is not one of the requested operations.
     if (this.share.ops === null || this.#roundMs >= this.beganMs) {
       this.done(tagOf.watch, this.#changedMs, this.#toldMs - machineClockMs(0));
     }

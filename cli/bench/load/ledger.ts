@@ -9,7 +9,7 @@
 import { Deque } from "../../../src/base/deque.ts";
 import type { BenchConnection } from "./bench_connection.ts";
 
-/** What a counter counts. Its id is `4 × index + kind`, with the index of the key or of the directory. */
+/** Kinds of write counters. A counter's id is `4 × index + kind`, where `index` is its key or directory. */
 export const CounterKind = { sets: 0, creates: 1, deletes: 2, ephemerals: 3 } as const;
 
 export function toCounterId(kind: keyof typeof CounterKind, index: number): number {

@@ -63,7 +63,7 @@ export abstract class Load implements Worker {
   readonly #lost = { connections: 0, sessions: 0 };
   readonly #written = new Written();
   readonly #writeSilences = new Silences();
-  /** End of the current phase or interval: on the clock, and from the start of the measurement. */
+  /** End of the current phase or interval. `#nextAtMs` is the same, relative to the measurement's start. */
   #nextMs = Infinity;
   #nextAtMs = 0;
   /** Time without a reply, counted in timer ticks so that a stall of this process adds nothing. */

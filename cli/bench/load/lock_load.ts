@@ -30,7 +30,7 @@ interface Contender {
   step: "sync" | "create" | "list" | "watch" | "wait" | "hold" | "release";
   /** When the contender asked for the lock; Infinity if it is not waiting. */
   askedMs: number;
-  /** The znode that it deletes to release the lock. */
+  /** The znode that the contender deletes to release the lock. */
   path: string;
 }
 
@@ -50,7 +50,7 @@ export class LockLoad extends Load implements ConnectionHost {
   #watchEvents = 0;
   #violation: string | null = null;
 
-  /** The server may lag behind: it must see what this session did at another server. */
+  /** Syncs after a reconnect: the new server may not have applied this session's earlier writes yet. */
   onReopen({ number }: BenchConnection): void {
     this.#send(this.#contenders[number], "sync", OpCode.sync, this.#directory);
   }
@@ -156,13 +156,13 @@ export class LockLoad extends Load implements ConnectionHost {
     }
     this.#holder = contender;
     this.#handedOverMs = nowMs;
-    // No request is open if the contender found its znode again after a lost connection.
+    // Skip the count if the contender only rediscovered its znode after a lost connection.
     if (contender.askedMs !== Infinity) {
       if (this.done(this.#tag, contender.askedMs, nowMs)) this.served[contender.connection.serverIndex]++;
       contender.askedMs = Infinity;
       this.inFlight--;
     }
-    // With the herd lock, serving all waiting contenders could take minutes.
+    // Stop at once: with `herd-lock`, serving all waiting contenders could take minutes.
     if (this.phase === "draining") return this.stop();
     this.#send(contender, "hold", OpCode.getData, contender.path, (writer) => writer.bool(false));
   }

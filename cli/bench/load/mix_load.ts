@@ -32,9 +32,9 @@ interface Client {
   readonly index: number;
   /** Requests in flight, not counting auxiliary ones. */
   inFlight: number;
-  /** In a closed loop: when the wait began, if the connection was lost. Otherwise Infinity. */
+  /** Closed loop only: when this client began to wait for its lost connection; Infinity if not waiting. */
   waitsSinceMs: number;
-  /** Time of the last success, and the longest time between two. */
+  /** Time of the last success, and the longest gap between two successes. */
   doneMs: number;
   silenceMs: number;
 }
@@ -192,7 +192,7 @@ export class MixLoad extends Load implements ConnectionHost {
   #fill(client: Client, nowMs: number): void {
     const { connection } = client;
     if (!connection.isOpen) return;
-    // Auxiliary requests count, too. There is room for both.
+    // Auxiliary requests count as in flight, too. The connection has spare slots for them.
     for (let room = this.plan.inFlight - connection.inFlight; room > 0 && this.left > 0; room--) {
       // The first request after a lost connection counts as a retry, so its latency is the whole wait of this
       // client.

@@ -43,7 +43,7 @@ export function isWrite(operation: OperationName): boolean {
   return changing.has(operation);
 }
 
-/** @returns True if the operation waits for a txn to be logged. Locks, watch and connect do, too. */
+/** @returns True if the operation waits for a txn to be logged: writes, locks, `watch` and `connect`. */
 export function causesFsyncs(operation: string): boolean {
   return [...changing, ...loneOperations].some((each) => each === operation);
 }

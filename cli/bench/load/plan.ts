@@ -11,7 +11,7 @@ export interface EnsemblePlan {
   /** Number of observers. Set only with `--observers`. */
   readonly observers?: number;
   readonly fsyncDelayMs: number;
-  /** `key=value` for their zoo.cfg. */
+  /** `key=value` lines for the servers' zoo.cfg. */
   readonly set: readonly string[];
 }
 
@@ -53,7 +53,7 @@ export function findDiskWaitMs({ ensemble }: Pick<LoadPlan, "ensemble">): number
 /** One round of a load on one ensemble. Passed between processes as JSON. */
 export interface BenchPlan extends LoadPlan {
   readonly servers: readonly ServerAddress[];
-  /** Path of the run's own parent znode. Everything that it touches is below. */
+  /** Path of the run's own parent znode. The run touches only znodes below it. */
   readonly root: string;
   /** First number in the names of created znodes. Earlier rounds have used the lower ones. */
   readonly firstNumber: number;
@@ -63,7 +63,7 @@ export interface BenchPlan extends LoadPlan {
 
 /** One worker's share of a plan. */
 export interface Share {
-  /** 0 for the first. */
+  /** Index of the worker, from 0. */
   readonly index: number;
   /** This worker's connection numbers, which are unique across all workers. */
   readonly connections: readonly number[];

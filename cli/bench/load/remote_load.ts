@@ -9,10 +9,10 @@ import type { Worker } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import type { Tick, WorkerEnd } from "./tick.ts";
 
-/** A message to a worker, which connects when it has its task. The end of its stdin counts as "close". */
+/** A message to a worker. It connects on receiving its plan, and treats the end of stdin as "close". */
 type Order = { readonly plan: BenchPlan; readonly share: Share } | "run" | "stop" | "close" | Cue;
 
-/** From a worker. `result` or `problem` is the reply to its task, and then to "run". */
+/** A message from a worker. It answers its plan, and later "run", with `result` or `problem`. */
 type Message = { tick: Tick } | { cue: Cue } | { result: WorkerEnd | null } | { problem: string };
 
 /** How long a worker may take to exit before it is killed. */

@@ -19,7 +19,7 @@ export const auxiliary = 255;
 const ephemeralsMax = 100;
 export const anyVersion = -1;
 
-/** The persistent (c) and ephemeral (e) znodes of a connection have the numbers from `oldest` to `next`. */
+/** Number ranges, `oldest` to `next`, of a connection's persistent (c) and ephemeral (e) znodes. */
 type OwnZnodes = Readonly<Record<"c" | "e", { oldest: number; next: number }>>;
 
 /**
@@ -48,7 +48,7 @@ export class RequestMix {
     this.#tags = plan.mix.map(({ operation }) => tagOf[operation]);
   }
 
-  /** The lowest number above all that the connections have used in znode names. */
+  /** The next unused number for znode names, over all connections. */
   get nextNumber(): number {
     return this.#own.values().reduce((most, { c, e }) => Math.max(most, c.next, e.next), 0);
   }
@@ -64,7 +64,7 @@ export class RequestMix {
     return tags[at];
   }
 
-  /** Adds the next request to those that the connection sends, after an auxiliary one if it needs that. */
+  /** Queues the next request on the connection, preceded by an auxiliary request if one is needed. */
   add(connection: BenchConnection, sentMs: number): void {
     const tag = this.choose();
     switch (tag) {

@@ -16,10 +16,12 @@ const behindMs = 1.5;
 
 /** The part of a schedule that belongs to one connection. */
 export class Lane {
-  /** Number of its next request. */
+  /** Number of this lane's next request. */
   next = 0;
   lagMs = 0;
-  /** True if the lane was full after its last turn. Then the server, not the timer, causes the next wait. */
+  /**
+   * True if the connection was last seen at its in-flight limit. Its next delay is then the server's fault.
+   */
   wasFull = false;
 }
 
@@ -29,7 +31,7 @@ export class Schedule {
   #startMs = 0;
   /** Number of all requests; may be Infinity. */
   #length = 0;
-  /** Requests below this number have been offered to their lanes. */
+  /** {@link nextDue} has already handled the requests below this number. */
   #offered = 0;
 
   /** @param rate Requests per second over all lanes. */
@@ -51,11 +53,11 @@ export class Schedule {
     return nowMs - this.dueMs(this.#offered) > behindMs;
   }
 
-  /** @returns Index of a lane with a request that has become due since its last turn; -1 if there is none. */
+  /** @returns Index of a connection that has a newly due request; -1 if there is none. */
   nextDue(nowMs: number): number {
     const due = this.#dueCount(nowMs);
     const lanes = this.lanes.length;
-    // One turn of a lane serves all its due requests, so whole rounds are skipped.
+    // A connection sends all its due requests at once, so visit each connection only about once.
     this.#offered += lanes * Math.max(0, Math.floor((due - this.#offered) / lanes) - 1);
     return this.#offered < due ? this.#offered++ % lanes : -1;
   }

@@ -50,7 +50,7 @@ class Periods {
     if (times.length <= 2 * keptMax) return;
     const lengths: number[] = [];
     for (let at = 0; at < times.length; at += 2) lengths.push(times[at + 1] - times[at]);
-    // Drop half of them, so that this happens rarely.
+    // Drop the shorter half of the periods, so that this sort is rarely needed.
     const longest = [...lengths.keys()].sort((a, b) => lengths[b] - lengths[a]).slice(0, keptMax / 2);
     this.#leastMs = lengths[longest.at(-1)!];
     this.#times = longest.sort((a, b) => a - b).flatMap((place) => times.slice(2 * place, 2 * place + 2));
@@ -86,13 +86,13 @@ export class Silences {
     this.end(nowMs);
   }
 
-  /** The time between two failures counts as a wait, too: servers that refuse at once do not serve either. */
+  /** Records a failure. Time between failures counts as waiting: a server that refuses is not serving. */
   addFailure(sentMs: number, nowMs: number): void {
     this.#failingSinceMs = Math.min(this.#failingSinceMs, sentMs);
     this.#waits.add(this.#failingSinceMs, nowMs);
   }
 
-  /** Ends a silence, at a success or at the end of the measurement. */
+  /** Ends the current period without a success. Called on a success and at the end of the measurement. */
   end(nowMs: number): void {
     this.#silences.add(this.#sinceMs, nowMs);
     this.#sinceMs = nowMs;
@@ -107,7 +107,7 @@ export class Silences {
   }
 }
 
-/** The part of a silence in which a request waited. */
+/** A period without any success, counting only the time in which a request waited. */
 export interface Silence {
   readonly fromMs: number;
   readonly ms: number;

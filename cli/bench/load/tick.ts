@@ -25,7 +25,7 @@ export interface WorkerEnd {
   readonly cpuShare: number;
   /** Longest time in which the worker itself did not run. */
   readonly stallMs: number;
-  /** Times without a success on any of its connections. */
+  /** Periods without a success on any of this worker's connections. */
   readonly silences: PeriodTimes;
   /** Periods without a successful write; null if the mix has no writes. */
   readonly writeSilences: PeriodTimes | null;

@@ -52,7 +52,7 @@ export function findAnswer(
     ? [["stopped", "The run was stopped early, so it neither passes nor fails."]]
     : [...judgeRun(sides, method, report), ...judgeSlowdown(sides, verdicts, method)];
   const decision = precedence.find((worst) => rulings.some(([each]) => each === worst));
-  // The goal of a plain run is judged line by line, and one word sums that up.
+  // A plain run prints one line for each condition of its goal, and then just PASS or FAIL.
   const checks = report?.results.length === 1 && !report.series && report.results[0].goal?.lines || [];
   const hasOneWord = checks.length > 0 && decision !== "stopped";
   const final: Ruling[] = hasOneWord ? [[decision!, ""]] : rulings.filter(([each]) => each === decision);
@@ -134,7 +134,7 @@ function describeCaveats(sides: readonly Side[], verdicts: Verdicts, method: Met
     const subject = cold.length === sides.length ? "The servers" : joinWords(cold);
     doubts.push(`${subject} kept getting faster during the run, as cold servers do. ${warmUpAdvice}`);
   }
-  // With `--fail-if-slower`, the ruling covers the remaining doubts.
+  // With `--fail-if-slower`, the final PASS or FAIL line already takes noise into account.
   if (method.slowerMax !== undefined) return doubts;
   const ties = verdicts.flatMap((each) => each && !each.isDifferent && !hasTrend(each) ? each : []);
   if (ties.some(({ low, high }) => high / low > hidingFactor ** 2)) {
@@ -155,7 +155,7 @@ function judgeRun(sides: readonly Side[], { figure, source }: Method, report?: R
     if (figure === "highestRate") {
       return total.highestRate ? [] : `No rate that was tried meets ${goal!.text}${of}.`;
     }
-    // The short rounds of a list count as one.
+    // When a list of values is compared, the rounds are short, so check only their total.
     const rounds = source === "list" && sides.length > 1 ? [] : results;
     const problem = stopped
       ? `it was ${describeLength(side)}`

@@ -10,7 +10,7 @@ import { milliseconds } from "./numbers.ts";
 const fsyncsPerWriteMax = 3;
 
 interface Bottleneck {
-  /** The statement, which is the same for all variants with this bottleneck. */
+  /** A sentence that names the bottleneck. It is the same for all variants that share the bottleneck. */
   readonly claim: string;
   readonly evidence: string;
   readonly advice: string;
@@ -61,7 +61,7 @@ function findSlowDisk(
   if (!fsyncMs || !write?.p50Ms) return undefined;
   // The latency of a lock includes the turns of all other connections.
   const writeMs = isLock(write.operation) ? 1000 / write.opsPerSecond : write.p50Ms;
-  // A server that waits for a core reports slow fsyncs, too. Then only the bench's own delay is certain.
+  // A CPU-starved server also reports slow fsyncs. In that case trust only the delay of `--fsync-delay`.
   const diskMs = cpu?.saturated ? parameters.ensemble?.fsyncDelayMs ?? 0 : fsyncMs;
   if (writeMs > fsyncsPerWriteMax * diskMs) return undefined;
   const writes = nameRequests([write.operation]);

@@ -23,7 +23,7 @@ interface Mark {
   readonly to: number | null;
 }
 
-/** A point without a value is a gap in its line. One that has missed the goal is drawn as a cross. */
+/** A null `y` leaves a gap in the line. A point that missed the goal is drawn as a cross. */
 type Point = readonly [x: number, y: number | null, isMissed?: boolean];
 
 export interface Chart {
@@ -91,7 +91,7 @@ export function chartVariants(sides: readonly Side[], figure: Method["figure"]):
     y: latencyAxis,
     lines: sides.map(({ name: side, total: { operations, ratesPerSecond } }) => {
       const { mediansMs = [] } = operations.find(({ operation }) => operation === name) ?? {};
-      // The times of the medians are only known if each tick has one.
+      // Plot the medians only if every interval has one. Otherwise their times are unknown.
       const points = mediansMs.length < ratesPerSecond.length ? [] : plotOverTime(mediansMs, meanOf);
       return { name: side, points };
     }),
@@ -158,7 +158,7 @@ function hasValues({ lines }: Chart): boolean {
   return lines.some(({ points }) => points.some(([, value]) => value !== null));
 }
 
-/** @returns The ticks of an axis that covers the values, and where a value lies on it, from 0 to 1. */
+/** @returns The ticks of an axis that covers the values, and a function that maps a value to 0..1. */
 function buildScale({ isLog, ticks: given }: Axis, values: readonly number[]) {
   const along = (value: number) => isLog ? Math.log10(Math.max(value, 0.001)) : value;
   const most = Math.max(...values.map(along));

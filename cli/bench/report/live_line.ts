@@ -10,7 +10,7 @@ import { bar } from "./plots.ts";
 
 const barRoom = 12;
 const redrawMs = 200;
-/** The window for the live rate and percentile. A request that has waited longer is shown. */
+/** Time window of the live rate and percentile. A wait longer than this is shown as "no reply". */
 const recentMs = 1_000;
 
 /** Bounds on the remaining time of a run, in ms. They differ if the bench chooses the number of rounds. */
@@ -54,7 +54,7 @@ export class LiveLine implements Disposable {
     return live;
   }
 
-  /** Names what the run does now, and forgets the figures of the step before. */
+  /** Shows the name of the step that begins, and resets the live figures. */
   beginStep(step: string): void {
     this.#step = step;
     this.#recent = [];
@@ -77,7 +77,7 @@ export class LiveLine implements Disposable {
     });
   }
 
-  /** Makes room for other output. The line comes back below it. */
+  /** Erases the progress line to make room for other output. It is redrawn below that output. */
   clear(): void {
     this.#progress.clear();
   }

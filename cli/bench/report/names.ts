@@ -30,7 +30,7 @@ export function nameListValues(flag: string, labels: readonly string[]): string[
   );
 }
 
-/** @returns `A (…)` and `B (…)`, with what differs between them; else with their files or addresses. */
+/** @returns `A (…)` and `B (…)`, naming what differs between the runs, or else their files or addresses. */
 export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: readonly string[]): string[] {
   const traits = runs.map(({ parameters: { ensemble }, clusters }) =>
     new Map<string, string>([

@@ -11,7 +11,7 @@ import type { Presentation } from "./presentation.ts";
 
 export type OutputFlags = Pick<BenchFlags, "json" | "csv" | "markdown" | "ticks" | "html">;
 
-/** Checks before the run that the page can be written. @throws {CliError} It cannot. */
+/** Checks the `--html` file before the run. @throws {CliError} If the file cannot be written. */
 export function checkPage({ html }: OutputFlags): void {
   if (html === undefined) return;
   try {

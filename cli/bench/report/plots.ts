@@ -1,4 +1,4 @@
-/** Plots in the characters of a terminal. */
+/** Draws bars, sparklines and histograms as text, for a terminal. */
 import type { SavedResult } from "../saved_run.ts";
 import { maxOf, meanOf, splitEvenly, sumOf } from "../statistics.ts";
 import { countText, timeText } from "./numbers.ts";
@@ -24,7 +24,7 @@ export function sparkline(values: readonly number[], width: number): string {
     .join("");
 }
 
-/** @returns A bar for each doubling of the latency, from the first with requests to the last. */
+/** @returns One bar per power-of-two latency bucket, without the empty buckets at either end. */
 export function histogramLines(histogram: NonNullable<SavedResult["histogram"]>, width: number): string[] {
   const counts: number[] = [];
   for (const { upToMs, count } of histogram) {

@@ -1,4 +1,4 @@
-/** Chooses the head, tables, charts and facts of a report. */
+/** Chooses the heading, tables, charts and facts of a report. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { compare, type Method, type Side, type Verdict } from "../comparison.ts";
 import { findAnswer } from "./answer.ts";
@@ -108,7 +108,7 @@ function presentComparison(
   { list, figure }: Sources,
   report?: Report,
 ): Body {
-  // A result of a list covers all rounds of its variant, and says whether they met the goal.
+  // For a list of values, prefer the report's total of each variant: it also says whether the goal was met.
   const totals = sides.map(({ total }, at) => report?.results.find(({ variant }) => variant === at) ?? total);
   const runs = sides.flatMap(({ name, label, results }, at) =>
     list ? { name, result: totals[at] } : results.map((result, round) => (
@@ -171,7 +171,7 @@ function presentSearch({ results, goal }: Report): Body {
     const isMissed = !result.stopped && !result.goal!.passed;
     return { rate, label: countText(rate), name: `${countText(rate)}/s`, result, isMissed };
   }).sort((one, other) => one.rate - other.rate);
-  // Only the two steps at the end of the search are worth a closer look.
+  // Show details only for the highest rate that met the goal and the next rate that missed it.
   const last = [found, missedRate].flatMap((wanted) => steps.findLast(({ rate }) => rate === wanted) ?? []);
   const marks = found ? [{ name: `highest rate with ${text}`, from: found, to: null }] : [];
   return {

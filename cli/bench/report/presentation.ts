@@ -31,7 +31,7 @@ export interface Presentation {
   readonly facts: readonly Fact[];
   /** What a reader must know to trust the figures. */
   readonly remarks: readonly string[];
-  /** Paragraphs that lead to the answer. The last one belongs next to it. */
+  /** Paragraphs that support the answer. The last paragraph should be shown next to the answer. */
   readonly details: readonly (readonly Line[])[];
   /** The answer. It comes first on an HTML page, and last in a terminal. */
   readonly answer: readonly Line[];
@@ -41,7 +41,7 @@ export interface Presentation {
   readonly decision: Decision | undefined;
 }
 
-/** @returns The load without its length, its seed, and what a list or a search varies. */
+/** @returns A description of the load, omitting its duration, its seed, and any setting that is varied. */
 export function describeLoad(load: SavedRun["parameters"], figure: Method["figure"], list?: string): string {
   const { mix, connections, inFlight, rate, valueBytes, keys, distribution } = load;
   const [operation] = Object.keys(mix);

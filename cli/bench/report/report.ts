@@ -54,14 +54,14 @@ export interface Report extends Partial<Comparison> {
   readonly clusters: Cluster[];
   /** True if the user stopped the run before its end. */
   readonly stopped: boolean;
-  /** One for each value of a list, or each step of a single search. Else the rounds, as they ran. */
+  /** One result per list value, or per step of a single rate search; otherwise per round, in run order. */
   readonly results: ReportedResult[];
-  /** The flag that has a list, or the key of `--vary`. Without either, a search is a series of rates. */
+  /** The setting that varies between results: a flag with a list, the `--vary` key, or a search's rate. */
   readonly series?: { readonly flag: string };
   readonly variants: readonly {
     readonly name: string;
     readonly figure: Method["figure"];
-    /** The figure of all rounds together, and of each. */
+    /** The figure over all rounds. `rounds` has the figure of each round. */
     readonly value: number;
     readonly rounds: readonly number[];
     /** Comparison of this variant with the first. */
@@ -190,7 +190,7 @@ export function buildReport(
   return { report, sides };
 }
 
-/** @returns What becomes the `results` of the report. */
+/** @returns The rounds or totals that the report lists in `results`. */
 function chooseRows(variants: readonly Measured[], totals: readonly Round[], { list, rounds }: Question) {
   const rows: { variant: Measured; round: Round }[] = [];
   const add = (variant: Measured, round?: Round) => round && rows.push({ variant, round });
@@ -199,7 +199,7 @@ function chooseRows(variants: readonly Measured[], totals: readonly Round[], { l
   if (list !== undefined) variants.forEach((variant, at) => add(variant, variant.rounds[0] && totals[at]));
   else if (steps) steps.forEach((step) => add(first, step));
   else {
-    // A run may have been stopped when only the second variant had its turn.
+    // Go one round further: the run may have been stopped after only the second variant ran that round.
     for (let round = 1; round <= first.rounds.length + 1; round++) {
       for (const variant of orderForRound(variants, round)) add(variant, variant.rounds[round - 1]);
     }

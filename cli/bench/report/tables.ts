@@ -22,7 +22,7 @@ export interface Table {
 
 type Result = SavedResult & { readonly goal?: Judgement };
 
-/** A title, and a cell for each item. One table shows a field as a row, another as a column. */
+/** A table column or row: its title, and a function that gives the cell for an item. */
 interface Field<Item> extends Column {
   cell(item: Item): Cell;
 }
@@ -106,7 +106,7 @@ export function tabulateVariants(
   };
 }
 
-/** The table row of a group of requests, with its first cells. */
+/** Table row for a group of requests. `cells` are the leading cells, before the figures. */
 export interface RequestRow {
   readonly cells: readonly Cell[];
   readonly figures: RequestFigures;

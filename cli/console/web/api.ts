@@ -26,12 +26,12 @@ export function isUnanswered(error: unknown): boolean {
   return error instanceof Refused && error.status === 0;
 }
 
-/** Sends a GET request. @throws {Error} With the server's explanation. */
+/** Sends a GET request. @throws {Error} If it fails, with the server's explanation. */
 export function get<T>(path: string, query: Record<string, string> = {}, signal?: AbortSignal): Promise<T> {
   return readResponse(send(`/api/${path}?${new URLSearchParams(query)}`, { signal }));
 }
 
-/** Sends a POST request. @throws {Error} With the server's explanation. */
+/** Sends a POST request. @throws {Error} If it fails, with the server's explanation. */
 export function post<T>(path: string, body: unknown): Promise<T> {
   const headers = { "content-type": "application/json" };
   return readResponse(send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body) }));

@@ -90,7 +90,7 @@ export function quorumText(ensemble: EnsembleView): string {
  */
 export function findEpochStarts(servers: readonly Pick<ServerView, "samples">[]): number[] {
   const all = servers.flatMap(({ samples }) => samples).toSorted((one, other) => one.atMs - other.atMs);
-  // The first sample of each server shows an epoch that began before.
+  // The epoch in a server's first sample began before sampling did, so it is not marked.
   let newest = Math.max(-1, ...servers.map(({ samples }) => samples[0]?.epoch ?? -1));
   const times: number[] = [];
   for (const { atMs, state, epoch } of all) {

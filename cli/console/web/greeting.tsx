@@ -52,7 +52,7 @@ export function Greeting({ ensemble, isLocal }: {
   );
 }
 
-/** Logs are searched for deletions only where they are short and on this machine. */
+/** Znodes deleted in the last hour. Only for a local ensemble, whose logs are short and on this machine. */
 function useDeleted(isLocal: boolean): readonly RecentChange[] {
   const [deleted, setDeleted] = useState<readonly RecentChange[]>([]);
   useEffect(() => {

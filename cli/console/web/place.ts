@@ -26,7 +26,7 @@ export function toHref(path: string): string {
   return `#${path.split("/").map(encodeURIComponent).join("/")}`;
 }
 
-/** Shows a znode. */
+/** Navigates to a znode. */
 export function goTo(path: string): void {
   location.hash = toHref(path);
 }

@@ -9,7 +9,7 @@ import { Waiting } from "./waiting.tsx";
 const rowHeight = 25;
 /** Number of lines that are loaded above and below the visible ones. */
 const margin = 60;
-/** Browsers limit the height of an element. A longer list scrolls by more than a line for each pixel. */
+/** Maximum list height in pixels, as browsers limit element heights. Longer lists use scaled scrolling. */
 const heightMax = 8_000_000;
 /** Counts of children and sizes in the visible lines are read again at this interval. */
 const refreshMs = 3_000;
@@ -292,7 +292,7 @@ function Line({ row, line, top, isSelected, marks, onToggle }: {
       aria-expanded={hasChildren ? isOpen : undefined}
       style={{ top: `${top}px`, paddingLeft: computeIndent(depth) }}
       onClick={(event) => {
-        // The second click of a double-click would close it again.
+        // Ignore the second click of a double-click, which would collapse the znode again.
         if (event.detail > 1) return;
         if (hasChildren && (isSelected || !isOpen)) onToggle(path, isOpen);
         goTo(path);

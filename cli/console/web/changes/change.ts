@@ -1,4 +1,4 @@
-/** Changes that a user has begun, and what is sent for them. */
+/** Types for an edit that the user has begun, and for the write request that it produces. */
 import type { WriteRequest } from "../../messages.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;

@@ -24,7 +24,7 @@ export interface Draft {
   readonly counterBytes: number;
 }
 
-/** Field of {@linkcode useDraft} with what was typed. */
+/** Name of the {@linkcode useDraft} field that holds the typed data. */
 export const dataDraft = "data";
 
 export function DataField({ form: owner, before, onChange }: {

@@ -26,7 +26,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   const [data, setData] = useState<Bytes | null>(base.data);
   const [note, setNote] = useState("");
   const isNew = now !== null && (now.version !== base.version || !isSame(now.data, base.data));
-  // Between a write and the closing of the form, the newest version is the user's own.
+  // A new version is not somebody else's if it equals the typed data: the user has just saved it.
   const isForeign = isNew && isTyped(form) && (data === null || !isSame(now.data, data));
   const startFrom = (next: Version, text: string) => {
     if (isTyped(form)) keepDraft(form, "base", next);
@@ -183,7 +183,7 @@ export function PutBackForm({ change: { path, data }, now, onDone, onRefused }: 
   );
 }
 
-/** What changes in data, in its most readable form. */
+/** Shows the difference between two versions of the data, in their most readable form. */
 function DataDiff({ before, after }: { readonly before: Bytes; readonly after: Bytes }) {
   const [texts, setTexts] = useState<readonly [string, string] | null>(null);
   useEffect(() => {

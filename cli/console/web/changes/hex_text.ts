@@ -9,7 +9,7 @@ export function hexText(bytes: Uint8Array): string {
   return lines.join("\n");
 }
 
-/** Reads bytes with or without blanks between them. @throws {Error} Says where it is wrong. */
+/** Parses hex bytes, with or without spaces between them. @throws {Error} If the text is not valid hex. */
 export function parseHex(text: string): Uint8Array<ArrayBuffer> {
   const digits = text.replace(/\s+/g, "");
   const wrong = /[^\da-f]/i.exec(digits);
@@ -28,7 +28,7 @@ export function counterText(bytes: Uint8Array): string | null {
   return bytes.length === 8 ? String(view.getBigInt64(0)) : null;
 }
 
-/** @param length 4 or 8. @throws {Error} Says what is wrong. */
+/** @param length 4 or 8. @throws {Error} If the text is not a whole number that fits in `length` bytes. */
 export function parseCounter(text: string, length: number): Uint8Array<ArrayBuffer> {
   if (!/^\s*-?\d+\s*$/.test(text)) throw new Error("That is not a whole number");
   const value = BigInt(text);
