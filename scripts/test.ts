@@ -35,8 +35,6 @@ const quickE2e = [
   "http",
   "kill9",
   "plan_properties",
-  "server_tls",
-  "shell",
   "smoke",
   "top",
 ].map((name) => `test/e2e/${name}_test.ts`);
@@ -99,13 +97,15 @@ function listServerSuites(): Suite[] {
   const fuzz = "test/fuzz/main.ts --seed 1";
   const suites = [
     ...paths.length > 0 ? [files] : [],
-    ...process.platform === "linux"
+    ...process.platform === "linux" && !isQuick
       ? choose("conformance", makeScriptSuite("two processes", "test/conformance/main.ts --workers 2"))
       : [],
     ...choose(
       "fuzz",
       makeScriptSuite("fuzz", `${fuzz} --seconds ${isQuick ? 1 : 10}`),
-      makeScriptSuite("fuzz between servers", `${fuzz} --port quorum,election --seconds ${isQuick ? 1 : 15}`),
+      ...isQuick
+        ? []
+        : [makeScriptSuite("fuzz between servers", `${fuzz} --port quorum,election --seconds 15`)],
     ),
     ...interop?.withServers ?? [],
   ];

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { slowTest } from "../../test/kit/quick_run.ts";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { bin, root } from "../../packaging/repository.ts";
@@ -28,7 +29,7 @@ async function findings(
   return [...new Set<string>(places)];
 }
 
-test("the linter finds clocks, randomness, timers and globals of the runtime, but in io/", async () => {
+slowTest("the linter finds clocks, randomness, timers and globals of the runtime, but in io/", async () => {
   const effects = [
     "Date.now();",
     'Date["now"]();',
@@ -54,7 +55,7 @@ test("the linter finds clocks, randomness, timers and globals of the runtime, bu
     .toEqual(effects.map((_, index) => `tree:${index + 1}`));
 });
 
-test("the linter finds comment lines wider than 110 columns, except table rows and URLs", async () => {
+slowTest("the linter finds comment lines wider than 110 columns, except table rows and URLs", async () => {
   const line = (width: number, start: string, end = "") => start.padEnd(width - end.length, "é x") + end;
   const tooWide = [line(111, "// ", "."), line(111, "/** ", " */"), line(111, "f(); // ", ".")];
   const block = ["/**", line(111, " * ", "."), line(110, " * ", "."), line(130, " * | ", " |"), " */"];
@@ -78,31 +79,34 @@ test("the linter finds expect().rejects and .resolves", async () => {
     .toEqual(["io:1", "io:2"]);
 });
 
-test("the linter finds processes, temporary directories, proxies and endless waits, but in the kit", async () => {
-  const forbidden = [
-    'import { spawn } from "node:child_process";',
-    'import { $ } from "bun";',
-    'import { mkdtempSync } from "node:fs";',
-    'Bun.spawn(["a"]);',
-    'Bun.spawnSync(["a"]);',
-    "Bun.$`a`;",
-    "createServer((client) => client.pipe(other));",
-    "createServer((client) => pass(client, connect(1)));",
-    "while (!isDone) await Bun.sleep(1);",
-    "while (a.length < 2) { look(); await new Promise((done) => setTimeout(done, 1)); }",
-    "while (!await look());",
-    "do await sleep(1); while (look());",
-    "for (;;) { if (look()) break; await Bun.sleep(1); }",
-    "while (true) { if (look()) break; await Bun.sleep(1); }",
-  ];
-  const harmless = [
-    'import type { ChildProcess } from "node:child_process";',
-    'createServer((client) => client.end("imok"));',
-    "while (performance.now() < endMs) await Bun.sleep(1);",
-    "while (isRunning) { await write(); await Bun.sleep(1); }",
-    "for (let round = 0; round < 3; round++) await Bun.sleep(1);",
-    "while (a.length > 0) await a.pop();",
-  ];
-  expect(await findings("use-the-kit", [...forbidden, ...harmless], ["test/e2e", "test/kit", "bench"]))
-    .toEqual(forbidden.map((_, index) => `e2e:${index + 1}`));
-});
+slowTest(
+  "the linter finds processes, temporary directories, proxies and endless waits, but in the kit",
+  async () => {
+    const forbidden = [
+      'import { spawn } from "node:child_process";',
+      'import { $ } from "bun";',
+      'import { mkdtempSync } from "node:fs";',
+      'Bun.spawn(["a"]);',
+      'Bun.spawnSync(["a"]);',
+      "Bun.$`a`;",
+      "createServer((client) => client.pipe(other));",
+      "createServer((client) => pass(client, connect(1)));",
+      "while (!isDone) await Bun.sleep(1);",
+      "while (a.length < 2) { look(); await new Promise((done) => setTimeout(done, 1)); }",
+      "while (!await look());",
+      "do await sleep(1); while (look());",
+      "for (;;) { if (look()) break; await Bun.sleep(1); }",
+      "while (true) { if (look()) break; await Bun.sleep(1); }",
+    ];
+    const harmless = [
+      'import type { ChildProcess } from "node:child_process";',
+      'createServer((client) => client.end("imok"));',
+      "while (performance.now() < endMs) await Bun.sleep(1);",
+      "while (isRunning) { await write(); await Bun.sleep(1); }",
+      "for (let round = 0; round < 3; round++) await Bun.sleep(1);",
+      "while (a.length > 0) await a.pop();",
+    ];
+    expect(await findings("use-the-kit", [...forbidden, ...harmless], ["test/e2e", "test/kit", "bench"]))
+      .toEqual(forbidden.map((_, index) => `e2e:${index + 1}`));
+  },
+);

@@ -9,5 +9,5 @@ export function countCases(all: number): number {
   return isQuickRun ? Math.ceil(all / 10) : all;
 }
 
-/** Declares a test that the quick run skips. It is for those that take over 0.3 s of CPU time. */
+/** Declares a test that the quick run skips. It is for those that take over 0.2 s. */
 export const slowTest: typeof test = test.skipIf(isQuickRun);

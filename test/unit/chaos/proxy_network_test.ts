@@ -2,6 +2,7 @@
  * The proxies of the chaos runs: what is blocked is silent, what heals arrives, and nobody gets past them.
  */
 import { afterEach, describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { link, linkBothWays } from "../../../local_ensemble/links.ts";
 import { HandshakeRewriter } from "../../../local_ensemble/handshake_rewriter.ts";
@@ -125,23 +126,26 @@ describe("a network of proxies", () => {
     await two.hears("abc");
   });
 
-  test("bytes keep their order when a delay ends in the middle of a stream, also with a block", async () => {
-    const network = await openNetwork(2);
-    const [one, two] = await dial(network, 1, 2);
-    one.socket.setNoDelay();
-    const links = new Set([link(1, 2)]);
-    let sent = "";
-    for (let index = 0; index < 3000; index++) {
-      if (index % 100 === 0) network.setDelay(links, index % 200 === 0 ? 5 : 0);
-      if (index % 70 === 0) network.setBlocked(index % 140 === 0 ? links : new Set());
-      sent += `${index},`;
-      one.socket.write(`${index},`);
-      await new Promise(setImmediate);
-    }
-    network.setBlocked(new Set());
-    await two.until(() => two.heard.length === sent.length);
-    expect(two.heard).toBe(sent);
-  });
+  slowTest(
+    "bytes keep their order when a delay ends in the middle of a stream, also with a block",
+    async () => {
+      const network = await openNetwork(2);
+      const [one, two] = await dial(network, 1, 2);
+      one.socket.setNoDelay();
+      const links = new Set([link(1, 2)]);
+      let sent = "";
+      for (let index = 0; index < 3000; index++) {
+        if (index % 100 === 0) network.setDelay(links, index % 200 === 0 ? 5 : 0);
+        if (index % 70 === 0) network.setBlocked(index % 140 === 0 ? links : new Set());
+        sent += `${index},`;
+        one.socket.write(`${index},`);
+        await new Promise(setImmediate);
+      }
+      network.setBlocked(new Set());
+      await two.until(() => two.heard.length === sent.length);
+      expect(two.heard).toBe(sent);
+    },
+  );
 
   test("reset breaks the connections of a pair and no others", async () => {
     const network = await openNetwork(3);

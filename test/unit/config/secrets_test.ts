@@ -6,7 +6,7 @@ import { expect, setDefaultTimeout, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { load, type LoadInput } from "../../kit/load_config.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases, slowTest } from "../../kit/quick_run.ts";
 
 // Suggestions for misspelt keys take a while on a busy machine.
 setDefaultTimeout(30_000);
@@ -51,7 +51,7 @@ function saidOf(input: LoadInput): string {
   }
 }
 
-test("damaged files", () => {
+slowTest("damaged files", () => {
   const random = seededRandom(11);
   const signs = ['"', "'", "\\", "\\u", "${", "}", " #", "\n", "=", ";", "{", " ", "//", "1", ":"];
   const damaged = (text: string) => {

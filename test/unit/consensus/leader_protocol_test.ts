@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { fileURLToPath } from "node:url";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
@@ -254,108 +255,111 @@ test("a leader does what leader_protocol.txt says", () => {
  * is above all that a quorum had accepted, that it begins when a quorum has accepted it, and that the leader
  * serves when a quorum has its history.
  */
-test("each step of a protocol waits for its quorum and for nothing else, whatever the learners do", () => {
-  for (let seed = 1; seed <= 300; seed++) {
-    const random = seededRandom(seed);
-    const voters = Array.from({ length: 1 + 2 * randomBelow(random, 3) }, (_, index) => index + 1);
-    const servers = [...voters, 8, 9];
-    const majority = (set: ReadonlySet<number>) =>
-      2 * voters.filter((voter) => voter === 1 || set.has(voter)).length > voters.length;
-    const told = new Map<number, number>();
-    const accepted = new Set<number>();
-    const synced = new Set<number>();
-    let [chosen, begun, served] = [false, false, false];
-    let steppedDown = false;
-    const wanted = { chosen: false, begun: false, served: false };
+slowTest(
+  "each step of a protocol waits for its quorum and for nothing else, whatever the learners do",
+  () => {
+    for (let seed = 1; seed <= 300; seed++) {
+      const random = seededRandom(seed);
+      const voters = Array.from({ length: 1 + 2 * randomBelow(random, 3) }, (_, index) => index + 1);
+      const servers = [...voters, 8, 9];
+      const majority = (set: ReadonlySet<number>) =>
+        2 * voters.filter((voter) => voter === 1 || set.has(voter)).length > voters.length;
+      const told = new Map<number, number>();
+      const accepted = new Set<number>();
+      const synced = new Set<number>();
+      let [chosen, begun, served] = [false, false, false];
+      let steppedDown = false;
+      const wanted = { chosen: false, begun: false, served: false };
 
-    const learners = new Map<LearnerProgress, { readonly server: number; readonly observes: boolean }>();
-    const leader: LeaderProtocol = new LeaderProtocol({
-      self: 1,
-      acceptedEpoch: 3,
-      currentEpoch: 3,
-      lastZxid: makeZxid(3, 7),
-      quorums: [new Majority(voters)],
-      tickMs: 100,
-      initLimitTicks: 10,
-      syncLimitTicks: 5,
-      configVersion: 0,
-      isUnapplied: () => false,
-      nowMs: 0,
-      concurrentSnapshotSyncsMax: 10,
-      concurrentDiffSyncsMax: 100,
-      isMember: (id) => id !== 8,
-      mayLead: (id) => voters.includes(id),
-    }, {
-      acceptEpoch: (epoch, onStaged, then) => {
-        expect(chosen).toBe(false);
-        expect(majority(new Set(told.keys()))).toBe(true);
-        expect(epoch).toBe(Math.max(3, ...told.values()) + 1);
-        chosen = true;
-        onStaged();
-        then(0);
-      },
-      skipToEpoch: (epoch) => expect(epoch).toBeGreaterThan(leader.epoch),
-      beginEpoch: (_epoch, then) => {
-        expect([chosen, begun, majority(accepted)]).toEqual([true, false, true]);
-        begun = true;
-        then(0);
-      },
-      sendLeaderInfo: () => expect(chosen).toBe(true),
-      synchronize: () => expect(begun).toBe(true),
-      establish: () => {
-        expect([begun, served, majority(synced)]).toEqual([true, false, true]);
-        served = true;
-      },
-      sendUpToDate: (learner) => {
-        expect(served).toBe(true);
-        expect(synced.has(learner.serverId) || learners.get(learner)!.observes).toBe(true);
-      },
-      ping: (learner) => expect(learner.phase).toBe("broadcast"),
-      confirmed: () => {},
-      drop: (learner) => void learners.delete(learner),
-      stepDown: () => steppedDown = true,
-    });
-    const look = () => {
-      wanted.chosen ||= majority(new Set(told.keys()));
-      wanted.begun ||= wanted.chosen && majority(accepted);
-      wanted.served ||= wanted.begun && majority(synced);
-      expect([chosen, begun, served]).toEqual([wanted.chosen, wanted.begun, wanted.served]);
-    };
-    leader.start(0);
-    look();
-    for (let step = 0; step < 60 && !steppedDown; step++) {
-      const all = [...learners];
-      const [learner, who] = all.length === 0 ? [] : all[randomBelow(random, all.length)];
-      if (learner === undefined || randomBelow(random, 4) === 0) {
-        const server = servers[1 + randomBelow(random, servers.length - 1)];
-        const observes = server === 9;
-        const fresh = leader.onConnected(step, 0);
-        learners.set(fresh, { server, observes });
-        const acceptedEpoch = randomBelow(random, 7);
-        if (!chosen && voters.includes(server) && !observes) {
-          told.set(server, Math.max(told.get(server) ?? 0, acceptedEpoch));
-        }
-        leader.onInfo(fresh, {
-          serverId: server,
-          isObserver: observes,
-          isApache: false,
-          acceptedEpoch,
-          configVersion: 0,
-          isBehind: randomBelow(random, 2) === 0,
-        }, 0);
-      } else if (randomBelow(random, 6) === 0) {
-        leader.onClosed(learner);
-        learners.delete(learner);
-      } else if (learner.phase === "ackEpoch") {
-        const counts = randomBelow(random, 3) > 0;
-        if (counts && !who!.observes) accepted.add(who!.server);
-        leader.onAckEpoch(learner, makeZxid(3, 1 + randomBelow(random, 7)), counts ? 3 : -1, 0);
-      } else if (learner.phase === "syncing") {
-        const isRight = randomBelow(random, 5) > 0;
-        if (isRight && !who!.observes) synced.add(who!.server);
-        leader.onNewLeaderAck(learner, makeZxid(leader.epoch, isRight ? 0 : 1), 0);
-      }
+      const learners = new Map<LearnerProgress, { readonly server: number; readonly observes: boolean }>();
+      const leader: LeaderProtocol = new LeaderProtocol({
+        self: 1,
+        acceptedEpoch: 3,
+        currentEpoch: 3,
+        lastZxid: makeZxid(3, 7),
+        quorums: [new Majority(voters)],
+        tickMs: 100,
+        initLimitTicks: 10,
+        syncLimitTicks: 5,
+        configVersion: 0,
+        isUnapplied: () => false,
+        nowMs: 0,
+        concurrentSnapshotSyncsMax: 10,
+        concurrentDiffSyncsMax: 100,
+        isMember: (id) => id !== 8,
+        mayLead: (id) => voters.includes(id),
+      }, {
+        acceptEpoch: (epoch, onStaged, then) => {
+          expect(chosen).toBe(false);
+          expect(majority(new Set(told.keys()))).toBe(true);
+          expect(epoch).toBe(Math.max(3, ...told.values()) + 1);
+          chosen = true;
+          onStaged();
+          then(0);
+        },
+        skipToEpoch: (epoch) => expect(epoch).toBeGreaterThan(leader.epoch),
+        beginEpoch: (_epoch, then) => {
+          expect([chosen, begun, majority(accepted)]).toEqual([true, false, true]);
+          begun = true;
+          then(0);
+        },
+        sendLeaderInfo: () => expect(chosen).toBe(true),
+        synchronize: () => expect(begun).toBe(true),
+        establish: () => {
+          expect([begun, served, majority(synced)]).toEqual([true, false, true]);
+          served = true;
+        },
+        sendUpToDate: (learner) => {
+          expect(served).toBe(true);
+          expect(synced.has(learner.serverId) || learners.get(learner)!.observes).toBe(true);
+        },
+        ping: (learner) => expect(learner.phase).toBe("broadcast"),
+        confirmed: () => {},
+        drop: (learner) => void learners.delete(learner),
+        stepDown: () => steppedDown = true,
+      });
+      const look = () => {
+        wanted.chosen ||= majority(new Set(told.keys()));
+        wanted.begun ||= wanted.chosen && majority(accepted);
+        wanted.served ||= wanted.begun && majority(synced);
+        expect([chosen, begun, served]).toEqual([wanted.chosen, wanted.begun, wanted.served]);
+      };
+      leader.start(0);
       look();
+      for (let step = 0; step < 60 && !steppedDown; step++) {
+        const all = [...learners];
+        const [learner, who] = all.length === 0 ? [] : all[randomBelow(random, all.length)];
+        if (learner === undefined || randomBelow(random, 4) === 0) {
+          const server = servers[1 + randomBelow(random, servers.length - 1)];
+          const observes = server === 9;
+          const fresh = leader.onConnected(step, 0);
+          learners.set(fresh, { server, observes });
+          const acceptedEpoch = randomBelow(random, 7);
+          if (!chosen && voters.includes(server) && !observes) {
+            told.set(server, Math.max(told.get(server) ?? 0, acceptedEpoch));
+          }
+          leader.onInfo(fresh, {
+            serverId: server,
+            isObserver: observes,
+            isApache: false,
+            acceptedEpoch,
+            configVersion: 0,
+            isBehind: randomBelow(random, 2) === 0,
+          }, 0);
+        } else if (randomBelow(random, 6) === 0) {
+          leader.onClosed(learner);
+          learners.delete(learner);
+        } else if (learner.phase === "ackEpoch") {
+          const counts = randomBelow(random, 3) > 0;
+          if (counts && !who!.observes) accepted.add(who!.server);
+          leader.onAckEpoch(learner, makeZxid(3, 1 + randomBelow(random, 7)), counts ? 3 : -1, 0);
+        } else if (learner.phase === "syncing") {
+          const isRight = randomBelow(random, 5) > 0;
+          if (isRight && !who!.observes) synced.add(who!.server);
+          leader.onNewLeaderAck(learner, makeZxid(leader.epoch, isRight ? 0 : 1), 0);
+        }
+        look();
+      }
     }
-  }
-});
+  },
+);

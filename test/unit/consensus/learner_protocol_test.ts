@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { fileURLToPath } from "node:url";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
@@ -196,7 +197,7 @@ describe("a leader that breaks the protocol", () => {
   });
 });
 
-test("a learner remembers every outstanding proposal, however many there are", () => {
+slowTest("a learner remembers every outstanding proposal, however many there are", () => {
   const follower = followerAfter(4);
   let committed = 0;
   for (let counter = 1; counter <= 5000; counter++) {

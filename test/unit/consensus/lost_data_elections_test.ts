@@ -4,7 +4,7 @@ import { untrustedZxid } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { ElectionWorld, type Weather } from "../../kit/election_world.ts";
 import type { Disk } from "../../kit/histories.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases, slowTest } from "../../kit/quick_run.ts";
 
 setDefaultTimeout(60_000);
 
@@ -36,34 +36,37 @@ function damagedVoters(random: Random): Map<ServerId, Disk> {
   }));
 }
 
-test("servers that lost their data never help to elect one that lacks a committed txn, and find the whole one", () => {
-  let decisions = 0;
-  for (let seed = 1; seed <= countCases(100); seed++) {
-    const random = seededRandom(seed);
-    const voters = damagedVoters(random);
-    const world = new ElectionWorld(random, voters, [], {
-      latencyMsMax: [5, 40, 300][randomBelow(random, 3)],
-      breaks: randomBelow(random, 30),
-      crashes: randomBelow(random, 10),
-      pauses: randomBelow(random, 10),
-    });
-    world.onDecided = (_sid, { leader }) => {
-      decisions++;
-      if (voters.get(leader)!.zxid !== committed) {
-        throw new Error(`seed ${seed}: server ${leader} is elected`);
+slowTest(
+  "servers that lost their data never help to elect one that lacks a committed txn, and find the whole one",
+  () => {
+    let decisions = 0;
+    for (let seed = 1; seed <= countCases(100); seed++) {
+      const random = seededRandom(seed);
+      const voters = damagedVoters(random);
+      const world = new ElectionWorld(random, voters, [], {
+        latencyMsMax: [5, 40, 300][randomBelow(random, 3)],
+        breaks: randomBelow(random, 30),
+        crashes: randomBelow(random, 10),
+        pauses: randomBelow(random, 10),
+      });
+      world.onDecided = (_sid, { leader }) => {
+        decisions++;
+        if (voters.get(leader)!.zxid !== committed) {
+          throw new Error(`seed ${seed}: server ${leader} is elected`);
+        }
+      };
+      for (const { sid } of world.servers) if (randomBelow(random, 3) > 0) world.start(sid);
+      for (let part = 0; part < 4; part++) {
+        world.cut(new Set(world.servers.map(({ sid }) => sid).filter(() => randomBelow(random, 3) === 0)));
+        world.run(400);
       }
-    };
-    for (const { sid } of world.servers) if (randomBelow(random, 3) > 0) world.start(sid);
-    for (let part = 0; part < 4; part++) {
-      world.cut(new Set(world.servers.map(({ sid }) => sid).filter(() => randomBelow(random, 3) === 0)));
-      world.run(400);
+      world.heal(calm);
+      world.run(5000);
+      if (world.leader() === undefined) throw new Error(`seed ${seed}: nobody leads`);
     }
-    world.heal(calm);
-    world.run(5000);
-    if (world.leader() === undefined) throw new Error(`seed ${seed}: nobody leads`);
-  }
-  expect(decisions).toBeGreaterThan(countCases(200));
-});
+    expect(decisions).toBeGreaterThan(countCases(200));
+  },
+);
 
 /** @returns The leader of these servers, whose ids are 1, 2 and so on. */
 function leaderOf(...disks: Disk[]): ServerId | undefined {

@@ -5,7 +5,7 @@ import type { Vote } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { ElectionWorld, mayLead, ranking, type Weather } from "../../kit/election_world.ts";
 import type { Disk } from "../../kit/histories.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases, slowTest } from "../../kit/quick_run.ts";
 
 setDefaultTimeout(60_000);
 
@@ -34,22 +34,25 @@ function eachSeed(count: number, run: (random: Random) => void): void {
 }
 
 describe("any number of servers", () => {
-  test("elect the server with the best data when all lose their leader, and nobody decides otherwise", () => {
-    eachSeed(60, (random) => {
-      const voters = someVoters(random);
-      const world = new ElectionWorld(random, voters, [8, 9], calm);
-      for (const { sid } of world.servers) world.start(sid);
-      world.linkAll();
-      world.run(1000);
-      const decisions: Vote[] = [];
-      world.onDecided = (_sid, vote) => decisions.push(vote);
-      for (const { sid } of world.servers) world.lookAgain(sid, randomBelow(random, 20));
-      world.run(1000);
-      expect(world.leader()).toBe(ranking(voters)[0]);
-      expect(new Set(decisions.map((vote) => vote.leader))).toEqual(new Set([ranking(voters)[0]]));
-      expect(decisions.length).toBe(world.servers.length);
-    });
-  });
+  slowTest(
+    "elect the server with the best data when all lose their leader, and nobody decides otherwise",
+    () => {
+      eachSeed(60, (random) => {
+        const voters = someVoters(random);
+        const world = new ElectionWorld(random, voters, [8, 9], calm);
+        for (const { sid } of world.servers) world.start(sid);
+        world.linkAll();
+        world.run(1000);
+        const decisions: Vote[] = [];
+        world.onDecided = (_sid, vote) => decisions.push(vote);
+        for (const { sid } of world.servers) world.lookAgain(sid, randomBelow(random, 20));
+        world.run(1000);
+        expect(world.leader()).toBe(ranking(voters)[0]);
+        expect(new Set(decisions.map((vote) => vote.leader))).toEqual(new Set([ranking(voters)[0]]));
+        expect(decisions.length).toBe(world.servers.length);
+      });
+    },
+  );
 
   test("decide within a few message delays once all remaining servers have voted", () => {
     eachSeed(60, (random) => {
@@ -71,34 +74,37 @@ describe("any number of servers", () => {
     });
   });
 
-  test("never elect a server while a majority has better data, and agree on a leader once faults end", () => {
-    let decisions = 0;
-    eachSeed(120, (random) => {
-      const voters = someVoters(random);
-      const world = new ElectionWorld(random, voters, randomBelow(random, 2) === 0 ? [] : [9], {
-        latencyMsMax: [5, 40, 300][randomBelow(random, 3)],
-        breaks: randomBelow(random, 30),
-        crashes: randomBelow(random, 10),
-        pauses: randomBelow(random, 10),
+  slowTest(
+    "never elect a server while a majority has better data, and agree on a leader once faults end",
+    () => {
+      let decisions = 0;
+      eachSeed(120, (random) => {
+        const voters = someVoters(random);
+        const world = new ElectionWorld(random, voters, randomBelow(random, 2) === 0 ? [] : [9], {
+          latencyMsMax: [5, 40, 300][randomBelow(random, 3)],
+          breaks: randomBelow(random, 30),
+          crashes: randomBelow(random, 10),
+          pauses: randomBelow(random, 10),
+        });
+        world.onDecided = (_sid, vote) => {
+          decisions++;
+          expect(mayLead(vote.leader, voters)).toBe(true);
+        };
+        for (const { sid } of world.servers) world.start(sid);
+        for (let part = 0; part < 5; part++) {
+          world.cut(new Set(world.servers.map(({ sid }) => sid).filter(() => randomBelow(random, 3) === 0)));
+          world.run(400);
+        }
+        world.heal(calm);
+        world.run(5000);
+        const leader = world.leader();
+        expect(leader).toBeDefined();
+        world.run(5000);
+        expect(world.leader()).toBe(leader);
       });
-      world.onDecided = (_sid, vote) => {
-        decisions++;
-        expect(mayLead(vote.leader, voters)).toBe(true);
-      };
-      for (const { sid } of world.servers) world.start(sid);
-      for (let part = 0; part < 5; part++) {
-        world.cut(new Set(world.servers.map(({ sid }) => sid).filter(() => randomBelow(random, 3) === 0)));
-        world.run(400);
-      }
-      world.heal(calm);
-      world.run(5000);
-      const leader = world.leader();
-      expect(leader).toBeDefined();
-      world.run(5000);
-      expect(world.leader()).toBe(leader);
-    });
-    expect(decisions).toBeGreaterThan(countCases(1000));
-  });
+      expect(decisions).toBeGreaterThan(countCases(1000));
+    },
+  );
 });
 
 describe("servers that cannot lead", () => {

@@ -1,9 +1,10 @@
-import { expect, spyOn, test } from "bun:test";
+import { expect, spyOn } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { memoryBudget } from "../../../src/base/memory_budget.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { limitGarbage } from "../../../src/io/process/garbage.ts";
 
-test("garbage is collected while files are read without a break, as at a start", () => {
+slowTest("garbage is collected while files are read without a break, as at a start", () => {
   const mebibyte = 2 ** 20;
   using resident = spyOn(process.memoryUsage, "rss").mockReturnValue(100 * mebibyte);
   using collect = spyOn(Bun, "gc");

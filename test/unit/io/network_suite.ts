@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { ListenError, type Network, type Socket, type SocketEvents } from "../../../src/base/network.ts";
 import { FrameSplitter } from "../../../src/jute/frame.ts";
 import { failure } from "../../kit/failure.ts";
@@ -156,35 +157,38 @@ export function networkSuite(name: string, makeNetwork: () => Network, connectio
       listener.close();
     });
 
-    test("64 MB reach a reader that keeps pausing; the writer sees how much waits, and one drain", async () => {
-      const { listener, client, server } = await pair();
-      const bytes = patterned(64 * 1024 * 1024);
-      client.socket.pause();
-      const waiting = server.socket.write(bytes);
-      expect(waiting).toBeGreaterThan(0);
-      expect(waiting).toBeLessThanOrEqual(bytes.length);
-      expect(server.socket.write(bytes.subarray(0, 10))).toBe(waiting + 10);
-      expect(server.drains).toBe(0);
-      let paused = 0;
-      let nextPause = 0;
-      client.onBytes = () => {
-        if (client.received < nextPause) return;
-        nextPause += 8 * 1024 * 1024;
+    slowTest(
+      "64 MB reach a reader that keeps pausing; the writer sees how much waits, and one drain",
+      async () => {
+        const { listener, client, server } = await pair();
+        const bytes = patterned(64 * 1024 * 1024);
         client.socket.pause();
-        paused++;
-        setImmediate(() => client.socket.resume());
-      };
-      client.socket.resume();
-      await client.until(() => client.received === bytes.length + 10);
-      expect(client.checksum).toBe(crc32(bytes.subarray(0, 10), crc32(bytes)));
-      expect(paused).toBeGreaterThan(4);
-      await server.until(() => server.drains > 0);
-      expect(server.drains).toBe(1);
-      expect(server.socket.write(bytes.subarray(0, 10))).toBe(0);
-      client.socket.destroy();
-      await server.closed();
-      listener.close();
-    });
+        const waiting = server.socket.write(bytes);
+        expect(waiting).toBeGreaterThan(0);
+        expect(waiting).toBeLessThanOrEqual(bytes.length);
+        expect(server.socket.write(bytes.subarray(0, 10))).toBe(waiting + 10);
+        expect(server.drains).toBe(0);
+        let paused = 0;
+        let nextPause = 0;
+        client.onBytes = () => {
+          if (client.received < nextPause) return;
+          nextPause += 8 * 1024 * 1024;
+          client.socket.pause();
+          paused++;
+          setImmediate(() => client.socket.resume());
+        };
+        client.socket.resume();
+        await client.until(() => client.received === bytes.length + 10);
+        expect(client.checksum).toBe(crc32(bytes.subarray(0, 10), crc32(bytes)));
+        expect(paused).toBeGreaterThan(4);
+        await server.until(() => server.drains > 0);
+        expect(server.drains).toBe(1);
+        expect(server.socket.write(bytes.subarray(0, 10))).toBe(0);
+        client.socket.destroy();
+        await server.closed();
+        listener.close();
+      },
+    );
 
     test("a side that does not read still writes and drains", async () => {
       const { listener, client, server } = await pair();
@@ -320,7 +324,7 @@ export function networkSuite(name: string, makeNetwork: () => Network, connectio
       await server.closed();
     });
 
-    test(`${connectionsMany} connections are served side by side`, async () => {
+    slowTest(`${connectionsMany} connections are served side by side`, async () => {
       const network = makeNetwork();
       const listener = await network.listen("127.0.0.1", 0, (socket) => {
         const side = new Side(socket);

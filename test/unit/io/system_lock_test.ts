@@ -1,4 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import * as fs from "node:fs";
 import { loadCall } from "../../../src/io/libc.ts";
 import { takeSystemLock } from "../../../src/io/system_lock.ts";
@@ -22,7 +23,7 @@ async function contender() {
   return { child, holds: said.includes("true") };
 }
 
-test("one of several processes gets the lock, and it ends with kill -9", async () => {
+slowTest("one of several processes gets the lock, and it ends with kill -9", async () => {
   const all = await Promise.all([contender(), contender(), contender()]);
   expect(all.filter(({ holds }) => holds)).toHaveLength(1);
   expect(takeSystemLock(directory)).toBe("taken");

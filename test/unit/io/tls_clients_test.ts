@@ -1,5 +1,6 @@
 /** Clients that are refused although their certificate is valid: it is revoked, or for another machine. */
 import { beforeAll, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CertificateFiles } from "../../../cli/lib/server_files/certificate_files.ts";
@@ -91,7 +92,7 @@ test("a revoked certificate is refused", async () => {
   expect(refused[0]).toEndWith("certificate revoked");
 });
 
-test("connections end once a newer list revokes their certificates", async () => {
+slowTest("connections end once a newer list revokes their certificates", async () => {
   const warnings: unknown[] = [];
   const logger = {
     ...silentLogger,

@@ -155,7 +155,7 @@ describe("a port with TLS", () => {
     expect(await exchange(port, text.slice(0, 60_000), client)).toBe(text.slice(0, 60_000));
   });
 
-  test("survives damaged handshakes and clients that say nothing", async () => {
+  slowTest("survives damaged handshakes and clients that say nothing", async () => {
     const { port, served } = await serveEcho(configOf());
     const random = seededRandom(3);
     await Promise.all(Array.from({ length: 200 }, async (_, round) => {
@@ -180,7 +180,7 @@ describe("a port with TLS", () => {
 });
 
 describe("a server's certificate", () => {
-  test("is replaced without a restart, and the old one stays if the new file is damaged", async () => {
+  slowTest("is replaced without a restart, and the old one stays if the new file is damaged", async () => {
     const directory = makeTempDir();
     const path = join(directory, "server.pem");
     cpSync(storeOf("plain.pem"), path);
@@ -201,7 +201,7 @@ describe("a server's certificate", () => {
     expect(identity.options).not.toBe(first);
   });
 
-  test("is named in the log 30, 7 and 1 days before it expires", async () => {
+  slowTest("is named in the log 30, 7 and 1 days before it expires", async () => {
     const expiresMs = Date.parse(new X509Certificate(pem("server.pem")).validTo);
     const warnings: unknown[] = [];
     const logger = {

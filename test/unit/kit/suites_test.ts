@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import manifest from "../../../package.json";
@@ -146,7 +147,7 @@ describe.skipIf(process.platform === "win32").each([[[]], [["--parallel=2", "--n
     const runBun = (...args: string[]) =>
       runProcess([process.execPath, "test", ...flags, ...args], { cwd: root, env: { NO_COLOR: "1" } });
 
-    test("runs the files that the command names, with or without ./", async () => {
+    slowTest("runs the files that the command names, with or without ./", async () => {
       const { err } = await runBun("scripts/tests/metric_page_test.ts", "./scripts/tests/key_page_test.ts");
       expect(err).toMatch(/metric_page_test.ts:\n\(pass\)/);
       expect(err).toMatch(/key_page_test.ts:\n\(pass\)/);

@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { freePort } from "../../../local_ensemble/free_port.ts";
 import { startProcess } from "../../kit/process.ts";
 
@@ -8,7 +9,7 @@ async function ports(count: number): Promise<number[]> {
   return found;
 }
 
-test("processes that run at the same time get different ports", async () => {
+slowTest("processes that run at the same time get different ports", async () => {
   const module = JSON.stringify(new URL("../../../local_ensemble/free_port.ts", import.meta.url).pathname);
   const program = `import { freePort } from ${module};
     const ports = [];

@@ -22,7 +22,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./pipeline_bench.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases, slowTest } from "../../kit/quick_run.ts";
 
 type Body = (body: JuteWriter) => void;
 type Part = [code: number, write: Body];
@@ -148,7 +148,7 @@ describe("removeRecursive", () => {
     expect(paths(bench)).toEqual([]);
   });
 
-  test("deletes nothing if its txn would be too large", () => {
+  slowTest("deletes nothing if its txn would be too large", () => {
     const entryBytesMax = 2000;
     const bench = new PipelineBench({ entryBytesMax });
     bench.create("/a");

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { AssertionError } from "../../../src/base/assert.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { Hierarchical } from "../../../src/quorum/hierarchical.ts";
@@ -79,7 +80,7 @@ describe("a quorum of groups", () => {
   });
 });
 
-test("contains() and reachedByQuorum() agree with the rule for any groups and weights", () => {
+slowTest("contains() and reachedByQuorum() agree with the rule for any groups and weights", () => {
   const random = seededRandom(20);
   for (let round = 0; round < 400; round++) {
     const ids = Array.from({ length: 1 + randomBelow(random, 7) }, (_, index) => index * 3 + 1);

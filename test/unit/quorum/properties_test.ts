@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { LineError } from "../../../src/base/text.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
@@ -157,6 +158,6 @@ test("nonsense is read, or refused with its line", () => {
   }
 });
 
-test("a line may go on over half a million lines", () => {
+slowTest("a line may go on over half a million lines", () => {
   expect(parse("a\\\n".repeat(500_000))["a".repeat(500_000)]).toBe("");
 });

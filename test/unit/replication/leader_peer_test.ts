@@ -132,7 +132,7 @@ describe("a leader and a follower", () => {
     expect([follower.has("/b"), follower.state]).toEqual([true, leader.state]);
   });
 
-  test("keep the newest committed txns unchanged while they use their buffers again", async () => {
+  slowTest("keep the newest committed txns unchanged while they use their buffers again", async () => {
     const { group, leader, follower } = await ensemble(["commitLogCount=500"]);
     for (let count = 0; count < 1500; count++) {
       leader.write("/a", new Uint8Array(1000));
@@ -316,7 +316,7 @@ test("an Apache follower with txns that a new leader lacks gets a snapshot with 
 });
 
 describe("a snapshot that is sent during writes", () => {
-  test("is followed by all txns that it may show in part, and only then by NEWLEADER", async () => {
+  slowTest("is followed by all txns that it may show in part, and only then by NEWLEADER", async () => {
     const { group, leader, follower } = await ensemble();
     const large = new Uint8Array(100_000);
     for (let index = 0; index < 40; index++) leader.write(`/n${index}`, large.fill(index));
@@ -354,7 +354,7 @@ describe("a snapshot that is sent during writes", () => {
     expect([third.state, follower.state]).toEqual([leader.state, leader.state]);
   });
 
-  test("keeps both connected, however long it takes", async () => {
+  slowTest("keeps both connected, however long it takes", async () => {
     const { group, leader } = await ensemble();
     for (let index = 0; index < 40; index++) leader.write(`/n${index}`, new Uint8Array(100_000));
     await group.settle();
@@ -395,7 +395,7 @@ describe("a snapshot that is sent during writes", () => {
     expect(learner.closed).toBe(true);
   });
 
-  test("is given up after initLimit without progress", async () => {
+  slowTest("is given up after initLimit without progress", async () => {
     const { group, leader } = await ensemble();
     for (let index = 0; index < 40; index++) leader.write(`/n${index}`, new Uint8Array(100_000));
     await group.settle();
@@ -581,7 +581,7 @@ describe("learners that send more requests than can be committed", () => {
     return { group, leader, follower, learner, socket, hold, release };
   }
 
-  test("and are not in the membership are not read until half of them are committed", async () => {
+  slowTest("and are not in the membership are not read until half of them are committed", async () => {
     const { leader, learner, socket, hold, release } = await withLearner(99);
     hold();
     for (let cxid = 1; cxid <= 20; cxid++) await learner.send(megabyte(cxid));
@@ -590,7 +590,7 @@ describe("learners that send more requests than can be committed", () => {
     expect([leader.core.tree.lastProcessedZxid, socket.paused]).toEqual([zxid("10.20"), false]);
   });
 
-  test("and are members are still read, because their acks commit the requests", async () => {
+  slowTest("and are members are still read, because their acks commit the requests", async () => {
     const { leader, learner, socket, hold } = await withLearner(3);
     hold();
     for (let cxid = 1; cxid <= 20; cxid++) await learner.send(megabyte(cxid));
@@ -599,7 +599,7 @@ describe("learners that send more requests than can be committed", () => {
     expect(leader.core.tree.lastProcessedZxid).toBe(zxid("10.20"));
   });
 
-  test("and become members are read again at once", async () => {
+  slowTest("and become members are read again at once", async () => {
     const { group, leader, learner, socket, hold } = await withLearner(99);
     hold();
     for (let cxid = 1; cxid <= 8; cxid++) await learner.send(megabyte(cxid));

@@ -282,7 +282,7 @@ describe("a full disk", () => {
 });
 
 describe("limits", () => {
-  test("a client with too many pending requests is not read until they are answered", () => {
+  slowTest("a client with too many pending requests is not read until they are answered", () => {
     const bench = new HubBench();
     const client = bench.session();
     for (let xid = 1; xid <= limits.connectionRequestsPendingMax; xid++) {

@@ -8,7 +8,7 @@ import type { WaitReason } from "../../../src/serving/back_pressure.ts";
 import type { Connection } from "../../../src/serving/connection.ts";
 import { frame } from "../../kit/frame.ts";
 import { BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
-import { isQuickRun } from "../../kit/quick_run.ts";
+import { isQuickRun, slowTest } from "../../kit/quick_run.ts";
 import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 
@@ -356,7 +356,7 @@ describe("large requests", () => {
 });
 
 describe("at the limit of watches", () => {
-  test("the client that keeps adding is refused; others add a few, and set fired ones again", () => {
+  slowTest("the client that keeps adding is refused; others add a few, and set fired ones again", () => {
     const server = new SmallServer();
     const [cache, leaking, lock] = times(3, () => server.session());
     const cached = `/cached`.padEnd(100_000, "x");
@@ -372,7 +372,7 @@ describe("at the limit of watches", () => {
     expect(server.ask("mntr")).toContain("zk_limit_refusals_watches\t1\n");
   });
 
-  test("every kind of read is refused, and sets no watch", () => {
+  slowTest("every kind of read is refused, and sets no watch", () => {
     const server = new SmallServer();
     const client = server.session();
     const path = "/".padEnd(40_000, "y");
@@ -387,7 +387,7 @@ describe("at the limit of watches", () => {
     expect(server.watches.watchCount).toBe(length);
   });
 
-  test("a tree that takes its memory back closes nobody, and locks go on", () => {
+  slowTest("a tree that takes its memory back closes nobody, and locks go on", () => {
     const server = new SmallServer();
     const [idle, lock] = times(2, () => server.session());
     server.setTreeBytes(server.hub.budget.treeBytesMax - 4 * mebibyte);

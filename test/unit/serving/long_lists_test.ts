@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
@@ -61,7 +62,7 @@ test("a part that does not exist is refused", () => {
   }
 });
 
-test("a client that disconnects at a large reply gets an error for the next one", () => {
+slowTest("a client that disconnects at a large reply gets an error for the next one", () => {
   const bench = new HubBench();
   fill(bench, bench.session(), 1100, (index) => "x".repeat(1000) + index);
   const [sessionId] = [...bench.tree.sessions.keys()];

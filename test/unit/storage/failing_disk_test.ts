@@ -1,7 +1,7 @@
 /**
  * Nothing acknowledged is lost: whichever disk call fails, and when there is no room.
  */
-import { describe, expect, test } from "bun:test";
+import { describe, expect } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { purgeFiles } from "../../../src/storage/snapshots/purge.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
@@ -149,7 +149,7 @@ describe("whichever disk call fails, once or from then on,", () => {
   }
 });
 
-test("a full disk loses nothing acknowledged, and takes writes again when there is room", () => {
+slowTest("a full disk loses nothing acknowledged, and takes writes again when there is room", () => {
   for (let room = 1; room < 40; room++) {
     const disk = newDisk(room);
     const storage = new Storage(disk);

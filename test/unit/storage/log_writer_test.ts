@@ -389,7 +389,7 @@ describe("a full disk", () => {
     expect([effects.take(), log.busy, readZxids(disk)]).toEqual([["refused 2 ENOSPC"], false, [1]]);
   });
 
-  test("never brings refused entries back, not even after a crash", () => {
+  slowTest("never brings refused entries back, not even after a crash", () => {
     for (let seed = 0; seed < 100; seed++) {
       const { disk, effects } = setUp();
       const log = openLog(disk, effects, { preallocBytes: 0 });

@@ -6,7 +6,7 @@ import { isSubject } from "../../../src/base/subject.ts";
 import { readSubject } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
 import { pemBlocks } from "../../../src/tls/pem.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases, slowTest } from "../../kit/quick_run.ts";
 
 const derOf = (name: string) =>
   pemBlocks(readFileSync(new URL(`stores/${name}`, import.meta.url), "utf8")).at(-1)!.der;
@@ -46,7 +46,7 @@ describe("the subject of a certificate", () => {
     }
   });
 
-  test("may be a megabyte long, and so may what a client takes for one", () => {
+  slowTest("may be a megabyte long, and so may what a client takes for one", () => {
     const long = "a".repeat(1_000_000);
     const part = der(
       Tag.set,

@@ -4,6 +4,7 @@
  * @see apache/zookeeper SerializeUtils.java, DataTree.java (serializeNode, deserialize)
  */
 import { describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -155,7 +156,7 @@ describe("snapshots of a tree", () => {
     expect(loaded.sessions.size).toBe(0);
   });
 
-  test("the cursor continues after its znode is removed", () => {
+  slowTest("the cursor continues after its znode is removed", () => {
     // Stop before each znode in turn, remove that znode or its whole branch, and go on.
     for (let stop = 0; stop < 12; stop++) {
       for (const doomed of ["/a/1/x", "/a/1", "/a/2", "/a", "/b", "/c/1", "/c"]) {

@@ -321,19 +321,22 @@ describe("memory", () => {
     expect(store.totalBytes / count).toBeLessThan(znodeBytes("/99999".length, 0));
   });
 
-  test("the table has room at once for the znodes that are expected, and finds all if there are fewer or more", () => {
-    for (const expected of [0, 300, 3000, 1e9]) {
-      const store = makeStore();
-      for (let index = 0; index < 3000; index++) {
-        store.expect(expected);
-        put(store, `/a${index}`);
+  slowTest(
+    "the table has room at once for the znodes that are expected, and finds all if there are fewer or more",
+    () => {
+      for (const expected of [0, 300, 3000, 1e9]) {
+        const store = makeStore();
+        for (let index = 0; index < 3000; index++) {
+          store.expect(expected);
+          put(store, `/a${index}`);
+        }
+        store.expect(0);
+        for (let index = 0; index < 3000; index++) expect(store.findPath(`/a${index}`)).not.toBe(noZnode);
+        expect(store.findPath("/a3000")).toBe(noZnode);
+        expect(store.totalBytes).toBeLessThan(4e6);
       }
-      store.expect(0);
-      for (let index = 0; index < 3000; index++) expect(store.findPath(`/a${index}`)).not.toBe(noZnode);
-      expect(store.findPath("/a3000")).toBe(noZnode);
-      expect(store.totalBytes).toBeLessThan(4e6);
-    }
-  });
+    },
+  );
 
   slowTest("8000 znodes are all found while the table grows under them, and while it shrinks", () => {
     const store = makeStore();
@@ -368,7 +371,7 @@ describe("memory", () => {
     }
   });
 
-  test("deleting everything gives the memory back, and making it again takes no more than before", () => {
+  slowTest("deleting everything gives the memory back, and making it again takes no more than before", () => {
     const store = makeStore();
     const random = seededRandom(3);
     put(store, "/p");
@@ -385,7 +388,7 @@ describe("memory", () => {
     expect(store.size).toBe(2);
   });
 
-  test("after nine of ten are deleted the rest moves to fewer pages, unchanged", () => {
+  slowTest("after nine of ten are deleted the rest moves to fewer pages, unchanged", () => {
     const store = makeStore();
     const random = seededRandom(9);
     const kept = new Map<string, Uint8Array>();
@@ -413,7 +416,7 @@ describe("memory", () => {
     expect(childrenOf(store, store.findPath("/p")).length).toBe(kept.size);
   });
 
-  test("data that grows and shrinks many times does not take more and more memory", () => {
+  slowTest("data that grows and shrinks many times does not take more and more memory", () => {
     const store = makeStore();
     const refs = Array.from({ length: 50 }, (_, index) => put(store, `/n${index}`));
     let most = 0;
@@ -426,7 +429,7 @@ describe("memory", () => {
     expect(store.totalBytes).toBeLessThan(most);
   });
 
-  test("paths with equal hash tags and neighbours in the table do not hide each other", () => {
+  slowTest("paths with equal hash tags and neighbours in the table do not hide each other", () => {
     // Every key of the hash gives other collisions; a few hundred tables of a few hundred paths meet all
     // cases.
     for (let key = 0; key < 100; key++) {

@@ -1,5 +1,6 @@
 /** Workers of servers that are members of an ensemble: leaders and followers, who come and go. */
 import { beforeEach, describe, expect, test } from "bun:test";
+import { slowTest } from "../../kit/quick_run.ts";
 import type { Network } from "../../../src/base/network.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -188,7 +189,7 @@ describe("workers of members", () => {
     expect([before.closed, await after.get("/late")]).toEqual([true, ErrorCode.noNode]);
   });
 
-  test("keep active sessions alive; silent ones expire", async () => {
+  slowTest("keep active sessions alive; silent ones expire", async () => {
     const { follower, leader } = members;
     const heard = await members.session(follower, "worker");
     const silent = await members.session(follower, "worker");

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { slowTest } from "../../../kit/quick_run.ts";
 import type { Stat } from "../../../../mod.ts";
 import { findRecipes } from "../../../../cli/console/find_recipes.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
@@ -25,7 +26,7 @@ const tree = new DatedTree().add("/zookeeper", "/services", "/other", "/locks", 
 for (const [path, text] of Object.entries(data)) tree.nodes.set(path, new TextEncoder().encode(text));
 const client = fakeZooKeeper(tree);
 
-test("services are found by their instances, leaders by their names", async () => {
+slowTest("services are found by their instances, leaders by their names", async () => {
   const { recipes } = await findRecipes(client, "/", new AbortController().signal);
   expect(recipes.map(({ path, kind, members }) => [path, kind, ...members.map(({ label }) => label)]))
     .toEqual([

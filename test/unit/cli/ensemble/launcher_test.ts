@@ -1,5 +1,6 @@
 /** The launcher over real processes that only stand in for servers: no elections, all else as it is. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { slowTest } from "../../../kit/quick_run.ts";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -105,7 +106,7 @@ function kernelState(pid: number): string {
 }
 
 describe("an ensemble", () => {
-  test("is ready once all nodes serve, has a pid file each, and stops with its leader last", async () => {
+  slowTest("is ready once all nodes serve, has a pid file each, and stops with its leader last", async () => {
     const { launcher, events } = ensemble;
     ensemble.setMode(3, "looking");
     launcher.start();
@@ -127,7 +128,7 @@ describe("an ensemble", () => {
     for (const id of [1, 2, 3]) expect(existsSync(nodePaths(directory, id).pidFile)).toBe(false);
   }, 30_000);
 
-  test("stops the former leader last, even if it has stepped down by then", async () => {
+  slowTest("stops the former leader last, even if it has stepped down by then", async () => {
     const { launcher, events } = ensemble;
     launcher.start();
     await ensemble.untilReady();
@@ -142,7 +143,7 @@ describe("an ensemble", () => {
     expect(events.filter((event) => event.event === "node" && event.node.state === "down")).toHaveLength(3);
   }, 30_000);
 
-  test("continues without a node that has ended by itself, and shows the end of its log", async () => {
+  slowTest("continues without a node that has ended by itself, and shows the end of its log", async () => {
     writeFileSync(join(nodePaths(directory, 1).home, "fail"), "");
     ensemble.launcher.start();
     expect(await ensemble.untilState(1, "down")).toMatchObject({
@@ -169,7 +170,7 @@ describe("an ensemble", () => {
 });
 
 describe("commands", () => {
-  test("kill, stop and start nodes, by id or by the word leader", async () => {
+  slowTest("kill, stop and start nodes, by id or by the word leader", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     expect(await ensemble.order("kill", "leader", "3")).toEqual(["node 2 is killed", "node 3 is killed"]);
@@ -182,7 +183,7 @@ describe("commands", () => {
     expect(await ensemble.states()).toEqual(["follower", "leader", "down"]);
   }, 30_000);
 
-  test("start gives a node its files again if its directory was removed", async () => {
+  slowTest("start gives a node its files again if its directory was removed", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     await ensemble.order("kill", "1");
@@ -217,7 +218,7 @@ describe("commands", () => {
     ]);
   }, 30_000);
 
-  test("do not start a node whose port another process uses, and name that process", async () => {
+  slowTest("do not start a node whose port another process uses, and name that process", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     await ensemble.order("stop", "1");
@@ -232,7 +233,7 @@ describe("commands", () => {
     expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
   }, 30_000);
 
-  test("to start the same node twice at once start it once", async () => {
+  slowTest("to start the same node twice at once start it once", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     await ensemble.order("stop", "1");
@@ -260,7 +261,7 @@ describe("commands", () => {
     30_000,
   );
 
-  test("down stops everything before it is answered, and later orders are refused", async () => {
+  slowTest("down stops everything before it is answered, and later orders are refused", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     const down = ensemble.launcher.handle({ command: "down" });

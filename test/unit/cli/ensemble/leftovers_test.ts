@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from "bun:test";
+import { slowTest } from "../../../kit/quick_run.ts";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodePaths } from "../../../../cli/lib/servers/ensemble_directory.ts";
@@ -30,7 +31,7 @@ describe("endLeftovers()", () => {
     expect(await endLeftovers(directory, layout)).toEqual([]);
   });
 
-  test("stops a paused node whose launcher was killed", async () => {
+  slowTest("stops a paused node whose launcher was killed", async () => {
     const child = await start("server", paths.config);
     child.signal("SIGSTOP");
     // It does not leave by itself, so that it has to be told.

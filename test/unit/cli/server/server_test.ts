@@ -88,7 +88,7 @@ describe("zoon server", () => {
     expect(code).toBe(1);
   });
 
-  test("warns if another program answers at localhost on its port", async () => {
+  slowTest("warns if another program answers at localhost on its port", async () => {
     const port = await freePort();
     using _other = Bun.listen({ hostname: "::1", port, socket: { data() {} } });
     const child = start("shared", "--client-port", String(port));

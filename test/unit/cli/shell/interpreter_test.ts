@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { slowTest } from "../../../kit/quick_run.ts";
 import { AuthFailedError, ConnectionLossError, ErrorCode, NoAuthError, ZkError } from "../../../../mod.ts";
 import { zkErrorSentence } from "../../../../cli/lib/kit/error_text.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
@@ -10,7 +11,7 @@ import { shellOn as shellOnClient } from "./shell_on.ts";
 const shellOn = (tree: FakeTree, host?: Partial<ShellHost>) => shellOnClient(fakeZooKeeper(tree), host);
 
 describe("a shell", () => {
-  test("prints results on stdout and nothing else", async () => {
+  slowTest("prints results on stdout and nothing else", async () => {
     const { run, seen } = shellOn(new FakeTree());
     expect(await run("create /a hello")).toBe(0);
     expect(await run("create -s /a/n-")).toBe(0);

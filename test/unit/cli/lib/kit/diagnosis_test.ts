@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
+import { slowTest } from "../../../../kit/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { diagnose } from "../../../../../cli/lib/kit/connect/diagnosis.ts";
 import { noSessionText } from "../../../../../cli/lib/kit/connect/session.ts";
@@ -9,7 +10,7 @@ afterEach(() => {
   for (const listener of listeners.splice(0)) listener.stop(true);
 });
 
-test("a client without TLS is told that the port needs it", async () => {
+slowTest("a client without TLS is told that the port needs it", async () => {
   const listener = Bun.listen({
     hostname: "127.0.0.1",
     port: 0,

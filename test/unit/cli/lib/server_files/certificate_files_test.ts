@@ -1,5 +1,6 @@
 import "reflect-metadata/lite";
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { slowTest } from "../../../../kit/quick_run.ts";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -95,7 +96,7 @@ describe("the authority", () => {
     expect(certificateIn("client.pem").checkIssued(renewed)).toBe(true);
   });
 
-  test("may be one of the user's own, with an encrypted RSA key", async () => {
+  slowTest("may be one of the user's own, with an encrypted RSA key", async () => {
     const algorithm = {
       name: "RSASSA-PKCS1-v1_5",
       hash: "SHA-256",

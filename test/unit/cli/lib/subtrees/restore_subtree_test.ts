@@ -1,5 +1,6 @@
 /** Writes subtrees into a server, as `zoon undelete` and `zoon restore` do. */
 import { expect, test } from "bun:test";
+import { slowTest } from "../../../../kit/quick_run.ts";
 import type { Change } from "../../../../../cli/lib/subtrees/plan.ts";
 import {
   applyRestore,
@@ -98,7 +99,7 @@ test("a source without children deletes nothing", async () => {
   expect(await zk.getAllChildrenNumber("/whole")).toBe(3);
 });
 
-test("thousands of znodes take several transactions, each after the one with its parents", async () => {
+slowTest("thousands of znodes take several transactions, each after the one with its parents", async () => {
   function* many() {
     yield znode("", "");
     for (let at = 0; at < 2500; at++) {
@@ -247,7 +248,7 @@ test("while data and ACL are replaced, only those read who may before and after"
   expect((await other.getData("/turns")).text).toBe("for all");
 });
 
-test("an open znode gets a stricter ACL after its new children", async () => {
+slowTest("an open znode gets a stricter ACL after its new children", async () => {
   await using ann = await loginAs("ann:secret");
   await ann.create("/open", "");
   await ann.create("/open/extra", "");

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { slowTest } from "../../../../kit/quick_run.ts";
 import { NoNodeError } from "../../../../../mod.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../../../../cli/lib/subtrees/subtree.ts";
 import { walk as walkFrom } from "../../../../../cli/lib/subtrees/walk.ts";
@@ -46,7 +47,7 @@ describe("walk()", () => {
     expect(tree.underWayMost).toBeLessThanOrEqual(walkRequestsMax + 1);
   });
 
-  test("waits for a slow consumer instead of reading the whole tree", async () => {
+  slowTest("waits for a slow consumer instead of reading the whole tree", async () => {
     const tree = new FakeTree().addLeaves(30_000);
     const batches = walkFrom(fakeZooKeeper(tree), "/", { signal });
     await batches.next();

@@ -8,13 +8,13 @@ import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
 import { expectInShell } from "../../../../../cli/shell/command.ts";
 import { runProcessSync } from "../../../../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { isQuickRun, slowTest } from "../../../../kit/quick_run.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
 const zoon = (...words: string[]) => runProcessSync([process.execPath, main, ...words]);
 
 describe("zoon completion", () => {
-  test("prints a script that calls zoon complete, for each shell", () => {
+  slowTest("prints a script that calls zoon complete, for each shell", () => {
     for (const shell of ["bash", "zsh", "fish"]) {
       const { out, code } = zoon("completion", shell);
       expect(out).toContain(" complete --");
@@ -22,30 +22,38 @@ describe("zoon completion", () => {
     }
   });
 
-  test.skipIf(Bun.which("bash") === null)("works in a Bash without the package bash-completion", () => {
-    const script = `zoon() { "$BUN" "$MAIN" "$@"; }; eval "$(zoon completion bash)"
+  test.skipIf(isQuickRun || Bun.which("bash") === null)(
+    "works in a Bash without the package bash-completion",
+    () => {
+      const script = `zoon() { "$BUN" "$MAIN" "$@"; }; eval "$(zoon completion bash)"
       for COMP_LINE in "zoon ens" "zoon server --log-format " "zoon server --log-level=d"; do
         COMP_POINT=\${#COMP_LINE}; _zoon_complete; echo "\${COMPREPLY[*]}"; done`;
-    const { out, err } = runProcessSync(["bash", "--norc", "-c", script], {
-      env: { BUN: process.execPath, MAIN: main },
-    });
-    expect(`${out}${err}`).toBe("ensemble\ntext json\ndebug\n");
-  }, 30_000);
+      const { out, err } = runProcessSync(["bash", "--norc", "-c", script], {
+        env: { BUN: process.execPath, MAIN: main },
+      });
+      expect(`${out}${err}`).toBe("ensemble\ntext json\ndebug\n");
+    },
+    30_000,
+  );
 
-  test.skipIf(Bun.which("bash") === null)("calls the program that was typed, also below ~", () => {
-    const home = makeTempDir(makeTempPath("with a space"));
-    writeFileSync(join(home, "zoon"), '#!/bin/sh\nexec "$BUN" "$MAIN" "$@"\n', { mode: 0o755 });
-    const script = `eval "$(./zoon completion bash)"
+  test.skipIf(isQuickRun || Bun.which("bash") === null)(
+    "calls the program that was typed, also below ~",
+    () => {
+      const home = makeTempDir(makeTempPath("with a space"));
+      writeFileSync(join(home, "zoon"), '#!/bin/sh\nexec "$BUN" "$MAIN" "$@"\n', { mode: 0o755 });
+      const script = `eval "$(./zoon completion bash)"
       for typed in ./zoon '~/zoon'; do
         COMP_LINE="$typed ens"; COMP_POINT=\${#COMP_LINE}; _zoon_complete "$typed"; echo "\${COMPREPLY[*]}"; done`;
-    const env = { PATH: "/usr/bin:/bin", HOME: home, BUN: process.execPath, MAIN: main };
-    const { out, err } = runProcessSync(["bash", "--norc", "-c", script], {
-      cwd: home,
-      replacesEnv: true,
-      env,
-    });
-    expect(`${out}${err}`).toBe("ensemble\nensemble\n");
-  }, 30_000);
+      const env = { PATH: "/usr/bin:/bin", HOME: home, BUN: process.execPath, MAIN: main };
+      const { out, err } = runProcessSync(["bash", "--norc", "-c", script], {
+        cwd: home,
+        replacesEnv: true,
+        env,
+      });
+      expect(`${out}${err}`).toBe("ensemble\nensemble\n");
+    },
+    30_000,
+  );
 
   slowTest("completes commands, flags and their values", () => {
     const wordsOf = (...words: string[]) =>
