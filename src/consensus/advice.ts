@@ -21,7 +21,7 @@ export interface Step {
     | "move away"
     /** Stop all servers, run `zoon recover-quorum` on one, and start that one. */
     | "recover quorum"
-    /** Add it to the list of members. */
+    /** Add the server to the list of members. */
     | "add"
     /** No action is needed: the servers recover by themselves. */
     | "wait";
@@ -41,7 +41,7 @@ export interface Advice {
     /** An operator has let the other servers continue without this server. */
     | "left behind"
     | "election";
-  /** The voters that are missing, or the servers with another history or list. */
+  /** The voters that are missing, or the servers with a different history or member list. */
   readonly about: readonly ServerId[];
   readonly next: Step;
   /** The step that replaces {@link next} if the missing servers are lost for good. */
@@ -140,7 +140,7 @@ function adviseUnableToJoin(
 
 type Voter = DataSummary & { readonly id: ServerId; readonly mayLead: boolean };
 
-/** @returns The step by which these voters continue with as much data as possible. */
+/** @returns The step that lets these voters continue with as much data as possible. */
 function decide(voters: readonly Voter[], isQuorum: boolean): Step {
   const on = (action: Step["action"], some: readonly Voter[]) =>
     some.length === 0 ? wait : { action, servers: some.map(({ id }) => id) };

@@ -14,7 +14,9 @@ import { abstains, beats, copyVote, isLaterRound, type Vote } from "./vote.ts";
 export type Votes = ReadonlyMap<ServerId, Notification>;
 
 export interface Ballots {
-  /** The votes of the voters that have no leader. A new server has none until its leader is established. */
+  /**
+   * The votes of the voters that have no leader. A new server counts as such until its leader is established.
+   */
   readonly cast: Votes;
   /** The voters whose data is unknown, because no vote has revealed it. */
   readonly absent: readonly ServerId[];

@@ -65,7 +65,9 @@ export class CommittedLog {
     else this.appendWithoutCopy({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
   }
 
-  /** Appends an entry without a copy, so its bytes must not change. Ignored unless it is the newest. */
+  /**
+   * Appends an entry without a copy, so its bytes must not change. Ignores it unless its zxid is the newest.
+   */
   appendWithoutCopy(entry: LoggedEntry): void {
     if (!this.#isNew(entry.zxid)) return;
     this.#bytes += entry.end - entry.start;

@@ -17,7 +17,7 @@ export interface Rank {
   readonly zxid: Zxid;
 }
 
-/** ZAB's order: the later epoch, then the higher zxid. @returns Above 0 if `one` comes first. */
+/** ZAB's order: the later epoch, then the higher zxid. @returns A positive number if `one` ranks higher. */
 export function compare(one: Rank, other: Rank): number {
   return one.peerEpoch - other.peerEpoch || one.zxid - other.zxid;
 }

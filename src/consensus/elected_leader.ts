@@ -21,7 +21,7 @@ export class ElectedLeader {
     this.#vote = vote;
   }
 
-  /** The vote that was decided on; once the epoch is established, with that epoch. */
+  /** The winning vote. Once the leader's epoch is established, the vote carries that epoch. */
   get vote(): Vote {
     return this.#vote;
   }

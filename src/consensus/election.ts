@@ -66,7 +66,7 @@ export class Election {
   #hasVouched = true;
   /** This server's own data when the last election was decided. */
   #decidedWith: InitialVote | undefined;
-  /** Set if the leader moved on within the round that elected it: {@link look} then continues that round. */
+  /** Set if the leader changed its vote in the round that elected it: {@link look} continues that round. */
   #unfinishedWith: InitialVote | undefined;
   #proposal: Vote = { leader: nobody, zxid: longMin, electionEpoch: 0, peerEpoch: longMin };
   /**
@@ -84,7 +84,7 @@ export class Election {
   readonly #links = new VoterLinks();
   readonly #looking = new LookingServers();
 
-  /** How often the vote was repeated in this round. */
+  /** How many times the vote was resent in this round. */
   #repeats = 0;
   #notifyAtMs = Infinity;
   /** When a quorum first agreed with the proposal. */
@@ -236,7 +236,7 @@ export class Election {
     }
   }
 
-  /** There is a new connection to `sid`, which sends its vote again. */
+  /** There is a new connection to `sid`. That server will send its vote again. */
   onLinkUp(sid: ServerId, nowMs: number): void {
     this.#links.onUp(sid);
     this.#looking.onLinkUp(sid);
@@ -276,7 +276,7 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
-  /** A server sent its vote. It may be unknown here, or have no vote that counts. */
+  /** A server sent its vote. The sender may be unknown here, or may not be a voter. */
   onNotification(from: ServerId, notification: Notification, nowMs: number): void {
     if (from === this.#membership.self) return;
     if (from === this.#links.silent) this.#links.silent = undefined;
@@ -309,7 +309,7 @@ export class Election {
    * while it looks, which may name a dead leader. Here the answer is the proposal, as for voters.
    */
   #answerNonVoter(from: ServerId, notification: Notification, nowMs: number): void {
-    // A leader asks whether the ensemble has gone on without it.
+    // A vote from another leader asks whether the ensemble has continued without that leader.
     const isAsked = notification.state === "LEADING" && this.#state !== "LOOKING";
     if (isAsked && this.#looking.mayReply(from, this.#elected!.vote, nowMs)) this.#sendResult(from);
     if (notification.state !== "LOOKING") return;
@@ -383,7 +383,7 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
-  /** Counts a vote, and does not adopt it. In a later round this server abstains again. */
+  /** Counts a vote without adopting it. If the vote is from a later round, this server abstains again. */
   #onVoteWhileNoCandidate(from: ServerId, vote: HeardVote, nowMs: number): void {
     this.#untrusted.delete(from);
     this.#received.set(from, vote);
@@ -450,7 +450,7 @@ export class Election {
       return;
     }
     this.#agreedSinceMs ??= nowMs;
-    // Others may know a better candidate.
+    // Wait, since the other voters may know a better candidate.
     const waitMs = this.#links.waitMs(this.#proposal.leader, this.#peers(), (voter) => this.#hasVoted(voter));
     this.#decideAtMs = Math.max(this.#agreedSinceMs + waitMs, this.#awaitsUntilMs);
     if (nowMs >= this.#decideAtMs) this.#decide(this.#proposal);
@@ -478,7 +478,7 @@ export class Election {
     const { isCandidate } = this.#initial!;
     assert(leader !== self || isCandidate, "only a candidate leads");
     const result = toLookingVote(vote);
-    // Voters that agree decide by themselves. The others are told, or they would have to ask again.
+    // Voters that agree decide by themselves. Send the result to the others, so that they need not ask again.
     for (const sid of this.#untrusted) this.#looking.add(sid);
     for (const [sid, heard] of this.#received) {
       if (sid !== self && heard.state === "LOOKING" && !sameVote(heard, result)) this.#looking.add(sid);

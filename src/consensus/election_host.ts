@@ -29,7 +29,7 @@ export interface ElectionMembership {
 
 /** What an election asks of the server around it. Calls only queue work and never call the election back. */
 export interface ElectionEffects {
-  /** Sends a notification now, or over the next connection while there is none. */
+  /** Sends a notification now or, if there is no connection, as soon as there is one. */
   send(to: ServerId, notification: Notification): void;
   /** Connects to those of `peers` that are not connected, and retries until the election is decided. */
   connect(peers: readonly ServerId[]): void;
@@ -64,6 +64,6 @@ export interface InitialVote {
   /** Newest zxid of its log, committed or not; `untrustedZxid` if others must not elect it. */
   readonly zxid: number;
   readonly peerEpoch: number;
-  /** Until this time, monotonic ms, the vote decides only if all voters are present. May be Infinity. */
+  /** Until this time (monotonic ms, may be Infinity), the election ends only if all voters are present. */
   readonly awaitsAllUntilMs: number;
 }

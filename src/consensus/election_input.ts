@@ -110,7 +110,7 @@ export class ReceivedVotes {
     this.#change(server, { isLinked: false, isCurrent: false });
   }
 
-  /** The last vote of this server no longer counts. */
+  /** Stops counting the last vote of `server`. */
   markOutdated(server: ServerId): void {
     this.#change(server, { isCurrent: false });
   }

@@ -42,7 +42,7 @@ import { abstains, untrustedZxid, type Vote } from "./vote.ts";
 
 export type Candidacy =
   | "candidate"
-  /** Rule 3. */
+  /** Rule 3: the server is not a candidate, because it may lack txns. */
   | "lacks data"
   /** Rule 4: a candidate with an empty disk. */
   | "bootstraps"
@@ -52,7 +52,7 @@ export type Candidacy =
   | "diverged"
   /** Rule 7: the server votes as its data allows, and cannot win. A leader steps down. */
   | "left behind"
-  /** Rule 8. */
+  /** Rule 8: the server is not a candidate, because it cannot lead now. */
   | "ineligible"
   /** Rule 8: a candidate although it cannot lead well. */
   | "last resort";
@@ -67,7 +67,7 @@ export interface Progress {
 export const noProgress: Progress = { candidacy: "candidate", waitsSinceMs: Infinity };
 
 export interface Eligibility extends Progress {
-  /** What this server votes with, and whether it is a candidate. */
+  /** This server's initial vote, and whether it is a candidate. */
   readonly own: OwnVote;
   /** The current votes of the others, as the election may count them. A candidate may adopt each of them. */
   readonly votes: Votes;
@@ -388,7 +388,7 @@ function refusesVote(input: ElectionInput, candidacy: Candidacy, vote: Notificat
     .some((each) => lacksCommitted(candidate, each));
 }
 
-/** Rules 3 and 8. @returns The vote that a server which is not a candidate may cast, and from when on. */
+/** Rules 3 and 8. @returns The vote that a non-candidate may cast, and the earliest time to cast it. */
 function chooseVote(
   input: ElectionInput,
   candidacy: Candidacy,

@@ -18,12 +18,12 @@ const epochJumpMax = 256;
 export class EpochChoice {
   /** Voters whose accepted epoch is below {@link epoch}. */
   readonly voters = new Set<ServerId>();
-  /** Voters that have accepted an epoch which this leadership cannot reach. */
+  /** Voters whose accepted epoch is too high for this leader to choose a higher one. */
   readonly votersAhead = new Set<ServerId>();
   #epoch: number;
   /** The newest epoch that this server has accepted itself. */
   #accepted: number;
-  /** The newest epoch of {@link votersAhead}. */
+  /** The highest epoch that any of {@link votersAhead} has accepted. */
   #newestAhead = 0;
   readonly #max: number;
 
@@ -43,7 +43,7 @@ export class EpochChoice {
     return this.#newestAhead;
   }
 
-  /** A voter reported its accepted epoch. @returns False if this leadership cannot go beyond that epoch. */
+  /** A voter reported its accepted epoch. @returns False if this leader cannot choose a higher epoch. */
   onVoter(voter: ServerId, acceptedEpoch: number): boolean {
     if (acceptedEpoch < this.#max) {
       this.#epoch = Math.max(this.#epoch, acceptedEpoch + 1);

@@ -57,7 +57,7 @@ export class LeaderProtocol {
   /** The newest zxid on this server's own disk at the last PING, and when it was first seen there. */
   #ownZxid: Zxid = -1;
   #ownZxidMs = 0;
-  /** When each follower that has since left was last heard. Bound: the number of voters. */
+  /** When each disconnected follower was last heard from. At most one entry per voter. */
   readonly #leftMs = new Map<ServerId, number>();
   #isOver = false;
 
@@ -111,7 +111,7 @@ export class LeaderProtocol {
     return this.#learners.all();
   }
 
-  /** @returns When a quorum was last heard. */
+  /** @returns When this leader last heard from a quorum. */
   quorumHeardMs(nowMs: number): number {
     const joined = this.#learners.all().filter((one) => !one.isIntroducing && this.#isVoter(one));
     const newestFirst = [
@@ -486,7 +486,7 @@ export class LeaderProtocol {
 
   #sendUpToDate(learner: LearnerProgress, nowMs: number): void {
     assert(this.#phase === "broadcast", "a learner serves only under a leader that serves");
-    // The learner had nothing to answer while it waited for the others.
+    // Reset the timeout: the learner was sent nothing to answer while it waited for the others.
     this.onHeard(learner, nowMs);
     learner.phase = "broadcast";
     this.#effects.sendUpToDate(learner);
@@ -530,7 +530,7 @@ export class LeaderProtocol {
     }
   }
 
-  /** A learner was synchronized or disconnected: others may have waited for that. */
+  /** Resumes the learners that waited for another learner to finish synchronizing or to disconnect. */
   #resumeWaitingLearners(free: LearnerProgress): void {
     if (this.#isOver) return;
     for (const learner of this.#learners.of(free.serverId)) {

@@ -54,7 +54,9 @@ export interface LeaderProtocolEffects {
    * when it is durable.
    */
   acceptEpoch(epoch: number, onStaged: () => void, then: (nowMs: number) => void): void;
-  /** Makes it durable that this server follows no leader below `epoch`: the next leader starts above. */
+  /**
+   * Durably records that this server follows no leader below `epoch`, so the next leader's epoch is higher.
+   */
   skipToEpoch(epoch: number): void;
   /** Writes the current epoch, and calls `then` with the time when it is durable. */
   beginEpoch(epoch: number, then: (nowMs: number) => void): void;
@@ -71,7 +73,7 @@ export interface LeaderProtocolEffects {
    * Sends PING. A learner that gets none for syncLimit leaves, so those that wait for UPTODATE get it, too.
    */
   ping(learner: LearnerProgress): void;
-  /** A quorum still followed when this round of `QuorumCheck` started. */
+  /** A quorum was still following this leader when this round of `QuorumCheck` started. */
   confirmed(round: number): void;
   /** Ends a learner's connection. */
   drop(learner: LearnerProgress, reason: string): void;

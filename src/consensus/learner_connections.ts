@@ -67,7 +67,7 @@ export class LearnerConnections {
       nowMs - learner.heardMs <= Math.min(this.#options.tickMs, learner.heartbeatTimeoutMs);
   }
 
-  /** True if this server follows already, over a connection that is alive as far as is known. */
+  /** True if server `id` is already following, over a connection that appears to be alive. */
   isFollowing(id: ServerId, nowMs: number): boolean {
     return this.of(id).some((learner) => learner.phase === "synced" || this.isAlive(learner, nowMs));
   }

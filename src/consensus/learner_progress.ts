@@ -108,14 +108,16 @@ export class LearnerProgress {
     this.#lastAckMs = nowMs - this.#timedSinceMs;
   }
 
-  /** @returns How long the learner's acks take at present, ms; 0 if no recent proposal shows that. */
+  /** @returns The learner's current ack latency, in ms; 0 if no recent proposal was timed. */
   ackMs(nowMs: number): number {
     const sinceMs = nowMs - this.#timedSinceMs;
     if (this.#timed !== 0) return Math.max(this.#lastAckMs, sinceMs);
     return sinceMs < this.#lastAckMs + timeouts.handOver.lagRememberedMs ? this.#lastAckMs : 0;
   }
 
-  /** Part of a large packet has arrived, at either end: the next ack is late because the link is slow. */
+  /**
+   * The leader or the learner has received part of a large packet: the ack is late because the link is slow.
+   */
   onProgress(nowMs: number): void {
     this.#progressMs = this.#activeMs = nowMs;
   }

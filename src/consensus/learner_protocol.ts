@@ -99,7 +99,7 @@ export interface LearnerSyncEffects {
   sendAck(zxid: Zxid): void;
 }
 
-/** The remaining effects that a learner needs from its host. They never call back into the protocol. */
+/** What a learner asks of its host, apart from changes to its data. Calls never call the protocol back. */
 export interface LearnerProtocolEffects {
   /** Sends FOLLOWERINFO or OBSERVERINFO. */
   sendInfo(acceptedEpoch: number): void;
@@ -132,7 +132,7 @@ export interface LearnerProtocolEffects {
   onBacklog(isFull: boolean): void;
   /** HEARTBEAT: the leader will not be silent for longer than this. */
   onHeartbeat(heartbeatTimeoutMs: number): void;
-  /** The leader leaves, and names the next one. */
+  /** The leader steps down and names its successor. */
   onHandOver(successor: number): void;
   /** Disconnects from a leader whose packets conflict with this server's data or with the protocol. */
   leave(reason: string, cause: LeaveCause): void;
@@ -263,7 +263,7 @@ export class LearnerProtocol {
     this.#epoch = epoch;
     let isAck = hasVouched;
     if (epoch > this.#acceptedEpoch) {
-      // An ack that does not count needs no accepted epoch.
+      // The accepted epoch is written only if this server's ack counts towards the quorum.
       if (!isObserver && hasVouched) this.#acceptEpoch();
     } else {
       // Accepted before: a second ack must not count (ZOOKEEPER-1343).
@@ -487,7 +487,7 @@ export class LearnerProtocol {
       case PacketType.handOver:
         return this.#effects.onHandOver(zxid);
       case PacketType.upToDate:
-        // Apache's learners ignore a second one, too.
+        // Ignore a repeated UPTODATE, as Apache's learners do.
         return;
       default:
         return this.#leaveOnUnexpectedPacket(packet);

@@ -40,7 +40,7 @@ export class LookingServers {
     return true;
   }
 
-  /** A reply over the last connection may be lost. */
+  /** Allows a new reply at once, since the one sent over the previous connection may have been lost. */
   onLinkUp(server: ServerId): void {
     this.#replies.delete(server);
   }

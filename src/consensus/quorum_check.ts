@@ -5,7 +5,7 @@ export interface QuorumCheckHost {
   /** Voters that are up to date. */
   followers(): Iterable<LearnerProgress>;
   ping(follower: LearnerProgress): void;
-  /** True if the leader and these followers suffice. */
+  /** True if the leader and these followers form a quorum. */
   isQuorumWith(followers: Iterable<LearnerProgress>): boolean;
   confirmed(round: number): void;
 }
@@ -52,7 +52,10 @@ export class QuorumCheck {
     return true;
   }
 
-  /** @returns The round that will answer. A leader that needs no follower has been answered already. */
+  /**
+   * @returns The round that will confirm the quorum. It has already ended if the leader is a quorum by
+   * itself.
+   */
   start(): number {
     const round = this.#round + 1;
     this.#isNextWanted = this.#isRunning;

@@ -36,7 +36,7 @@ export interface HistoryReader {
   close(): void;
 }
 
-/** What {@link planSync} works with. */
+/** The input of {@link planSync}. */
 export interface SyncState {
   /** Newest zxid in the learner's log. */
   readonly learnerZxid: Zxid;
@@ -73,7 +73,7 @@ export function planSync(state: SyncState, queue: JuteWriter, bytesMax = Infinit
   return { how: "SNAP", zxid: state.lastCommitted, queuedUpTo: state.lastCommitted };
 }
 
-/** @returns Null if neither DIFF nor TRUNC will do. */
+/** @returns Null if the learner cannot be synchronized by DIFF or TRUNC. */
 function planWithoutSnapshot(state: SyncState, queue: JuteWriter, bytesMax: number): SyncPlan | null {
   const { learnerZxid, lastCommitted, committedLog } = state;
   const isNewEpoch = counterOf(learnerZxid) === 0;

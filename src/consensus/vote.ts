@@ -37,7 +37,7 @@ export function isLaterRound(round: number, than: number): boolean {
   return ahead > 0 ? ahead <= roundLimit / 2 : ahead < -roundLimit / 2;
 }
 
-/** Stands for "no leader" in a vote. Observers also send it in place of zxid and epoch. */
+/** Stands for "no leader" in a vote. Observers also send this value in place of zxid and epoch. */
 export const nobody: ServerId = longMin;
 
 /**

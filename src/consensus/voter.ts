@@ -17,7 +17,7 @@ import { untrustedZxid, type Vote } from "./vote.ts";
 
 /** What a {@link Voter} asks of the server around it. Calls only queue work and never call the voter back. */
 export interface VoterHost extends ElectionEffects {
-  /** The server as it is now. */
+  /** @returns This server's current state, as input to the election. */
   self(): Self;
   /** Records a txn that this empty server has heard of. {@link self} then reports it as `hadAtLeast`. */
   noteZxidSeen(zxid: Zxid): void;
@@ -47,7 +47,7 @@ export class Voter {
   /** "between": the role has ended or is about to, and {@link look} follows. Votes are kept until then. */
   #phase: "between" | "looking" | "settled" = "between";
   #progress: Progress = noProgress;
-  /** What this server votes with, until a leader is established. */
+  /** This server's initial vote. Set until a leader is established. */
   #own: OwnVote | undefined;
   /** How the election has counted each voter's current vote. No entry means not counted yet. */
   readonly #counted = new Map<ServerId, "abstention" | "vote">();
@@ -102,12 +102,12 @@ export class Voter {
     return this.#received.newestAcceptedEpoch;
   }
 
-  /** True if the last vote of that server was one of Zoon 0.2 or later. */
+  /** True if the last vote of `server` shows that it runs Zoon 0.2 or later. */
   runsZoon(server: ServerId): boolean {
     return this.#received.heard.get(server)?.vote.data !== undefined;
   }
 
-  /** True if that server says that it leads this epoch. It does so only once a quorum follows it. */
+  /** True if `leader` says that it leads this epoch, which it does only once a quorum follows it. */
   isEstablished(leader: ServerId, epoch: number): boolean {
     const vote = this.#received.heard.get(leader)?.vote;
     return vote?.state === "LEADING" && vote.peerEpoch === epoch;
@@ -189,7 +189,7 @@ export class Voter {
     if (this.#phase === "settled") this.#received.markOutdated(from);
   }
 
-  /** A client that was refused has seen this txn. */
+  /** Records the last zxid seen by a client that this server refused. */
   onClient(seenZxid: Zxid, nowMs: number): void {
     if (this.#noteZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.review(nowMs);
   }
@@ -224,7 +224,7 @@ export class Voter {
 
   #follow(eligibility: Eligibility, nowMs: number): void {
     const [{ candidacy, own }, last] = [eligibility, this.#own!];
-    // Apache's servers have counted the vote of a new server already, so it stays in its round.
+    // Apache's servers have already counted a new server's vote, so a new server stays in its round.
     const bootstraps = candidacy === "bootstraps" && !last.isCandidate;
     if (own.zxid !== last.zxid || (candidacy !== this.candidacy && !bootstraps)) {
       return this.#beginElection(eligibility, nowMs);

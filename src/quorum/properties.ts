@@ -7,7 +7,7 @@ export interface Property {
   readonly raw?: string;
   /** Line on which the key begins, from 1. */
   readonly line: number;
-  /** The line above that sets the same key; absent if there is none. */
+  /** An earlier line that sets the same key; absent if there is none. */
   readonly earlier?: Property;
 }
 

@@ -17,7 +17,7 @@ export interface ReconfigRequest {
   readonly joining: string | null;
   /** Ids to remove, separated by commas. */
   readonly leaving: string | null;
-  /** The whole new membership, its lines separated by commas or newlines. The other two are ignored then. */
+  /** The whole new membership, with commas or newlines between lines. Overrides the two fields above. */
   readonly newMembers: string | null;
   /** The version that the request changes; -1 for the current one. */
   readonly fromVersion: number;

@@ -18,7 +18,7 @@ interface Packet {
  */
 const earlyBytesMax = 2 * limits.electionMessageBytesMax;
 
-/** How a login ended. One of these is called, once. */
+/** Receives the outcome of a login. Exactly one of these methods is called, once. */
 export interface LoginEnd {
   /** @returns The owner of the connection from now on. */
   done(): SocketEvents;
@@ -139,7 +139,7 @@ export interface IncomingLoginRules {
   readonly limitMs: number;
 }
 
-/** A {@link LoginEnd} that also hears of a tolerated login failure; {@link LoginEnd.done} follows. */
+/** A {@link LoginEnd} that is also told of a tolerated login failure; {@link LoginEnd.done} follows. */
 export interface IncomingLoginEnd extends LoginEnd {
   tolerated(reason: string): void;
   /** Called instead of done or failed if the peer closes without sending anything, as a port probe does. */

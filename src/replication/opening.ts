@@ -56,6 +56,6 @@ export abstract class Opening implements SocketEvents {
 
   /** Called when more {@link bytes} have arrived. */
   protected abstract onBytes(): void;
-  /** The connection ended during the opening. */
+  /** The connection ended before its handshake was complete. */
   protected abstract onEnd(): void;
 }

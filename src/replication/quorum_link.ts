@@ -51,9 +51,9 @@ export interface QuorumLinkEffects {
  * event-loop turn.
  */
 export interface TreeSending {
-  /** The network took the last piece, and the next one was written. */
+  /** The socket has sent the previous piece, and the next piece was written. */
   onPiece(bytes: number): void;
-  /** The last piece was written. Packets that waited follow it. */
+  /** The last piece was written. The packets queued during the transfer are sent next. */
   onSent(): void;
 }
 
@@ -86,7 +86,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** Maximum bytes of data that this server reads, and that the other server reads. */
   readonly fieldBytesMax: number;
   peerFieldBytesMax: number;
-  /** What the other side sent in LEADERINFO. Null unless it is a Zoon leader. */
+  /** The content of the other side's LEADERINFO. Null unless the other side is a Zoon leader. */
   leaderInfo: LeaderInfo | null = null;
   readonly #host: QuorumLinkHost;
   readonly #trace: Trace | undefined;
@@ -96,7 +96,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** Input that arrived before the link had an owner. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
-  /** `behind` has the packets that follow the last piece. */
+  /** The transfer in progress. `behind` queues the packets to send after its last piece. */
   #transfer: { pieces: Pieces; sending: TreeSending; out: JuteWriter; behind: ByteQueue } | null = null;
   #unsentBytes = 0;
   /** True if the current read has completed a packet. */
@@ -118,7 +118,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     this.#splitter.packetBytesMax = bytes;
   }
 
-  /** Bytes that the network has not taken yet. */
+  /** Bytes that are still waiting to be sent. */
   get waitingBytes(): number {
     return this.#unsentBytes + (this.#transfer?.behind.length ?? 0) + this.#out.length;
   }
@@ -313,7 +313,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     }
   }
 
-  /** Moves the collected packets to the socket, or behind the transfer. */
+  /** Writes the buffered packets to the socket, or queues them if a transfer is in progress. */
   #writeBuffered(): void {
     const out = this.#out;
     if (out.length === 0) return;

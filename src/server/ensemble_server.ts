@@ -12,7 +12,7 @@ import { Mirror } from "./member/mirror.ts";
 import type { Replica } from "./member/replica.ts";
 import { ServerCore } from "./server_core.ts";
 
-/** Top byte of the ids of read-only sessions on a mirror. Members usually have higher ones. */
+/** Top byte of the ids of read-only sessions on a mirror. Members usually use a higher byte. */
 const mirrorSessionByte = 0;
 const mirrorIdsMax = 2 ** 31;
 

@@ -23,7 +23,7 @@ import type { SnapshotPacker } from "../storage/snapshots/snapshot_file.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { ZnodeStore } from "../tree/znode_store.ts";
 
-/** The worker processes of a server, as its other parts use them. */
+/** What the rest of a server needs from its worker processes. */
 export interface ServerWorkers extends HubWorkers {
   /**
    * Lets them listen for clients, too.
@@ -36,7 +36,7 @@ export interface ServerWorkers extends HubWorkers {
 
 /** Connects a server with its worker processes. */
 export interface WorkerSupport {
-  /** The session ids of the main process. Each worker has others. */
+  /** The session ids that the main process may issue. Each worker has its own share. */
   readonly sessionIds: SessionIdShare;
   connect(server: {
     readonly hub: ClientHub;
@@ -78,7 +78,7 @@ export interface ServerEnvironment {
   readonly memoryBytes?: number;
   /** Makes the runtime free its garbage before the memory runs out. */
   readonly limitGarbage?: (budget: MemoryBudget) => void;
-  /** Replaces the budget, for tests that reach the limits with little data. */
+  /** Replaces the memory budget, so that tests can reach the limits with little data. */
   readonly changeBudget?: (budget: MemoryBudget) => MemoryBudget;
   readonly lockHolder: LockHolder;
   /** Undefined without `--workers`. */

@@ -39,9 +39,9 @@ export interface ServerCoreOptions {
   readonly dirs: DataDirs;
   /** Top byte of its session ids. */
   readonly serverId: number;
-  /** The session ids of this process, if other processes of the server give out some, too. */
+  /** The session ids that this process may issue. Set only if the server has several processes. */
   readonly sessionIdShare?: SessionIdShare;
-  /** Given if other processes of this server listen on the same ports. */
+  /** Set if other processes of this server listen on the same ports. */
   readonly portSharing?: PortSharing;
   /** Creates the database. Default: a {@link Database} on the environment's disk. */
   makeDatabase?(options: DatabaseOptions, effects: DatabaseEffects): Database;
@@ -288,7 +288,7 @@ export class ServerCore {
     });
   }
 
-  /** Like {@link stop}, before other data replaces the files. */
+  /** Like {@link stop}, for when other data is about to replace the files. */
   abandon(): Promise<void> {
     this.#isAbandoned = true;
     this.closePorts();

@@ -139,7 +139,7 @@ function groupConnectionsByExpiry({ hub, config, world }: StatusOptions): Expiry
   ) => [atMs, connections.map(readConnectionStatus)]);
 }
 
-/** Sorts sets by their monotonic time, and turns that into wall time. */
+/** Sorts expiry sets by their monotonic time, and converts each time to wall time. */
 function sortByWallTime<T>(sets: Iterable<ExpirySet<T>>, clock: Clock): ExpirySet<T>[] {
   const offsetMs = clock.wallMs() - clock.monotonicMs();
   return [...sets].sort(([one], [other]) => one - other).map(([ms, set]) => [ms + offsetMs, set]);

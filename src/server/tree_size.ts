@@ -92,7 +92,7 @@ export class TreeSize implements PeriodicTask {
     return this.#tree.bytes >= treeWarningPart * this.bytesMax;
   }
 
-  /** If the task has no result yet, searches at once, provided that one step covers the tree. */
+  /** @returns The largest subtree found. If there is none yet, searches now, but only in a small tree. */
   #findLargest(): Subtree | undefined {
     const { store } = this.#tree;
     return this.#largest ??= store.refsEnd <= stepZnodes ? new SubtreeSearch(store).step() : undefined;

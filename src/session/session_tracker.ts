@@ -10,7 +10,7 @@ export class Session {
   readonly idLow: number;
   /** Granted by the server. Changed by {@link SessionTracker.setTimeout} only. */
   timeoutMs: number;
-  /** At the leader: the timeout in its newest createSession txn, which is all that the next leader knows. */
+  /** At the leader: the timeout in the newest createSession txn. The next leader knows only this timeout. */
   recordedTimeoutMs: number;
   /**
    * When the last request or ping came, in monotonic ms. Connections set it directly. It must never go back.
@@ -20,9 +20,11 @@ export class Session {
   closing = false;
   /** The value that {@link SessionTracker.retryClosing} last gave {@link heardMs}; -1 if it never ran. */
   retriedMs = -1;
-  /** Only this server knows it (`localSessionsEnabled`). */
+  /** True if only this server knows the session (`localSessionsEnabled`). */
   isLocal = false;
-  /** True if the client disconnected right after a large reply. The next one is replaced by an error. */
+  /**
+   * True if the client disconnected right after a large reply. The next large reply is replaced by an error.
+   */
   refusesLargeReplies = false;
   /**
    * The connection or server that the client uses now; null while it is unknown. Writes from elsewhere get
@@ -34,7 +36,7 @@ export class Session {
   /** The zxid of the session's newest proposal. Set only at the leader. */
   lastZxid = -1;
 
-  /** The bucket that it is in, and its neighbours there. Set by the tracker. */
+  /** The session's expiry bucket, and its neighbours in that bucket. Set by the tracker. */
   bucket: SessionBucket | null = null;
   before: Session | null = null;
   after: Session | null = null;
@@ -88,7 +90,7 @@ export class SessionTracker {
     return this.#size;
   }
 
-  /** Adds a session. If it is there already, it gets the new timeout and counts as heard. */
+  /** Adds a session. If the session already exists, sets its timeout and touches it. */
   add(id: SessionId, timeoutMs: number, nowMs: number): Session {
     const known = this.get(id);
     if (known !== undefined) {
@@ -114,7 +116,7 @@ export class SessionTracker {
     return session ?? undefined;
   }
 
-  /** Sets the granted timeout. The session counts as heard now. */
+  /** Sets the granted timeout, and touches the session. */
   setTimeout(session: Session, timeoutMs: number, nowMs: number): void {
     session.timeoutMs = timeoutMs;
     session.heardMs = nowMs;

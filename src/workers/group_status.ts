@@ -25,7 +25,9 @@ export interface StatusShare {
 const listsConnections: ReadonlySet<FourLetterWord> = new Set(["stat", "cons"]);
 const listsWatches: ReadonlySet<FourLetterWord> = new Set(["wchs", "wchc", "wchp"]);
 
-/** Words that concern all processes of a server. The main process answers the others alone. */
+/**
+ * Four-letter words whose reply covers all processes of a server. The main process answers the rest alone.
+ */
 export const groupWords: ReadonlySet<FourLetterWord> = new Set(
   [...listsConnections, ...listsWatches, "wchl", "crst", "dump", "mntr", "srst", "srvr"] as const,
 );
@@ -122,7 +124,7 @@ function watchesByPath(main: StatusView, shares: readonly StatusShare[], kind: "
     else sessions.push(session);
   };
   for (const [path, sessions] of main.watchesByPath(kind)) byPath.set(path, [...sessions]);
-  // One of the lists is empty: the word asks for the other.
+  // A word asks for only one kind of watch, so the other list is empty.
   for (const { childWatchesByPath, dataWatchesBySession } of shares) {
     if (kind === "child") {
       for (const [path, sessions] of childWatchesByPath) for (const session of sessions) add(path, session);

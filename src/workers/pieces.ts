@@ -7,7 +7,7 @@ import type { QuorumLink } from "../replication/quorum_link.ts";
 /** Maximum bytes of text in one packet. A whole answer may be longer than a packet can be. */
 const pieceBytes = 256 * 1024;
 
-/** Sends the reply to four-letter word `number`, in several packets if it is long. */
+/** Sends the reply to the four-letter word request `number`, in several packets if the reply is long. */
 export function sendPieces(link: QuorumLink, number: number, text: string): void {
   const bytes = new TextEncoder().encode(text);
   for (let at = 0; at === 0 || at < bytes.length; at += pieceBytes) {

@@ -28,7 +28,7 @@ import { WorkerWords } from "./worker_words.ts";
 export interface WorkerDoor {
   /** Listens where only workers can connect. @throws {ListenError} */
   listen(accept: (socket: Socket) => SocketEvents): Promise<Listener>;
-  /** A worker does not answer: it is to be killed and replaced. */
+  /** Called when a worker stops answering. The worker must be killed and replaced. */
   onSilent(index: number): void;
 }
 

@@ -47,7 +47,7 @@ export class WorkerLink implements SessionOwner {
     this.sendSessionTaken(session.id);
   }
 
-  /** The session now belongs to another connection: the worker closes the one that it has. */
+  /** Tells the worker to close its connection for this session, which has moved to another connection. */
   sendSessionTaken(id: SessionId): void {
     const out = this.#begin();
     out.long(id);
@@ -77,7 +77,7 @@ export class WorkerLink implements SessionOwner {
     this.phase = "leaving";
   }
 
-  /** Clients are to be served from now on. See WorkerHub.serveAt. */
+  /** Tells the worker to start serving clients. See WorkerHub.serveAt. */
   sendServe(client: ClientAddress | undefined): void {
     const out = this.#begin();
     out.string(client?.host ?? "");

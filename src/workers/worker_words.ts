@@ -24,7 +24,7 @@ interface PendingWord {
  * each worker.
  */
 export class WorkerWords {
-  /** Answers words for the main process alone. */
+  /** Answers four-letter words with the data of the main process only. */
   readonly #own: WordAnswers;
   readonly #clock: Clock;
   readonly #workers: () => readonly WorkerLink[];
@@ -61,7 +61,7 @@ export class WorkerWords {
     );
   }
 
-  /** Makes each worker disconnect this percentage of its clients. `done` gets their number. */
+  /** Makes each worker disconnect this percentage of its clients. `done` gets the number disconnected. */
   shed(percentage: number, done: (count: number) => void): void {
     this.#askAll<number>(
       `shed ${percentage}`,

@@ -16,7 +16,7 @@ export interface ElectionListenersOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Attempts to open the port, one a second; 0 means no limit (`electionPortBindRetry`). */
+  /** How many times to try to open the port, once per second; 0 means no limit (`electionPortBindRetry`). */
   readonly bindAttempts: number;
   /** Called for each connection. @returns The handler of its events. */
   accept(socket: Socket): SocketEvents;
@@ -30,7 +30,7 @@ export class ElectionListeners {
   readonly #options: ElectionListenersOptions;
   /** The listeners, by the host and port that were requested. */
   readonly #listeners = new Map<string, Listener>();
-  /** Number of {@link listen} calls: a later one ends the attempts of an earlier one. */
+  /** Number of {@link listen} calls so far. A new call cancels the retries of the previous call. */
   #calls = 0;
   #isClosed = false;
 

@@ -20,7 +20,7 @@ export class ElectionPeer {
   redials = 0;
   /** True once the log has said that the peer cannot be reached. */
   isReported = false;
-  /** A connection over which nothing arrived for too long. */
+  /** A connection that has been silent for too long. */
   silentLink: ElectionLink | null = null;
   /** Number of consecutive connections that closed early, before any message arrived. */
   earlyCloses = 0;
@@ -42,7 +42,9 @@ export class ElectionPeer {
     this.awaitsConnection = false;
   }
 
-  /** How long the peer may be silent now. It may have nothing to say, so the time grows. */
+  /**
+   * The current silence timeout. It grows with each timeout, since the peer may just have nothing to send.
+   */
   get silenceMs(): number {
     return backoffMs(timeouts.electionPort.silence, this.#silences);
   }
@@ -69,7 +71,7 @@ export class ElectionPeer {
     this.earlyCloses = 0;
   }
 
-  /** The peer answered, or does not have to. */
+  /** Resets the silence timeout: the peer has answered, or no answer is expected any more. */
   onHeard(): void {
     this.setSilenceTimer(null);
     this.silentLink = null;

@@ -39,9 +39,11 @@ export interface ElectionPortOptions {
   readonly connectMs: number;
   /** Limit for an incoming handshake, ms: `syncLimit` ticks. */
   readonly handshakeMs: number;
-  /** Attempts to open the port, one a second; 0 means no limit (`electionPortBindRetry`). */
+  /** How many times to try to open the port, once per second; 0 means no limit (`electionPortBindRetry`). */
   readonly bindAttempts: number;
-  /** Election addresses of a server, also of this one; empty if unknown. Read again for each connection. */
+  /**
+   * The election addresses of any server, including this one; empty if unknown. Called for each connection.
+   */
   addressesOf(sid: ServerId): readonly Pick<EnsembleAddress, "host" | "electionPort">[];
 }
 
@@ -242,7 +244,7 @@ export class ElectionPort {
   /** Sends the handshake. @returns False if the connection is not needed any more. */
   #sendHandshake(peer: ElectionPeer, socket: Socket): boolean {
     const { self } = this.#options;
-    // If the peer has connected meanwhile, this connection is superfluous: a handshake would cut the other.
+    // If the peer has connected meanwhile, drop this connection: a handshake would close the peer's.
     if (this.#closed || (peer.sid > self && peer.link !== null && peer.link !== peer.silentLink)) {
       // Not destroy(): with TLS, the other side would take the reset for a failed handshake.
       socket.end();
@@ -310,7 +312,7 @@ export class ElectionPort {
     return link;
   }
 
-  /** During an election a server has to answer in time, or this one reconnects. */
+  /** During an election, reconnects to a peer that does not answer in time. */
   #awaitAnswer(peer: ElectionPeer): void {
     if (peer.awaitsAnswer || !this.#retried.has(peer.sid)) return;
     peer.setSilenceTimer(this.#host.clock.setTimer(peer.silenceMs, () => {

@@ -19,7 +19,7 @@ export interface Follower {
   readonly isSick: boolean;
   /** When the follower became up to date, monotonic ms. */
   readonly sinceMs: number;
-  /** When the follower was last heard, monotonic ms. */
+  /** When the follower was last heard from, monotonic ms. */
   readonly heardMs: number;
 }
 
@@ -40,7 +40,7 @@ export class LeaderFollowers {
 
   /** Sends a heartbeat at once. @returns True if the heartbeat carries a timeout. */
   sendHeartbeat(heartbeatTimeoutMs: number): boolean {
-    // Leaving this leader early is useless if the followers that leave must then wait for another follower.
+    // A heartbeat timeout is useless if the followers that time out must then wait for one that does not.
     const quick = this.#voters(LearnerFeature.heartbeats);
     const hasTimeout = this.#isQuorum(quick) || this.#voters(null).length === quick.length;
     for (const learner of this.#options.learners()) {

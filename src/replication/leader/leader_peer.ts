@@ -104,7 +104,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     return this.#protocol.wasReached;
   }
 
-  /** True if no quorum was heard for half of `syncLimit`. */
+  /** True if this leader has not heard from a quorum for half of `syncLimit`. */
   get hasQuorumTimedOut(): boolean {
     const { tickMs, syncLimitTicks, host: { turn: { nowMs } } } = this.#options;
     return nowMs - this.#protocol.quorumHeardMs(nowMs) > tickMs * syncLimitTicks / 2;
@@ -128,7 +128,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#catchDiskErrors(() => this.#protocol.start(this.#options.host.turn.nowMs));
   }
 
-  /** Takes a connection of the quorum port. */
+  /** Accepts a connection from the quorum port. */
   accept(link: QuorumLink): void {
     const progress = this.#protocol.onConnected(this.#nextLink++, this.#options.host.turn.nowMs);
     const learner = new LearnerLink(this.#options, this, this.#protocol, link, progress);
@@ -178,7 +178,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   sendHeartbeat(): void {
     if (this.hasEnded) return;
     const { peer: { heartbeatTimeoutMs = noTimeout }, clock } = this.#options;
-    // Read first, since the process may be paused while it sends.
+    // Read the clock first, since the process may be paused while it sends.
     const nowMs = clock.monotonicMs();
     for (const learner of this.#learners.values()) this.#sendEarlyHeartbeat(learner);
     this.confirmAfterPause();

@@ -153,7 +153,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#isRollingBack) return ErrorCode.systemError;
     if (this.#proposals.length >= limits.proposalsOutstandingMax) return ErrorCode.throttledOp;
     const session = connection.session!;
-    // After a leader change, a session has no owner until its client is heard.
+    // After a leader change, a session has no owner until its client sends a request.
     session.owner ??= connection;
     if (session.owner !== connection) return ErrorCode.sessionMoved;
     preparation.prepare(op, connection, request.xid, body, host.turn.wallMs);
@@ -326,7 +326,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     else learners.whenConfirmed(() => done(ending));
   }
 
-  /** A quorum still followed when this round of `Learners.confirm` began. */
+  /** A quorum was still following this leader when this round of `Learners.confirm` began. */
   onConfirmed(round: number): void {
     this.#moves.onConfirmed(round);
     this.#syncs.onConfirmed(round);
@@ -497,7 +497,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#options.commits.onAck(from, zxid, this);
   }
 
-  /** Applies what is committed. */
+  /** Applies the committed txns. */
   #applyReady(): void {
     // Applying a txn may lead to further commits, which re-enter this method.
     if (this.#isApplying || this.#applySlices.isPaused) return;

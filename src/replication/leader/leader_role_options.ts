@@ -8,7 +8,7 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import type { Proposal } from "../proposal.ts";
 import type { RoleOptions } from "../peer_options.ts";
 
-/** The leader's own log. Answers each txn by `onDurable` or `onRefused`. */
+/** The leader's own log. It reports the outcome of each txn through `onDurable` or `onRefused`. */
 export interface ProposalLog {
   /** Duration of the latest fsync; 0 if there was none. */
   readonly lastFsyncMs: number;

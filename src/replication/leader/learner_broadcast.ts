@@ -53,7 +53,7 @@ export class LearnerBroadcast implements Broadcast {
     this.checkBacklog();
   }
 
-  /** Sets the `preparation` that makes txns, and limits their size to what every learner can read. */
+  /** Sets the `preparation` that makes txns, and limits txns to a size that every learner can read. */
   begin(preparation: Preparation): void {
     this.#preparation = preparation;
     this.#limitTxns();

@@ -112,7 +112,7 @@ export class LearnerRequests {
     link.close("too many session lookups are waiting for the quorum to be confirmed");
   }
 
-  /** A quorum still followed when this round of `Learners.confirm` began. */
+  /** A quorum was still following this leader when this round of `Learners.confirm` began. */
   onConfirmed(round: number, lastCommitted: Zxid): void {
     this.#moves.onConfirmed(round);
     this.#syncs.onConfirmed(round);

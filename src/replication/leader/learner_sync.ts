@@ -43,7 +43,7 @@ export function sendMissingHistory(
   const isSnapshot = plan.how === "SNAP";
   progress.onProgress(host.turn.nowMs);
   progress.isSentSnapshot = isSnapshot;
-  // Apache counts TRUNC among the diffs.
+  // Apache's metrics count a TRUNC as a DIFF.
   (isSnapshot ? metrics.snapshotsSent : metrics.diffsSent).add(1);
   const sendNewLeader = () =>
     link.send(PacketType.newLeader, newLeaderZxid, new TextEncoder().encode(membership.configText()));

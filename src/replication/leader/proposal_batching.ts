@@ -29,7 +29,7 @@ const gainMin = 0.15;
 const closedLoopScore = 12;
 const scoreMax = 24;
 const latePoints = 3;
-/** On a fast disk, the longest delay after a commit at which a write still counts as prompt, ms. */
+/** On a fast disk, a session's write counts as a reaction to a commit if it comes within this many ms. */
 const promptMsMax = 2;
 /** A disk is fast if its fsyncs take less than this, ms. The time includes the wait for the event loop. */
 const fastDiskMs = 1.9;
@@ -43,12 +43,12 @@ const fsyncMsMax = 50;
 class Batch {
   writes = 0;
   bytes = 0;
-  /** Number of closed-loop sessions of this batch that have not written again. */
+  /** Number of this batch's sessions that are expected to write again after the commit, and have not yet. */
   awaited = 0;
   lastZxid: Zxid = -1;
   firstWriteMs = 0;
   sentMs = 0;
-  /** A session that writes again before this time is prompt. Set when the batch commits. */
+  /** A session's write before this time counts as a reaction to this batch's commit. Set at the commit. */
   promptUntilMs = 0;
   /** The next batch waits until this time at most. */
   deadlineMs = 0;
@@ -120,7 +120,7 @@ export class ProposalBatching {
       const sampleMs = Math.min(ownFsyncMs, nowMs - batch.sentMs, 2 * this.#fsyncMs + 1, fsyncMsMax);
       this.#fsyncMs += (sampleMs - this.#fsyncMs) / 8;
       batch.promptUntilMs = nowMs + this.#promptMs;
-      // If commits are quick, it is better to let one run while the other clients write.
+      // If commits are fast, waiting gains little: one batch can commit while the other clients write.
       batch.deadlineMs = Math.min(batch.promptUntilMs, nowMs + 2 * (nowMs - batch.sentMs));
     }
   }

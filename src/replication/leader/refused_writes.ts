@@ -42,7 +42,7 @@ export class RefusedWrites {
     if (session !== null && op === null) return clients.onSessionRefused(session, client);
     if (session !== null) clients.onSessionCloseRefused(session);
     if (request === null) {
-      // While the session was expiring, its requests were dropped. A later reply would skip them.
+      // The session's requests were dropped while it was expiring, so later replies would be out of order.
       if (session?.owner instanceof Connection) session.owner.close();
       return;
     }

@@ -54,7 +54,7 @@ export interface FollowerMembership {
   onTreeLoaded(): void;
   /** NEWLEADER brought the leader's configuration. It is in force from UPTODATE on. */
   onLeaderConfig(text: string): void;
-  /** A txn was proposed. If it brings a new membership, that counts from now on, beside the old one. */
+  /** A txn was proposed. If it contains a new membership, both the old and the new one count from now on. */
   onProposal(entry: LoggedEntry): void;
   /** A new membership is committed, and `designatedLeader` leads from now on. */
   onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void;
@@ -97,7 +97,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   #hasSentHeartbeat = false;
   #isToldSick = false;
   #leaderZxid: Zxid = 0;
-  /** When the leader was last heard, monotonic ms. */
+  /** When the leader was last heard from, monotonic ms. */
   #heardMs: number;
 
   constructor(options: FollowerPeerOptions) {

@@ -134,7 +134,7 @@ export class FollowerSync implements LearnerSyncEffects {
     for (const step of steps) this.#runStep(step);
   }
 
-  /** The leader has sent UPTODATE. A role changes the tree and the log from now on. */
+  /** The leader has sent UPTODATE. From now on the learner's role changes the tree and the log. */
   beginServing(epoch: number): void {
     const { database: { tree }, isObserver, metrics, clock } = this.#options;
     this.#applyLogged();

@@ -49,7 +49,7 @@ export class LearnerSessions {
     if (leaderInfo !== null && !leaderHasFeature(leaderInfo, "leases")) return done(new Set());
     this.#renewals.push(done);
     if (leaderInfo !== null) return this.#send(PacketType.renew, -1, sessions);
-    // Apache's leader takes a PING at any time, and answers a REVALIDATE without waiting for a disk.
+    // Apache's leader accepts a PING at any time, and answers a REVALIDATE without waiting for a disk.
     this.#send(PacketType.ping, -1, sessions);
     this.#send(PacketType.revalidate, -1, [{ id: noSession, timeoutMs: 0 }]);
   }

@@ -2,7 +2,7 @@ import { JuteError, JuteReader } from "../../jute/reader.ts";
 import { type RawConsumer, snapshotSignature } from "../../protocol/quorum_packet.ts";
 import type { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 
-/** The signature as a string of jute: its length comes first. */
+/** Size of the signature as a jute string, including the length prefix. */
 const signatureBytes = 4 + snapshotSignature.length;
 
 /** Reads the tree that a leader sends after SNAP, up to the signature at its end. */

@@ -26,7 +26,7 @@ export interface TranslatedWritesHost {
   sync(claimant: SyncClaimant, request: ClientRequest): void;
 }
 
-/** A write that waits for its turn, or for the leader. */
+/** A write that waits for the client's earlier writes, or for the leader's answer. */
 interface Waiting {
   readonly op: WriteOp;
   readonly request: ClientRequest;

@@ -13,7 +13,7 @@ export class ElectionBackoff {
   /** When this server began to serve clients; Infinity while it serves none. */
   #servingSinceMs = Infinity;
   #notBeforeMs = 0;
-  /** Roles in a row that failed. */
+  /** Number of consecutive roles that ended in failure. */
   #failures = 0;
   #failedSnapshots = 0;
 

@@ -109,7 +109,9 @@ export class Lifecycle {
     return this.#state.name === "handing over" || this.#state.name === "stopping";
   }
 
-  /** How long a learner waits for a winner. The time grows, so that a slow network gets its leader, too. */
+  /**
+   * How long a learner waits for the elected leader. The time grows, so that a slow network can succeed, too.
+   */
   get joinTimeoutMs(): number {
     return backoffMs(timeouts.join.answer, this.#joinTimeouts);
   }

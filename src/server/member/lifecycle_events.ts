@@ -38,11 +38,11 @@ export type Effect =
   | { readonly kind: "join designated"; readonly designated: DesignatedLeader }
   /** See `FollowerPeer.joinWithoutDisk`. */
   | { readonly kind: "join without disk" }
-  /** Tells the leader, which then prefers another successor. */
+  /** Tells the leader whether this server is sick. The leader prefers a healthy successor. */
   | { readonly kind: "tell health"; readonly isSick: boolean }
   /** Tells the operator whether the quorum port can be reached. */
   | { readonly kind: "report port"; readonly isReachable: boolean }
-  /** Closes the links, prepares the files of the next epoch, and holds the clients unless it drops them. */
+  /** Closes the links, and prepares the files of the next epoch. Holds the clients unless `dropsClients`. */
   | { readonly kind: "leave"; readonly reason: string; readonly dropsClients?: true }
   /** Makes the tree equal to the log (ZOOKEEPER-2845, -4712). */
   | { readonly kind: "apply log" }
@@ -81,7 +81,7 @@ export interface Facts {
 
   /** A quorum has connected, whether or not it has stayed. */
   readonly hadQuorum: boolean;
-  /** No quorum was heard for half of `syncLimit`. */
+  /** The leader has not heard from a quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
   readonly followers: readonly Follower[];
   readonly lastProposed: Zxid;

@@ -144,7 +144,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.reconfiguration.loadFromTree();
     this.reconfiguration.writeConfigZnode();
     this.#election.onMembershipChanged();
-    // If zoo.cfg names a dynamic file, it was copied before a reconfiguration rewrote it.
+    // If zoo.cfg names a dynamic file, it was already backed up before a reconfiguration rewrote it.
     if (this.members.isChangeable && this.options.ensemble.dynamicFile === undefined) this.members.backUp();
     return recovered;
   }
@@ -233,7 +233,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   #check(): void {
-    // The state is about to change, and a check follows that.
+    // Skip this check: the state is about to change, and another check follows that change.
     if (this.scheduledEnd !== null) return;
     this.core.hub.turn.readClock();
     this.#handle({ kind: "check" });

@@ -28,7 +28,7 @@ type Data = Pick<
 export interface MemberElectionHost {
   /** True if this server's tree is unusable, so it asks its next leader for a snapshot. */
   readonly wantsSnapshot: boolean;
-  /** This server leads, and has heard no quorum for half of `syncLimit`. */
+  /** True if this server leads, and has not heard from a quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
   /** A leader was elected, which may be this server. */
   onElected(leader: ServerId): void;
@@ -40,7 +40,10 @@ export interface MemberElectionHost {
   scheduleEnd(reason: string): void;
   /** @returns True if this server leads, and that voter follows it. */
   isFollowing(voter: ServerId): boolean;
-  /** Another server sent its membership, as text. @returns True if it is newer, and was taken over. */
+  /**
+   * Another server sent its membership, as text.
+   * @returns True if that membership is newer, and was adopted.
+   */
   takeMembership(from: ServerId, text: string): boolean;
 }
 

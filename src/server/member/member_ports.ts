@@ -66,7 +66,7 @@ export class MemberPorts {
     if (secureClient !== undefined && secureClient.port !== secure?.port) {
       logger.warn("The new port for TLS opens at the next start", { port: secureClient.port });
     }
-    // A line without any port for clients changes nothing.
+    // A `server.N` line without a client port leaves the client ports as they are.
     if (client === undefined && secureClient === undefined) return;
     const before = this.#client;
     this.#client = client;

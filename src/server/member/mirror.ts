@@ -10,7 +10,7 @@ import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MirrorRole } from "../../replication/learner/mirror_role.ts";
 import { Replica, type ScheduledEnd } from "./replica.ts";
 
-/** Ticks for reaching a voter, and for its answer that it leads. */
+/** Timeouts in ticks: for connecting to a voter, and for the voter to answer as leader. */
 const connectLimitTicks = 1;
 const answerLimitTicks = 2;
 
@@ -37,13 +37,13 @@ export class Mirror extends Replica<FollowerPeer> {
   #nextLeader: ServerId | undefined;
   /** The voter that was asked last. */
   #voter: EnsembleMember | undefined;
-  /** Voters in a row that did not lead. */
+  /** Number of consecutive voters asked that were not the leader. */
   #refusals = 0;
   /** True from the moment when {@link #voter} turned out to lead. */
   #isLed = false;
   /** True once the mirror has logged that the leader has another history, so that it logs that only once. */
   #isDiverged = false;
-  /** Attempts in a row that reached the leader and failed. */
+  /** Number of consecutive attempts that reached the leader and then failed. */
   #failures = 0;
   /** When the mirror began to follow, and the last time that it was following, monotonic ms. */
   #followingSinceMs = Infinity;
@@ -95,7 +95,7 @@ export class Mirror extends Replica<FollowerPeer> {
     this.#askNext();
   }
 
-  /** The copy can be read while it has no leader, also in the long waits between attempts that fail. */
+  /** Clients may read the copy while the mirror has no leader, even during long waits between attempts. */
   #onLeaderless(): void {
     const { tree, world: { trace } } = this.core;
     trace?.({ kind: "state", state: "LOOKING" });
@@ -212,7 +212,7 @@ export class Mirror extends Replica<FollowerPeer> {
   #finishLeaving(): void {
     if (!this.isLeaving || this.disk !== "idle") return;
     this.applyLog();
-    // A tree that was loaded again waits for its fsyncs.
+    // If the tree was reloaded, wait until the disk has finished its fsyncs.
     if (this.isStopped || this.disk !== "idle") return;
     this.#state = "running";
     if (this.#isLed) this.#onLeaderless();
@@ -251,7 +251,7 @@ export class Mirror extends Replica<FollowerPeer> {
   }
 }
 
-/** @returns Such as `server 2 (zk2:2888)`. */
+/** @returns For example `server 2 (zk2:2888)`. */
 function formatMember({ id, addresses: [{ host, quorumPort }] }: EnsembleMember): string {
   return `server ${id} (${hostAndPort(host, quorumPort)})`;
 }

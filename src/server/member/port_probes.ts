@@ -36,7 +36,7 @@ export class PortProbes {
     this.#options = options;
   }
 
-  /** Begins a probe if one is due. @returns What the last one found: see {@link Probe.address}. */
+  /** Begins a probe if one is due. @returns The result of the last probe: see {@link Probe.address}. */
   pollAddress(server: ServerId): string | null | undefined {
     const nowMs = this.#options.clock.monotonicMs();
     const probe = this.#probes.get(server) ?? { beganMs: -Infinity };

@@ -62,7 +62,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
    * This server as leader or learner: set from its first attempt to join until its tree has applied the log.
    */
   peer: Peer | null = null;
-  /** Leaders are asked for a snapshot, until one has replaced the tree. */
+  /** True if this server asks each leader for a snapshot. Reset once a snapshot has replaced the tree. */
   wantsSnapshot = false;
   protected timer: Timer | null = null;
   readonly #replacement = new DataReplacement();
@@ -96,7 +96,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   abstract onUpToDate(role: LearnerRole, epoch: number): void;
   abstract onDiskFailed(wasSnapshot?: boolean): void;
   abstract isLinked(server: ServerId): boolean;
-  /** The log has finished some work. Called while a call of the log is still running. */
+  /** The log has finished some work. Called from inside the log's own code. */
   abstract onLogProgress(): void;
   /** Ends the role, as requested by {@link scheduleEnd}. */
   protected abstract onEnd(end: ScheduledEnd): void;

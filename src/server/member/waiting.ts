@@ -26,7 +26,7 @@ interface RefusedLeader {
  * the member has healed.
  */
 export class Waiting {
-  /** The last time that the data of a leader replaced that of this server, since the start. */
+  /** The most recent replacement of this server's data by a leader's, if there was one since the start. */
   healed: HealedStatus | undefined;
   readonly #core: ServerCore;
   readonly #advise: () => Advice;
@@ -84,7 +84,7 @@ export class Waiting {
         next: `make room on that disk${remove}`,
       };
     }
-    // A refusal comes at the start of a sync. So a sync that has lasted longer was accepted.
+    // A leader's data is refused only when synchronization starts, so a longer one has passed that check.
     const isSyncing = clock.monotonicMs() - this.#electedMs >= timeouts.report.waitingMs;
     if (cause === "election" && this.#refused !== null && !isSyncing) {
       return { ...common, ...this.#explain(this.#refused) };

@@ -35,7 +35,7 @@ export class Sickness {
   /** The current sickness, the most serious if there are several; undefined while this server is healthy. */
   get status(): SicknessStatus | undefined {
     const { fsyncs, database } = this.#options;
-    // Txns wait for other files only during a step of the log, such as a new epoch.
+    // Txns wait for other files only while the log runs a queued operation, such as writing a new epoch.
     const slow = database.log.hasSteps ? fsyncs.slow : fsyncs.slowLog;
     // Slow commits mean that all disks are slow. This server then does not count as behind.
     const isBehind = database.isTreeAhead && !this.#commits.isSlow;
