@@ -38,7 +38,9 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
   }
 
   protected onBytes(): void {
-    if (this.isBusy && this.bytes.length > earlyBytesMax) return this.fail("sent too much during the login");
+    if (this.isBusy && this.bytes.length > earlyBytesMax) {
+      return this.fail("sent too much data during the login");
+    }
     this.#read();
   }
 

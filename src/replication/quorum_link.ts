@@ -167,7 +167,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     this.#early.push(bytes.slice());
     this.#earlyBytes += bytes.length;
     if (this.#earlyBytes > limits.learnerGreetingBytesMax) {
-      this.close("it sent too much before it was accepted");
+      this.close("it sent too much data before it was accepted");
     }
   }
 

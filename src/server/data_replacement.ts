@@ -19,7 +19,7 @@ export class DataReplacement {
   ): boolean {
     const nowMs = clock.monotonicMs();
     if (nowMs < this.#notBeforeMs) {
-      logger.error("The data differs from the leader's again, although it came from the leader", {
+      logger.error("The data differs from the leader's again, although it was just copied from the leader", {
         ...fields,
         remedy: "compare the servers' data, and report this as a bug",
       });

@@ -140,7 +140,7 @@ export class WorkerHub implements ServerWorkers {
     for (const worker of [...this.#workers]) {
       if (worker.phase === "hello" || worker.phase === "waiting") continue;
       if (nowMs - worker.heardMs > limitMs) {
-        logger.error("A worker does not answer and is replaced", { worker: worker.index, silentMs: limitMs });
+        logger.error("Replacing a worker that does not answer", { worker: worker.index, silentMs: limitMs });
         worker.link.close("it does not answer");
         door.onSilent(worker.index);
       } else if (worker.phase === "serving") {

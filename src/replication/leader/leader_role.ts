@@ -121,7 +121,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   pause(): () => void {
     this.#pauses++;
     return () => {
-      assert(this.#pauses > 0, "a pause ends once");
+      assert(this.#pauses > 0, "each pause is ended only once");
       this.#pauses--;
       this.#options.host.turn.begin();
     };

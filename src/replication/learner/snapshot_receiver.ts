@@ -34,7 +34,9 @@ export class SnapshotReceiver implements RawConsumer {
     }
     if (!this.#loader.done || end - at < signatureBytes) return at - start;
     const signature = new JuteReader(bytes, at, at + signatureBytes).string();
-    if (signature !== snapshotSignature) throw new JuteError(`a tree ends with ${signature}`);
+    if (signature !== snapshotSignature) {
+      throw new JuteError(`the snapshot has a wrong signature: ${signature}`);
+    }
     this.done = true;
     this.#onEnd();
     return at + signatureBytes - start;

@@ -223,7 +223,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
         leader!.followers!.nameLeader(effect.leader, effect.recipient);
         return this.#checkSoon();
       case "abort hand-over":
-        logger.warn("The hand-over is aborted", { to: effect.to, reason: effect.reason });
+        logger.warn("The hand-over was aborted", { to: effect.to, reason: effect.reason });
         return leader!.followers!.resumeWrites();
       case "refuse hand-over":
         return logger.warn("No hand-over begins", { to: effect.to ?? "any follower", reason: effect.reason });

@@ -168,7 +168,7 @@ export class Mirror extends Replica<FollowerPeer> {
       this.#isDiverged = true;
       const first = cause === "other history"
         ? ""
-        : `an Apache leader may only have a gap in its txn log: restart it with the JVM flag ${snapshotOnlyFlag}. Otherwise: `;
+        : `an Apache leader may just have a gap in its txn log: restart it with the JVM flag ${snapshotOnlyFlag}. Otherwise: `;
       this.core.world.logger.error(
         "The ensemble lacks committed txns that this copy has, so the copy stays as it is",
         {

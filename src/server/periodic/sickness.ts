@@ -94,7 +94,7 @@ export class Sickness {
     const { fsyncs: { slow }, world: { logger } } = this.#options;
     if (slow !== undefined && !this.#wasSlow && this.#logged !== "disk") {
       logger.warn(
-        "A snapshot or another file is slow. Clients do not wait for it, but a change of leader may",
+        "Writing a snapshot or another file is slow. This does not delay clients, but may delay a leader change",
         {
           reason: this.#describeSlowCall(slow),
           remedy: "look for a failing or overloaded device (dmesg, iostat -x 1)",
