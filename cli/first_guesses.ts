@@ -45,7 +45,7 @@ function shellAdvice(words: readonly string[]): string | null {
   const at = words.findIndex((word, index) =>
     word === "-s" && /^[^/-]\S*:(?:\d|\/\/)/.test(words[index + 1] ?? "")
   );
-  // A password must not be repeated in a log.
+  // Leave out secret arguments, since this advice may end up in a log.
   const rest = command.secret === true
     ? [words[0], "…"]
     : (at < 0 ? words : words.toSpliced(at, 2)).map(shellWord);

@@ -101,7 +101,7 @@ export function checkConfig(
     return { findings };
   }
   const { config, notices } = loaded;
-  // Notices about the number of servers have no fields. Skip them, since checkMembers() reports that.
+  // Skip the notices without fields: they are about the number of servers, which checkMembers() reports.
   const findings = notices.filter(({ fields }) => Object.keys(fields).length > 0).map((
     { message, fields },
   ): Finding => ({
@@ -225,7 +225,7 @@ function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
   return { count, bytes, newestBytes };
 }
 
-/** @returns Directories of moved files that are so old that a server would have purged them. */
+/** @returns The directories of replaced data that are old enough for a server to purge. */
 function findOldMovedDirectories(directory: string): string[] {
   return listDirectory(directory).filter((name) => /^version-2\.(before|replaced)-/.test(name))
     .map((name) => join(directory, name))

@@ -79,7 +79,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
   for (const directory of new Set([storage.dataDir, storage.dataLogDir])) {
     const report = (reason: string, advice: string) =>
       add("warning", `${missingLockWarning}: ${reason}`, advice, directory);
-    // Apache's servers write no such file.
+    // Apache's servers write no lock file.
     const lines = readSystemFile(join(directory, lockName)).split("\n");
     if (pid === undefined) {
       if (process.platform !== "win32" && !loadCall("flock")) report(noFfi.reason, noFfi.remedy);

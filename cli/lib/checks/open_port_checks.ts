@@ -21,7 +21,7 @@ import {
 } from "../servers/port_probes.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
-/** Tries the ports of the ensemble of running servers. */
+/** Probes the ports of all members of the ensemble that the running servers belong to. */
 export async function checkOpenPorts(
   servers: readonly ServerAddress[],
   evidence: readonly ServerEvidence[],

@@ -81,7 +81,7 @@ export async function checkPorts(
   }
 }
 
-/** @returns The system's error code; undefined if it can listen there. */
+/** @returns The system's error code; undefined if this process can listen on the address. */
 async function findListenProblem({ host, port }: ClientAddress): Promise<string | undefined> {
   const address = host === "" ? undefined : await chooseBindAddress(host, port).catch(() => null);
   if (address === null) return noAddress;

@@ -24,7 +24,7 @@ export async function checkQuorumPorts(
   const findings = await Promise.all(
     parseVoters(servers[at].members!).flatMap(({ id, addresses: listed }) => {
       const asked = servers.find(({ conf }) => conf?.get("serverId") === String(id));
-      // The leader has already probed that port, and has its own finding about it.
+      // Skip a quorum port that the leader already reports as blocked.
       if (servers.some(({ figures }) => figures?.has(`blocked_quorum_port_${id}`))) return [];
       const isZoon = asked?.report?.version.includes("-zoon-") === true;
       const kind = isZoon ? "Zoon" : asked?.report?.mode === "leader" ? "leader" : "other";

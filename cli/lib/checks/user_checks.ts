@@ -27,7 +27,7 @@ export function checkUser(config: ServerConfig, configFiles: readonly string[], 
     fixed: [...new Set([dataDir, dataLogDir])].filter((path) => !isWritable(existingPart(path))),
   }));
   for (const path of closed) {
-    // A missing file is another fault, and reported as such.
+    // Skip a file that even this process cannot read: another check reports it.
     if (!isReadable(path)) continue;
     add(
       "error",

@@ -35,7 +35,7 @@ export interface BuiltInConsole {
   close(): void;
 }
 
-/** @throws {Error} The port cannot be opened. */
+/** @throws {Error} If the port cannot be opened. */
 export async function openBuiltInConsole(options: BuiltInConsoleOptions): Promise<BuiltInConsole> {
   const console = new ConsoleProcess(options);
   const listener = createServer({ allowHalfOpen: true, pauseOnConnect: true }, async (socket) => {
@@ -82,7 +82,7 @@ class ConsoleProcess {
     return this.#page;
   }
 
-  /** Starts the process if it is not running. @returns A function to call when the connection ends. */
+  /** Counts a connection, and starts the process if needed. @returns A function to call on disconnect. */
   enter(): () => void {
     this.#connections++;
     clearTimeout(this.#timer);

@@ -15,7 +15,7 @@ export interface Failure {
   };
 }
 
-/** Apache's sentences for refusals, to be followed by the path. */
+/** Apache's messages for refused requests. The path is appended to each. */
 const sentences = new Map<number, string>([
   [ErrorCode.noNode, "Node does not exist: "],
   [ErrorCode.noChildrenForEphemerals, "Ephemerals cannot have children: "],
@@ -70,7 +70,7 @@ function codeMessage(code: number): string {
   return known ?? name[0].toUpperCase() + name.slice(1);
 }
 
-/** Codes for which the client knows more than Apache's sentence says. */
+/** Error codes for which the client's own reason is more specific than Apache's message. */
 const explained: ReadonlySet<number> = new Set([
   ErrorCode.connectionLoss,
   ErrorCode.authFailed,

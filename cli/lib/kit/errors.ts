@@ -1,7 +1,7 @@
 /** Exit codes of every command. */
 export const ExitCode = {
   done: 0,
-  /** Refused or failed. */
+  /** The command was refused or has failed. */
   failed: 1,
   /** The command line or the configuration is wrong. */
   usage: 2,
@@ -9,7 +9,7 @@ export const ExitCode = {
   unknown: 3,
   /** Something that a command needed, such as a lock, was lost, and the command was stopped. */
   lost: 123,
-  /** Not done within `--timeout`. As in timeout(1). */
+  /** The command did not finish within `--timeout`. Same code as in timeout(1). */
   timedOut: 124,
   /** Zoon itself failed, not the command that it runs. */
   zoonFailed: 125,

@@ -41,7 +41,7 @@ export function inheritParentFlags(command: CommandUnknownOpts): void {
   }
 }
 
-/** @throws {CliError} A file or directory is given as `-`. The user means standard input or output. */
+/** @throws {CliError} If `-` (standard input or output) is given where a path is required. */
 export function refuseDash(command: CommandUnknownOpts): void {
   const isDash = (value: unknown) => [value].flat().includes("-");
   const flag = command.options.find((option) =>

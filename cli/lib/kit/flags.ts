@@ -1,4 +1,4 @@
-/** Reads the values of flags. Each reader throws commander's own error, which names the flag. */
+/** Parsers for the values of flags. Each throws Commander's own error, which names the flag. */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 
 const durationMaxMs = 24 * 3600 * 1000;
@@ -10,7 +10,7 @@ const units: readonly (readonly [names: RegExp, ms: number])[] = [
   [/^(d|days?)$/, 86_400_000],
 ];
 
-/** @returns A reader of whole numbers from `min` to `max`. */
+/** @returns A parser for whole numbers from `min` to `max`. */
 export function wholeNumberParser(min: number, max: number, unit = ""): (text: string) => number {
   return (text) => {
     const value = /^[0-9]{1,15}$/.test(text) ? Number(text) : -1;
@@ -21,7 +21,7 @@ export function wholeNumberParser(min: number, max: number, unit = ""): (text: s
   };
 }
 
-/** @returns A reader of times from 1 ms to `max` ms, such as `5s`. A number alone means milliseconds. */
+/** @returns A parser for durations from 1 ms to `max` ms, such as `5s`. A bare number means ms. */
 export function milliseconds(max: number): (text: string) => number {
   return (text) => {
     const value = parseDuration(text, "ms") ?? -1;

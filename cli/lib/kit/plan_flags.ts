@@ -1,4 +1,4 @@
-/** Help for the flags that the commands with a plan share. */
+/** Help texts of the flags shared by all commands that plan their changes before writing. */
 
 export const planHelp = "write nothing unless the plan has this id, as --dry-run printed it";
 

@@ -23,7 +23,7 @@ Examples:
   $ zoon server --data-dir /var/lib/zoon
   $ zoon shell ls /`;
 
-/** What `zoon` alone prints. It fits a terminal of 80 × 24. */
+/** Formats the text that `zoon` prints without arguments. It fits a terminal of 80 × 24. */
 function firstScreen(program: CommandUnknownOpts): string {
   const zoon = selfName();
   const main = program.commands.filter((each) => each.helpGroup() === program.commands[0].helpGroup());
@@ -145,7 +145,7 @@ function withHelpFlag(program: CommandUnknownOpts, words: readonly string[]): re
   return known.length === 0 ? names : [...known, "--help"];
 }
 
-/** `zoon shell -h HOST set /a 1` must not print the help and end as if it had written. @throws {CliError} */
+/** Refuses `zoon shell -h HOST set /a 1`, which would print the help and exit with 0. @throws {CliError} */
 function refuseHelpWithValue(words: readonly string[], command: CommandUnknownOpts): void {
   const value = words.find((word, at) => words[at - 1] === "-h" && !word.startsWith("-"));
   if (value === undefined || words.includes("--help")) return;

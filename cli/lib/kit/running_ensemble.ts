@@ -23,7 +23,7 @@ export interface FoundEnsemble {
   readonly isRunning: boolean;
   /** Why the ensemble cannot be used, if it does not count as running. */
   readonly problem: string;
-  /** True if all these servers belong to this ensemble. @throws {CliError} The string is malformed. */
+  /** True if all these servers belong to this ensemble. @throws {CliError} If the string is malformed. */
   owns(servers: string): boolean;
 }
 
@@ -57,7 +57,7 @@ function readClientPorts(dataDir: string): number[] | undefined {
   }
 }
 
-/** True also if the launcher is suspended, or belongs to another user. */
+/** A launcher counts as running even if it is suspended, or belongs to another user. */
 export async function isLauncherRunning(dataDir: string): Promise<boolean> {
   const socket = await connectLauncher(socketAddress(resolve(dataDir, launcherSocketName)));
   if (typeof socket === "object") socket.destroy();

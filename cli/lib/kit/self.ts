@@ -6,7 +6,7 @@ function isCompiled(): boolean {
   return Bun.main.startsWith("/$bunfs/") || /^[A-Za-z]:[\\/]~BUN[\\/]/.test(Bun.main);
 }
 
-/** The words that start this program again: the executable, or the runtime and the source file. */
+/** @returns The command that starts this program: the executable, or the runtime and the source file. */
 export function selfCommand(): readonly string[] {
   return isCompiled() ? [process.execPath] : [process.execPath, Bun.main];
 }

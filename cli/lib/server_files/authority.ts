@@ -151,11 +151,11 @@ export class Authority {
     const crl = await X509CrlGenerator.create({
       issuer: this.#certificate.subjectName,
       thisUpdate: new Date(Date.now() - clockSkewMs),
-      // Servers refuse every client once the list is out of date, and nothing updates it by itself.
+      // Nothing renews the revocation list, and servers refuse every client once it has expired.
       nextUpdate: this.expires,
       signingKey: this.#keys.privateKey,
       signingAlgorithm: chooseSigningAlgorithm(this.#keys.privateKey),
-      // Without a reason the library writes an empty list of extensions, which TLS libraries refuse.
+      // An entry without a reason code gets an empty list of extensions, which TLS libraries refuse.
       entries: [...before, { serialNumber, revocationDate: new Date(), reason: undefined }].map((entry) => ({
         serialNumber: entry.serialNumber,
         revocationDate: entry.revocationDate,
@@ -170,7 +170,7 @@ function validityPeriod(until: Date) {
   return { notBefore: new Date(Date.now() - clockSkewMs), notAfter: until };
 }
 
-/** SHA-256 for every key: old Java versions do not accept a longer hash with each of them. */
+/** Always uses SHA-256, since old Java versions reject longer hashes with some types of key. */
 function chooseSigningAlgorithm({ algorithm }: CryptoKey) {
   return { hash: "SHA-256", ...algorithm };
 }

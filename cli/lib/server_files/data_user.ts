@@ -62,14 +62,14 @@ export function refuseDataInUse(storages: readonly ServerStorage[]): void {
   }
 }
 
-/** @param process Its directory in /proc. @returns Where it keeps its data, if it is an Apache server. */
+/** @param process The directory in /proc. @returns The data directories, if it is an Apache server. */
 function apacheDirectories(process: string): string[] {
   const [, server] = apacheMain.exec(readSystemFile(join(process, "cmdline"))) ?? [];
   if (server === undefined) return [];
   try {
     return resolveDirectories(findStorage(resolve(readProcLink(join(process, "cwd")), server)).dirs);
   } catch (error) {
-    // Its zoo.cfg cannot be read, or has changed since the start.
+    // That server's zoo.cfg cannot be read, or has changed since the server started.
     if (error instanceof CliError) return [];
     throw error;
   }

@@ -47,7 +47,7 @@ export function configPath(given?: string): string {
   return toAbsolutePath(file.includes("/") ? file : `${configDirectory(file)}/${file}`);
 }
 
-/** Keeps the links in a path, unless `..` after a link would then lead elsewhere. */
+/** Makes a path absolute. Symbolic links are resolved only where `..` follows them. */
 export function toAbsolutePath(path: string): string {
   const [, before, after] = /^(.+?)\/\.\.(\/.*|)$/s.exec(path) ?? [];
   if (before === undefined || !existsSync(before)) return resolve(path);

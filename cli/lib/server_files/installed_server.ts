@@ -37,7 +37,7 @@ export function locateInstalledServer(zooCfg = findInstalledZooCfg()): Installed
  * As {@link locateInstalledServer}, for a zoo.cfg on the command line.
  *
  * @param server The value of `-s`.
- * @throws {CliError} The file cannot be read or has no client port, or `-s` is given, too.
+ * @throws {CliError} If the file cannot be read or has no client port, or `-s` is given, too.
  */
 export function locateServerByZooCfg(zooCfg: string, server: string | undefined): InstalledAddresses {
   if (server !== undefined) throw wrongUsage(`${zooCfg} and -s both name the servers: give only one of them`);

@@ -19,7 +19,7 @@ import { failure } from "../kit/errors.ts";
 import { warnOfStoppedMember } from "./stale_data.ts";
 import { chooseData } from "./target_data.ts";
 
-/** @returns The files of the server that `--data-dir` names. @throws {CliError} There are none. */
+/** @returns The files of the server that `--data-dir` names. @throws {CliError} If there are none. */
 export function findPastFiles(path: string): PastFiles {
   const storage = findStorage(path);
   const { dirs, config } = storage;

@@ -60,7 +60,7 @@ export function findDiscardedTxns(kept: Zxid, old: readonly OldData[]): GivenUp 
   return had > kept ? formatZxidRange(kept, had) : undefined;
 }
 
-/** The first zxid of a decision is not a txn. Data at that zxid ends with the txn it was made from. */
+/** Maps the first zxid of a decision, which is not a txn, to the last txn of the data that it kept. */
 function newestTxnBefore(zxid: Zxid, history: History): Zxid {
   const decision = history.find((entry) => entry.decision?.begins === zxid)?.decision;
   return decision === undefined || decision.from >= zxid ? zxid : newestTxnBefore(decision.from, history);

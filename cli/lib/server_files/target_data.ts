@@ -54,7 +54,7 @@ export async function chooseData(named: string | undefined): Promise<string> {
 /**
  * For a command that combines the data with a session. Unless the user has named both, they belong together.
  *
- * @throws {CliError} Only one of the two is named, and the other cannot be found.
+ * @throws {CliError} If only one of the two is named, and the other cannot be found.
  */
 export async function chooseTargetData({ server, dataDir }: TargetFlags): Promise<TargetData> {
   if (dataDir !== undefined) {
@@ -93,7 +93,7 @@ async function chooseServers(dataDir: string, server: string | undefined): Promi
   return { servers, dataDir };
 }
 
-/** @returns For the directory of a local ensemble, the data of the node that wrote last; else the path. */
+/** @returns The path itself, or for a local ensemble the data directory of the node that wrote last. */
 export function chooseNode(path: string): string {
   if (!existsSync(join(path, layoutName))) return path;
   const logs = globSync("*/data/version-2/log.*", { cwd: path }).map((log) => join(path, log));
@@ -101,7 +101,7 @@ export function chooseNode(path: string): string {
   return newest === undefined ? join(path, "1", "data") : dirname(dirname(newest));
 }
 
-/** @returns ./zoon-data or the installed zoo.cfg. @throws {CliError} Neither belongs to these servers. */
+/** @returns ./zoon-data or the installed zoo.cfg. @throws {CliError} If these servers use neither. */
 async function findSingleServer(servers: string): Promise<string> {
   for (const path of [singleDataDir, findInstalledZooCfg()]) {
     if (path !== undefined && existsSync(path) && await isServedFrom(servers, path) === true) return path;

@@ -64,7 +64,7 @@ export class ChildEnsemble implements AsyncDisposable {
       "--exit-with-stdin",
       ...isTemporary ? ["--temporary"] : [],
     ];
-    // Detached, so that after Ctrl-C the job still has its servers while it ends.
+    // Detach the launcher, so that Ctrl-C does not stop the servers while the command still needs them.
     const launcher = this.#launcher = spawn(executable, args, { detached: true, windowsHide: true });
     createInterface({ input: launcher.stdout }).on("line", (line) => {
       onEvent?.(line);
@@ -88,7 +88,7 @@ export class ChildEnsemble implements AsyncDisposable {
   /**
    * Waits until all servers serve, or until the signal aborts.
    *
-   * @throws {CliError} The ensemble cannot start.
+   * @throws {CliError} If the ensemble cannot start.
    */
   async ready(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
@@ -103,7 +103,7 @@ export class ChildEnsemble implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#launcher.stdin.end();
     await this.#ended;
-    // A launcher that ended by itself has left the files, so that the logs could be shown.
+    // A launcher that exited by itself leaves its files behind, so that its logs can be shown.
     if (this.#isTemporary) rmSync(this.dataDir, { recursive: true, force: true, maxRetries: 3 });
   }
 

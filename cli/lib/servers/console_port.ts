@@ -23,7 +23,7 @@ export interface ConsolePortOptions {
 
 /**
  * Opens the console's port.
- * @throws {CliError} The port cannot be opened, or the server has no port for clients.
+ * @throws {CliError} If the port cannot be opened, or the server has no port for clients.
  */
 export async function openConsolePort(
   server: RunningServer,
@@ -53,7 +53,7 @@ export async function openConsolePort(
   return console;
 }
 
-/** Answers any word, whatever 4lw.commands.whitelist says: only the console's own user reaches the socket. */
+/** Answers four-letter words, ignoring the whitelist: only the console's own user can reach the socket. */
 function answerWords(socket: Socket, { admin }: RunningServer): void {
   const settings = new FourLetterSettings(new Set(fourLetterWords), admin.settings.actions);
   socket.on("error", () => socket.destroy());

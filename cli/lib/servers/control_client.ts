@@ -19,7 +19,7 @@ const commandMaxMs = 60_000;
  * Sends a command to the launcher of an ensemble and waits for the answer.
  *
  * @returns undefined if no launcher is running.
- * @throws {CliError} The launcher is silent, belongs to another user, ends before it answers, or is not
+ * @throws {CliError} If the launcher is silent, belongs to another user, ends before it answers, or is not
  *   understood.
  */
 export async function askLauncher(

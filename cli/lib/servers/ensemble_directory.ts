@@ -193,7 +193,7 @@ function editedConfig(text: string, { before, layout, home, data, settings }: Ed
   return existsSync(here) ? withSettings(moved, [["dynamicConfigFile", here]]) : moved;
 }
 
-/** @returns The dynamic files, to which reconfigurations move the server list (QuorumPeerConfig). */
+/** @returns The zoo.cfg.dynamic files, where a reconfiguration stores the server list (QuorumPeerConfig). */
 function listDynamicFiles(home: string): string[] {
   return readdirSync(home).filter((name) => name.startsWith("zoo.cfg.dynamic")).map((name) =>
     join(home, name)

@@ -57,7 +57,7 @@ function computeNodePorts(basePort: number, index: number) {
   return { clientPort, quorumPort: clientPort + portStride, electionPort: clientPort + 2 * portStride };
 }
 
-/** @returns The port for the console. Only the hundredth node of an ensemble would use it. */
+/** @returns The console's port. It could collide only with the election port of a 100th node. */
 export function consolePortOf({ basePort }: Layout): number {
   return basePort + 3 * portStride - 1;
 }

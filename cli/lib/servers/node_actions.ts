@@ -18,7 +18,7 @@ export type NodeAction = keyof typeof nodeActions;
 
 export const nodeActionNames = Object.keys(nodeActions) as NodeAction[];
 
-/** The state that each of these actions ends. Without ids, it applies to all nodes in that state. */
+/** The node state that each action undoes. Without ids, the action applies to all nodes in that state. */
 export const undoneStates: Partial<Record<NodeAction, string>> = {
   start: "down",
   resume: "paused",

@@ -34,7 +34,7 @@ const localSettings: readonly Setting[] = [
   ["syncLimit", "6"],
   ["minSessionTimeout", "1000"],
   ["maxSessionTimeout", "60000"],
-  // No limit per address, since all clients have the same one.
+  // No limit per address, since all clients connect from the same address.
   ["maxClientCnxns", "0"],
   ["4lw.commands.whitelist", "*"],
   ["reconfigEnabled", "true"],
@@ -65,7 +65,7 @@ export function newNodeConfig(
   return text;
 }
 
-/** @returns The zoo.cfg of a node with the defaults that an earlier release did not write. */
+/** Adds to a node's zoo.cfg the default settings that earlier releases did not write. */
 export function withNewDefaults(text: string): string {
   return text.includes(containerCheck[0]) ? text : withSettings(text, [containerCheck]);
 }

@@ -3,7 +3,7 @@ import { filesReserved } from "../../../src/io/network/bun_network.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import { failure } from "../kit/errors.ts";
 
-/** With room for fewer connections, health checks and commands alone can lock all clients out. */
+/** Minimum number of client connections. With fewer, health checks and commands could use them all. */
 const clientsMin = 8;
 
 /** @returns A finding if the limit on open files is too low for a server; otherwise undefined. */

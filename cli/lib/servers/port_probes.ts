@@ -16,9 +16,9 @@ export interface ServerPort extends ServerAddress {
 }
 
 export interface TriedPort extends ServerPort {
-  /** How the port answered; undefined if it answered no probe. */
+  /** How a probe got through to the port; undefined if none did. */
   readonly open?: "without TLS" | "without a certificate";
-  /** Why nothing is known of the port. */
+  /** Why the port could not be probed. */
   readonly problem?: string;
   /** True if the port answered the start of a TLS handshake. */
   readonly speaksTls?: boolean;

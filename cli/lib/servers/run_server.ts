@@ -117,7 +117,7 @@ async function findSharedPorts({ client, tls }: ServerConfig): Promise<{ port: n
   return shared;
 }
 
-/** Warns if this member's name leaves only loopback to listen on, and other members are elsewhere. */
+/** Warns if this member's name resolves only to loopback, although other members are remote. */
 async function warnOfLoopbackName({ ensemble, serverId }: ServerConfig, logger: Logger): Promise<void> {
   if (ensemble === undefined || ensemble.listenOnAllAddresses) return;
   const listHosts = (isOwn: boolean) =>
@@ -208,7 +208,7 @@ function load(file: string | undefined, flags: ServerFlags): LoadedConfig {
   return loaded;
 }
 
-/** Resolves with the reason once the process is asked to stop. When it is asked again, it ends at once. */
+/** Resolves with the reason when the process is asked to stop. A second request ends the process at once. */
 function waitForStopRequest(exitWithParent: boolean, logger: Logger): Promise<string> {
   return new Promise((resolve) => {
     let isAsked = false;

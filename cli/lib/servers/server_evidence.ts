@@ -19,11 +19,11 @@ export interface ServerEvidence {
   readonly server: string;
   /** Why the server did not answer; undefined if it did. */
   readonly problem?: string;
-  /** True if the problem is that no process has its port, or that its host does not exist. */
+  /** True if nothing listens on the server's port, or its host does not exist. */
   readonly nothingListens?: boolean;
-  /** False while it has no quorum. */
+  /** False while the server has no quorum. */
   readonly isServing: boolean;
-  /** Words that are not on its whitelist. */
+  /** Four-letter words that are not on the server's whitelist. */
   readonly refused: readonly string[];
   /** The reply to `srvr`. */
   readonly report?: ServerReport;
@@ -45,7 +45,7 @@ export interface ServerEvidence {
   readonly digests?: ReadonlyMap<string, string>;
 }
 
-/** The four-letter words that evidence comes from. */
+/** The four-letter words that are sent to examine a server. */
 export type EvidenceWord = "srvr" | "conf" | "mntr" | "cons" | "hash" | "dirs" | "envi";
 
 type Replies = Partial<Record<EvidenceWord, string>>;
@@ -118,7 +118,7 @@ export function readReplies(server: string, replies: Replies): ServerEvidence {
   return { server, isServing, refused, ...readTexts(texts) };
 }
 
-/** @returns Why one of `servers` serves nobody, with advice that fits what the others have answered. */
+/** @returns Why a server serves no clients, with advice that fits the other servers' replies. */
 export function explainWaiting(
   { figures }: ServerEvidence,
   servers: readonly ServerEvidence[],

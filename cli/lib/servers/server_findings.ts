@@ -319,7 +319,7 @@ function followerFinding(fault: FollowerFault): Fault {
   };
 }
 
-/** @returns One finding for all names, as a DNS outage hits them together; undefined if there is none. */
+/** @returns One finding for all failed lookups, as a DNS outage fails them all; undefined without any. */
 function lookupFinding(lookups: readonly FailedLookup[] = []): Fault | undefined {
   if (lookups.length === 0) return undefined;
   const hostsOf = (some: readonly FailedLookup[]) => some.map(({ host }) => host).join(", ");

@@ -38,7 +38,7 @@ export function rate(
   return rounded((now - before) / seconds);
 }
 
-/** Mean of summary metrics between two readings. Apache's names for their parts depend on the provider. */
+/** Computes the mean of summary metrics between two readings. Apache's suffixes vary by metrics provider. */
 function meanBetween(
   before: ServerEvidence,
   now: ServerEvidence,

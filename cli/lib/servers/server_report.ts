@@ -28,7 +28,7 @@ export interface ServerReport {
   readonly znodes: number;
 }
 
-/** Meaning of a server's reply. */
+/** A server's state, as its reply to `srvr` shows it. */
 export type ServerFinding =
   | { readonly kind: "serving"; readonly report: ServerReport }
   /** The server runs, but has no quorum or is still starting. */
@@ -118,14 +118,14 @@ export interface MonitorReport {
   readonly syncedNonVotingFollowers: number | undefined;
   readonly syncedObservers: number | undefined;
   readonly learners: number | undefined;
-  /** How often since its start the server's data differed from the digest of a txn. */
+  /** Number of txns since the server started whose digest did not match the server's data. */
   readonly digestMismatches?: number;
   /**
    * Code of the error with which the server's disk refuses writes, such as ENOSPC; undefined while writes
    * succeed.
    */
   readonly diskError?: string;
-  /** Why the data of a leader has replaced the server's own since its start; undefined if it has not. */
+  /** Why the server replaced its data with a leader's; undefined if it has not done so since it started. */
   readonly healed?: string;
   /** Why a read-only server has no leader. */
   readonly waiting?: Waiting;
@@ -137,7 +137,7 @@ export interface MonitorReport {
   readonly mirrorBehindTxns?: number;
   /** Whole days until a certificate of the server expires; negative once it has expired. */
   readonly certificateDaysLeft?: number;
-  /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
+  /** The znode with the fewest sequence numbers left; undefined if no znode has used half of them. */
   readonly highestCounter?: HighCounter;
   readonly treeSize?: TreeSizeStatus;
   readonly limits?: readonly LimitUse[];
@@ -177,7 +177,7 @@ export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | n
   };
 }
 
-/** What a leader has noticed of one of its followers. */
+/** A fault of a follower, as its leader reports it. */
 export type FollowerFault =
   | { readonly serverId: number; readonly blockedQuorumPort: string }
   | { readonly serverId: number; readonly lateAckMs: number };

@@ -8,7 +8,7 @@ export interface ServersAnswer {
   /** The text for stdout, with a line feed after each line. */
   text(options: Required<TableOptions>): string;
   readonly json: object;
-  /** False if the exit code is 1. */
+  /** True if the command exits with 0, false if it exits with 1. */
   readonly isGood: boolean;
   /** Messages for stderr about what was not done. */
   readonly problems?: readonly string[];

@@ -19,7 +19,7 @@ import type { ServersAnswer } from "./servers_answer.ts";
  * serves: two of them are a split ensemble.
  *
  * @param voters Their client addresses, if a zoo.cfg lists them.
- * @throws {CliError} The connection string is not valid.
+ * @throws {CliError} If the connection string is not valid.
  */
 export async function askStatus(
   hosts: string,
@@ -54,7 +54,7 @@ async function openPorts(
   return (await tryPorts(ports, timeoutMs)).filter(({ open }) => open !== undefined);
 }
 
-/** Asks all servers, and again after a long wait for one: the others may have elected a leader. */
+/** Queries all servers. Repeats if one was slow, as the others may have elected a leader meanwhile. */
 async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): Promise<ServerEvidence[]> {
   const beganMs = performance.now();
   const first = await Promise.all(addresses.map((each) => readStatus(each, timeoutMs)));

@@ -13,7 +13,7 @@ export async function fetchAcl(client: ZooKeeper, path: string): Promise<NodeAcl
   return found.acl.length === 0 ? { ...found, acl: [...openAcl] } : found;
 }
 
-/** True if an entry stands for the logins of the session that writes it. */
+/** True for the scheme `auth`, which the server expands to the logins of the session that sets the ACL. */
 export function isAuthEntry({ scheme }: Acl): boolean {
   return scheme === "auth";
 }

@@ -28,7 +28,7 @@ const neverAborted = new AbortController().signal;
 
 /** The progress of an apply. */
 export interface ApplyState extends LeftAcls {
-  /** How many of the plan's changes are committed. If all are, counters and ACLs may not be final. */
+  /** Number of committed changes. Even if all are committed, counters and ACLs may not be final yet. */
   readonly done: number;
   /** The changes that `onWritten` has received. */
   readonly written: readonly Change[];
@@ -55,7 +55,7 @@ export class ApplyError extends Error {
 export interface ApplyOptions {
   /** Stops the apply once the current batch is finished or undone. */
   readonly signal: AbortSignal;
-  /** Stops the apply at once. It aborts after `signal`. */
+  /** Stops the apply at once, without finishing the batch. Aborts only after `signal` has. */
   readonly abandon?: AbortSignal;
   /** Receives completed changes. An ACL change is complete once the final ACL is set. */
   readonly onWritten?: (changes: readonly Change[]) => void;
@@ -64,7 +64,7 @@ export interface ApplyOptions {
   readonly onAdvanced?: (counter: Counter) => void;
 }
 
-/** @throws {ApplyError} @throws {CliError} The plan was refused before its first write. */
+/** @throws {ApplyError} @throws {CliError} If the plan is refused before its first write. */
 export function applyPlan(client: ZooKeeper, plan: Plan, options: ApplyOptions): Promise<void> {
   const apply = new Apply(client, plan, options);
   return apply.run(async () => {
@@ -77,7 +77,7 @@ export function applyPlan(client: ZooKeeper, plan: Plan, options: ApplyOptions):
  * Adds a plan that replaces no ACL to a transaction.
  *
  * @returns What to call after the commit. It may throw an {@link ApplyError}.
- * @throws {CliError} The plan was refused. @throws {ZkError}
+ * @throws {CliError} If the plan was refused. @throws {ZkError}
  */
 export async function joinTransaction(
   client: ZooKeeper,
@@ -106,7 +106,7 @@ class Apply {
   /** A reply may still arrive after the apply is abandoned, but nothing is reported after the error. */
   #hasStopped = false;
   #step: "interimAcls" | "multi" | "finalAcls" = "interimAcls";
-  /** The parents that the multi in flight creates with entries for this client. */
+  /** The parents that the multi in flight creates with extra ACL entries for this client. */
   #newParents: readonly Change[] = [];
 
   constructor(client: ZooKeeper, plan: Plan, options: ApplyOptions) {
@@ -158,7 +158,7 @@ class Apply {
     this.#report();
   }
 
-  /** Sets the final counters and ACLs. Ignores the first signal, since a move cannot be run again. */
+  /** Sets the final counters and ACLs. Ignores the first Ctrl-C, since a move cannot be run again. */
   async #finishPlan(): Promise<void> {
     const { onLoss, onAdvanced = () => {} } = this.#options;
     for (const loss of await advanceCounters(this.#client, this.#plan.counters, this.#abandon, onAdvanced)) {
@@ -202,7 +202,7 @@ class Apply {
   }
 }
 
-/** @returns The creates of parents that get entries for this client. */
+/** Adds changes to a multi. @returns The creates of parents that get extra ACL entries for this client. */
 async function addChanges(
   multi: Transaction,
   { parents }: Plan,

@@ -9,7 +9,7 @@ import { CliError, failure } from "../kit/errors.ts";
  *
  * @param path As the server has it, without a chroot.
  * @returns Null if the logs have no deletion of it.
- * @throws {CliError} It was ephemeral, or the files do not reach back.
+ * @throws {CliError} If it was ephemeral, or the files do not reach back.
  */
 export function loadBeforeDeletion(
   files: PastFiles,

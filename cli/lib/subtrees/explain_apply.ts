@@ -13,9 +13,9 @@ import { describeRace, showPath, type Step, summarizeSteps } from "./plan_text.t
 export interface ApplyContext {
   /** How to complete the work, as a sentence without its full stop. */
   readonly remedy: string;
-  /** How to repair the ACLs that are left, if the remedy does not. */
+  /** How to repair leftover temporary ACLs, if following `remedy` does not repair them. */
   readonly aclRemedy?: string;
-  /** True if the command had `--plan`. That id does not fit a target that has changed. */
+  /** True if the command had `--plan`. The plan's id is no longer valid once the target has changed. */
   readonly wasReviewed?: boolean;
   /** The steps that the command had written before this apply. */
   readonly earlier?: readonly Step[];

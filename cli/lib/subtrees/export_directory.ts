@@ -131,7 +131,7 @@ export function identifyDirectoryPlan({ directory, files, changes }: DirectoryPl
   }
 }
 
-/** @param onDone Gets the changes that were made, also if the others fail. @throws {CliError} */
+/** @param onDone Receives the changes that were made, even if others fail. @throws {CliError} */
 export async function writeDirectory(
   plan: DirectoryPlan,
   options: FileOptions & { readonly onDone: (changes: readonly FileChange[]) => void },
@@ -142,7 +142,7 @@ export async function writeDirectory(
   let staging: string | undefined;
   let done = 0;
   try {
-    // Data may be secret.
+    // Restrict the permissions, since the data may be secret.
     created = mkdirSync(directory, { recursive: true, mode: 0o700 });
     staging = mkdtempSync(join(directory, ".zoon-export-"));
     await writeFiles(staging, plan, options);
@@ -198,7 +198,7 @@ function layOut(
 /**
  * @param names The relative paths of the znodes.
  * @returns What an export may replace or delete, children before their parents.
- * @throws {CliError} A directory that has to go holds a hidden file.
+ * @throws {CliError} If a directory that has to go holds a hidden file.
  */
 function* listEntries(
   directory: string,

@@ -28,7 +28,7 @@ const requestBody = new JuteWriter();
  * Deletes a znode and all below it in one txn.
  *
  * @returns How many znodes were deleted. Null: nothing was, and other requests will tell why.
- * @throws {ZkError} The connection broke.
+ * @throws {ZkError} If the connection broke.
  */
 export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<number | null> {
   const serverPath = withChroot(client.chroot, path);
@@ -40,7 +40,7 @@ export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<num
   );
   const count = 1 + (below?.int() ?? limits.removedZnodesMax);
   if (count > limits.removedZnodesMax) return null;
-  // The limit refuses the removal of znodes that were created meanwhile, or that this session cannot see.
+  // The znode limit makes the removal fail if there are new znodes, or some that this session cannot see.
   const reply = await ask(
     client,
     "remove_recursive",
@@ -54,7 +54,7 @@ export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<num
  * Lists a znode's children with their Stats.
  *
  * @returns The reply: names, the parent's Stat, the children's Stats. Null if the server does not tell.
- * @throws {ZkError} The connection broke.
+ * @throws {ZkError} If the connection broke.
  */
 export function listWithStats(client: ZooKeeper, path: string): Promise<JuteReader | null> {
   const serverPath = withChroot(client.chroot, path);
@@ -73,7 +73,7 @@ export async function hasKeeperFeatures(client: ZooKeeper): Promise<boolean> {
 
 /**
  * @returns The body of the reply; null if the server lacks the request, or refuses it.
- * @throws {ZkError} The connection broke.
+ * @throws {ZkError} If the connection broke.
  */
 async function ask(
   client: ZooKeeper,
@@ -121,7 +121,7 @@ async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
  * Call it after a request that the server may not know. Such a server closes the connection, Apache's only
  * after its reply. A read then takes the loss in place of the caller's next request.
  *
- * @throws {ZkError} No new connection came.
+ * @throws {ZkError} If no new connection came.
  */
 export async function waitForReconnect(client: ZooKeeper): Promise<void> {
   await client.exists("/").catch(() => {});

@@ -25,13 +25,13 @@ const addedPerms: readonly number[] = [Perms.create | Perms.delete | Perms.write
 /** The server replaces "auth" by all names under which the client has logged in. */
 const ownEntries: readonly Acl[] = addedPerms.map((perms) => ({ scheme: "auth", id: "", perms }));
 
-/** No password has this hash. An ACL without entries is refused. */
+/** An entry that matches no password. It stands in for an empty ACL, which servers refuse. */
 const forNobody: Acl = { scheme: "digest", id: `nobody:${"A".repeat(27)}=`, perms: Perms.admin };
 
 /** The permissions needed to advance the sequence counter of a znode. */
 const counterPerms = Perms.create | Perms.delete | Perms.read;
 
-/** A server checks the ids of these schemes as `findMissedForm` does. It may not know any other scheme. */
+/** The schemes that every server knows, and whose ids it checks as `findViolatedIdSyntax` does. */
 const checkedSchemes: readonly (string | null)[] = ["world", "digest", "ip", "auth"];
 
 interface Source {
@@ -39,7 +39,7 @@ interface Source {
   readonly isParent: boolean;
 }
 
-/** Makes and recognises the ACLs with additional entries. */
+/** Builds and recognises the ACLs that have extra entries for this client. */
 export class LimitedParents {
   readonly #client: ZooKeeper;
   #logins: Promise<Logins> | undefined;
@@ -75,7 +75,7 @@ export class LimitedParents {
     const both = [
       ...after.filter((entry) => grantsRead(before, entry)),
       ...before.filter((entry) => grantsRead(after, entry)),
-      // If the server will refuse the final ACL, it must refuse this one, before the data is written.
+      // If the server would refuse the final ACL, make it refuse the interim ACL, before data is written.
       ...after.filter(({ scheme }) => !checkedSchemes.includes(scheme)).map((entry) => ({
         ...entry,
         perms: 0,
@@ -125,13 +125,13 @@ export class LimitedParents {
     return logins?.length === 0 ? [{ scheme: "digest", user: ownUser }] : logins;
   }
 
-  /** Gives this client the login of an interrupted call. @returns False if it has another one. */
+  /** Logs in as an interrupted run did. @returns False if this client has a different login. */
   async resumeLogin(): Promise<boolean> {
     await this.#logIn();
     return this.#hasOwnLogin;
   }
 
-  /** @returns True if an interrupted call created an ancestor of the znode, and so the znode too. */
+  /** @returns True if an interrupted run created an ancestor of the znode, and thus the znode too. */
   isBelowUnfinished(path: string): Promise<boolean> {
     const parent = parentPath(path);
     const known = this.#unfinished.get(parent) ?? this.#isUnfinished(parent);
@@ -175,7 +175,7 @@ export function hasOwnEntries(acl: readonly Acl[]): boolean {
   return acl.some((entry) => entry.perms === addedPerms[0] && isOwnEntry(acl, entry));
 }
 
-/** The additional entries are the last ones. */
+/** The extra entries for this client are at the end of the ACL. */
 export function withoutOwnEntries(acl: readonly Acl[]): readonly Acl[] {
   const first = acl.findIndex((entry, at) =>
     entry.perms === addedPerms[0] && isOwnEntry(acl.slice(at), entry)

@@ -10,7 +10,7 @@ export type Logins = readonly Identity[] | null;
 /**
  * Asks the server. No other request should be in flight: a server without `whoAmI` closes the connection.
  *
- * @throws {ZkError} The session has ended.
+ * @throws {ZkError} If the session has ended.
  */
 export async function readLogins(client: ZooKeeper): Promise<Logins> {
   // ClickHouse Keeper ends the session on `whoAmI`. Zoon has its features, but also reports znode kinds.
@@ -18,7 +18,7 @@ export async function readLogins(client: ZooKeeper): Promise<Logins> {
     return null;
   }
   try {
-    // The shell would repeat `client.whoAmI` on each new connection.
+    // Send the raw request, since the shell would repeat `client.whoAmI` on each new connection.
     const reply = await sendRaw(client, OpCode.whoAmI, () => {});
     const ids = reply.vector(() => ({ scheme: reply.string() ?? "", user: reply.string() ?? "" })) ?? [];
     return ids.filter(({ scheme }) => scheme !== "ip");

@@ -28,7 +28,7 @@ function readPassword(file: string): string | undefined {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, randomBytes(24).toString("hex"), { flag: "wx", mode: 0o600 });
   } catch {
-    // It exists, or cannot be written.
+    // The file already exists, or cannot be written.
   }
   try {
     return plainText(readFileSync(file)).trim() || undefined;

@@ -22,7 +22,7 @@ const batchChangesMax = 2_000;
 export interface SourceZnode {
   readonly path: string;
   readonly znode: ZnodeContent;
-  /** Children will be created or deleted below it, if only to advance its sequence counter. */
+  /** True if children will be created or deleted below the znode, even just to advance its counter. */
   readonly isParent: boolean;
 }
 
@@ -38,7 +38,7 @@ export type Change =
   }
   | AclChange
   | { readonly action: "delete"; readonly path: string; readonly old: TargetZnode }
-  /** No change. If `version` is set and the transaction has room, it checks that version. */
+  /** No change. If `version` is set and the multi has room, the multi checks that version. */
   | { readonly action: "same"; readonly path: string; readonly version?: number }
   /** The reason is present if the source asks for a change that the plan does not make. */
   | { readonly action: "keep"; readonly path: string; readonly reason?: "ephemeral" | "above" };
@@ -65,7 +65,7 @@ export interface Plan {
   readonly warnings: readonly string[];
   /** The znodes whose data may be a secret, and that everybody will be able to read. */
   readonly exposed?: ReadonlyMap<string, unknown>;
-  /** Present if the plan cannot be written. Its size is left to {@link checkPlan}. */
+  /** Why the plan cannot be written, if it cannot. {@link checkPlan} checks the size separately. */
   readonly refusal?: CliError;
   /** The write that needs the largest `jute.maxbuffer`. */
   readonly largest: { readonly bytes: number; readonly path: string };
@@ -187,7 +187,7 @@ function splitChanges(changes: readonly Change[], lengths: readonly number[]): (
 /**
  * A dry run and an apply both call it, the apply before its first write.
  *
- * @throws {CliError} The plan cannot be written. @throws {ZkError}
+ * @throws {CliError} If the plan cannot be written. @throws {ZkError}
  */
 export async function checkPlan(client: ZooKeeper, { refusal, largest }: Plan): Promise<void> {
   if (refusal !== undefined) throw refusal;

@@ -78,7 +78,7 @@ export interface PlanOptions {
  * Reads the target and compares it with the source. It writes nothing.
  *
  * @param znodes Parents before their children.
- * @throws {ZkError} A read was refused, or the target cannot be created. @throws {CliError}
+ * @throws {ZkError} If a read was refused, or the target cannot be created. @throws {CliError}
  */
 export function planChanges(
   client: ZooKeeper,
@@ -170,7 +170,7 @@ class Planner {
    * An interrupted run could read all znodes with this login, so it has completed those that are closed now.
    * They must not keep this run from repairing the others.
    *
-   * @throws {NoAuthError} Nothing shows such a run.
+   * @throws {NoAuthError} If there is no sign of an interrupted run.
    */
   async #refuseClosed(): Promise<void> {
     const [refusal] = this.#closed.values();
@@ -251,7 +251,7 @@ class Planner {
       isHidden(path.slice(this.#target === "/" ? 0 : this.#target.length));
   }
 
-  /** @returns The topmost first. @throws {NoNodeError} The plan may not create a missing parent. */
+  /** @returns The missing parents, topmost first. @throws {NoNodeError} If the plan may not create them. */
   async #listMissingParents(): Promise<SourceZnode[]> {
     const missing: SourceZnode[] = [];
     for (let path = this.#target; path !== "/";) {
@@ -292,7 +292,7 @@ class Planner {
     if (found === undefined || !comparesAcl) return changes;
     const { oldAcl } = found;
     if (acls === "replace") this.#readAcls.push(oldAcl);
-    // An interrupted run has left its entries. They are removed whatever the flags say.
+    // Always remove the ACL entries that an interrupted run has left, whatever the flags say.
     const isUnfinished = hasOwnEntries(oldAcl) &&
       isSameAcl(znode.acl, withoutOwnEntries(oldAcl), this.#users);
     if (!isUnfinished && !this.#isOtherAcl(source, oldAcl)) return changes;
@@ -312,7 +312,7 @@ class Planner {
 
   #compareData({ path, znode }: SourceZnode, old: TargetZnode): Change {
     const { existing, deleteOthers, isDirectory } = this.#options;
-    // A directory without a file for its data says nothing about that data.
+    // If a source directory has no data file, the znode keeps its data unless `--delete` is given.
     if (existing === "keep" || (isDirectory && znode.data === null && !deleteOthers)) {
       return { action: "keep", path };
     }

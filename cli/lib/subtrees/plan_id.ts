@@ -53,7 +53,7 @@ function* listFacts({ changes, counters }: Plan): Generator<Fact> {
   }
 }
 
-/** @param reviewed The value of `--plan`. @throws {CliError} The plan has a different id. */
+/** @param reviewed The value of `--plan`. @throws {CliError} If the plan has a different id. */
 export function requireReviewed(reviewed: string | undefined, identify: () => string): void {
   if (reviewed === undefined || reviewed === identify()) return;
   throw failure(

@@ -87,7 +87,7 @@ export class ApplyReport {
     if (lines.length > 0) this.#print(lines.join("\n"));
   }
 
-  /** Counts the steps that were not named. @param withSummary False if the caller prints its own. */
+  /** Prints how many steps were not listed. @param withSummary False if the caller prints a summary. */
   end(withSummary = true): void {
     if (this.#others > reportedMax) {
       this.#print(`… and ${formatCount(this.#others - reportedMax, "more change")}`);

@@ -142,7 +142,7 @@ async function missingParents(client: ZooKeeper, path: string): Promise<string[]
   return parents;
 }
 
-/** @param place Where the subtree is below the first parent. */
+/** @param place The path of the subtree, relative to the topmost parent. */
 function* withParents(
   tree: DataTree,
   chroot: string,

@@ -21,7 +21,7 @@ export interface RestoreOptions
 /**
  * @param target Path for the first znode. Its parent must exist.
  * @param znodes Parents before their children.
- * @throws {CliError} The server refused a read, or the signal was aborted.
+ * @throws {CliError} If the server refused a read, or the signal was aborted.
  */
 export async function planRestore(
   client: ZooKeeper,
@@ -39,7 +39,7 @@ export async function planRestore(
   }
 }
 
-/** The last step of a dry run. @throws {CliError} An apply would refuse the plan. */
+/** The last step of a dry run. @throws {CliError} If an apply would refuse the plan. */
 export function checkRestore(client: ZooKeeper, plan: Plan): Promise<void> {
   return checkPlan(client, plan).catch(async (error: unknown) => {
     throw await explainReadError(client, error);

@@ -32,7 +32,7 @@ const stepName = "zoon-advances-the-sequence-counter";
 export interface Counter {
   readonly action: "advanceCounter";
   readonly path: string;
-  /** The next sequence number once the plan's changes are written, and after the counter is advanced. */
+  /** The next sequence number before (`from`) and after (`to`) the counter is advanced. */
   readonly from: number;
   readonly to: number;
 }
@@ -116,7 +116,7 @@ export function planCounters(
 /**
  * Advances the counters. Call it once all children are there.
  *
- * @returns A sentence for each counter that stays too low. @throws {ZkError} The connection broke.
+ * @returns A sentence for each counter that stays too low. @throws {ZkError} If the connection broke.
  */
 export async function advanceCounters(
   client: ZooKeeper,

@@ -9,9 +9,9 @@ export { walkRequestsMax } from "./walk.ts";
 /** Maximum total length of the paths in one request: well below a server's `jute.maxbuffer`. */
 const requestCharsMax = 256 * 1024;
 
-/** A znode of a subtree, without its place in the tree. */
+/** A znode of a subtree, with a path relative to the subtree's root. */
 export interface ZnodeContent {
-  /** "" for the root of the subtree, else with a slash before it. */
+  /** "" for the root of the subtree; every other path begins with a slash. */
   readonly relativePath: string;
   readonly data: Uint8Array | null;
   /** Empty if the source has no ACLs. */
@@ -41,7 +41,7 @@ export function countChildren(znodes: readonly ZnodeContent[]): Map<string, numb
   return counts;
 }
 
-/** @param isFile One of the two is a file, which cannot tell null data from empty data. */
+/** @param isFile True if either value comes from a file, where null and empty data look the same. */
 export function isSameData(one: Uint8Array | null, other: Uint8Array | null, isFile: boolean): boolean {
   if (one !== null && other !== null) return Buffer.compare(one, other) === 0;
   return one === other || (isFile && (one ?? other)!.length === 0);
@@ -55,7 +55,7 @@ export function isHidden(relativePath: string): boolean {
 /**
  * Lists a subtree with parents before their children. In reverse order the znodes can be deleted one by one.
  *
- * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
+ * @throws {NoNodeError} If the root does not exist. @throws {ZkError} @throws {CliError} If interrupted.
  */
 export async function listSubtree(client: ZooKeeper, root: string, options: WalkOptions): Promise<string[]> {
   const paths: string[] = [];
@@ -81,7 +81,7 @@ export function groupPaths(paths: readonly string[], countMax: number): string[]
 /**
  * Calls `work` for each item in order, with up to `atOnce` calls in flight.
  *
- * @throws The first error of `work`. No further call is started after it. @throws {CliError} Interrupted.
+ * @throws The first error of `work`. No further call is started after it. @throws {CliError} If interrupted.
  */
 export async function forEachPipelined<T>(
   items: readonly T[],
@@ -102,7 +102,7 @@ export async function forEachPipelined<T>(
     if (failed) return;
     if (signal.aborted) return fail(interrupted());
     if (inFlight === 0 && next === items.length) return resolve();
-    // As in a walk: wait until half are done, so that many requests share one packet.
+    // Refill only when half of the requests are done, so that many requests share one packet.
     if (inFlight > atOnce / 2) return;
     while (inFlight < atOnce && next < items.length) {
       inFlight++;

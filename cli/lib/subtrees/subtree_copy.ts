@@ -43,7 +43,7 @@ export interface ZnodeCopy extends ZnodeContent {
  * Reads a znode and all below it. Below `/`, the server's own `/zookeeper` is left out.
  *
  * @returns Parents before their children.
- * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
+ * @throws {NoNodeError} If the root does not exist. @throws {ZkError} @throws {CliError} If interrupted.
  */
 export async function readSubtree(
   client: ZooKeeper,
@@ -96,8 +96,8 @@ export function dropEphemerals(nodes: readonly ZnodeCopy[]): ZnodeCopy[] {
 /**
  * Creates a copy below a parent that exists.
  *
- * @throws {CliError} Something was refused; if the subtree is large, a part of it may exist now.
- * @throws {ZkError} The root was refused.
+ * @throws {CliError} If something was refused; if the subtree is large, a part of it may exist now.
+ * @throws {ZkError} If the root was refused.
  */
 export async function copySubtree(client: ZooKeeper, copy: Copy, options: ApplyOptions): Promise<void> {
   const plan = await planCreation(client, copy.to, copy.nodes);
@@ -109,8 +109,8 @@ export async function copySubtree(client: ZooKeeper, copy: Copy, options: ApplyO
 /**
  * Moves a subtree: in one transaction if it fits, else by a copy and then deletes that check the versions.
  *
- * @throws {CliError} Somebody changed it meanwhile, or something was refused.
- * @throws {ZkError} The new root was refused.
+ * @throws {CliError} If somebody changed it meanwhile, or something was refused.
+ * @throws {ZkError} If the new root was refused.
  */
 export async function moveSubtree(
   client: ZooKeeper,

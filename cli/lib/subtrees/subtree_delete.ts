@@ -17,7 +17,7 @@ const multisMax = 10;
  */
 const portionMax = 50_000;
 
-/** How often the subtree is listed again because other clients changed it meanwhile. */
+/** How many times the subtree is listed again because other clients changed it meanwhile. */
 const roundsMax = 5;
 
 export interface DeleteOptions {
@@ -35,7 +35,7 @@ export interface DeleteOptions {
  * Deletes a znode and all below it.
  *
  * @returns How many znodes were deleted.
- * @throws {CliError} Some were not deleted, or it was interrupted. @throws {ZkError}
+ * @throws {CliError} If some were not deleted, or it was interrupted. @throws {ZkError}
  */
 export async function deleteSubtree(
   client: ZooKeeper,

@@ -39,13 +39,13 @@ export interface DirectoryContent {
   readonly hidden: string[];
 }
 
-/** @throws {CliError} A file is unreadable or cannot become a znode, or a link leaves the directory. */
+/** @throws {CliError} If a file is unreadable or cannot become a znode, or a link leaves the directory. */
 export async function readDirectory(directory: string, options: FileOptions): Promise<DirectoryContent> {
   const znodes: ZnodeContent[] = [];
   const hidden: string[] = [];
   /** The file being read, for messages. */
   let file = directory;
-  /** @param above The real paths of the directories on the way here, the top first and this one last. */
+  /** @param above The real paths of all directories from the top down to the current one. */
   const read = async (relativePath: string, above: readonly string[]) => {
     const entries = readdirSync(above.at(-1)!, { withFileTypes: true }).sort((a, b) =>
       a.name < b.name ? -1 : 1

@@ -60,7 +60,7 @@ const znodeSchema = z.strictObject({
       z.lte(0x7fff_ffff, "it is too large"),
     ),
   ),
-  // Not a record of znodes: zod would drop a child that is named __proto__.
+  // Avoid z.record(), which would drop a child that is named __proto__.
   children: z.optional(z.custom<Record<string, unknown>>(
     (value) => typeof value === "object" && value !== null && !Array.isArray(value),
     "it must be an object that maps names to znodes",
@@ -199,7 +199,7 @@ function readZnodes(root: unknown): ZnodeContent[] {
   return nodes;
 }
 
-/** Most znodes are `{ "data": "text" }`. The schema would take a tenth of the time of their import. */
+/** Fast path for the common `{ "data": "text" }`: the schema would take a tenth of the import's time. */
 function isTextLeaf(value: unknown): value is { data: string } {
   return typeof (value as JsonZnode | null)?.data === "string" && Object.keys(value as object).length === 1;
 }

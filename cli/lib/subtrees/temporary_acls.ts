@@ -109,7 +109,7 @@ export class TemporaryAcls {
     });
   }
 
-  /** Removes the entries for this client, unless a second run needs them to continue after these changes. */
+  /** Removes this client's extra ACL entries, unless a second run needs them to finish the plan. */
   async removeUnneededEntries(committed: readonly Change[]): Promise<void> {
     const [parent] = this.#extended.keys();
     if (parent === undefined || this.#interim.size > 0) return;

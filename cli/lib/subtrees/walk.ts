@@ -30,7 +30,7 @@ const batchMax = 1_000;
 /** Longer lists are read without the children's Stats, which take 68 bytes each. */
 export const childrenWithStatsMax = 200_000;
 
-/** A walk by level calls a znode crowded if it has this many children or more. */
+/** In a walk by level, a znode with at least this many children counts as crowded. */
 const crowdMin = 1_000;
 
 export interface WalkOptions {
@@ -81,7 +81,7 @@ export interface Visited {
 
 /**
  * @returns Batches of znodes. Each znode comes before its children, and those are sorted by name.
- * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
+ * @throws {NoNodeError} If the root does not exist. @throws {ZkError} @throws {CliError} If interrupted.
  */
 export async function* walk(
   client: ZooKeeper,
@@ -162,7 +162,7 @@ class Visit implements Visited {
   /** The znodes that the consumer gets next. A sibling is created only when the previous one is requested. */
   firstChild: Visit | null = null;
   nextSibling: Visit | null = null;
-  /** Neighbours in the list of znodes that are not known yet. */
+  /** Links of the doubly linked list of znodes that have not been read yet. */
   before: Visit | null = null;
   after: Visit | null = null;
 
@@ -174,7 +174,7 @@ class Visit implements Visited {
   }
 }
 
-/** @returns The first child from this place on that is not skipped. */
+/** @returns The first child at or after the index `from` that is not skipped. */
 function childVisit(parent: Visit, from: number): Visit | null {
   const children = parent.children!;
   for (let place = from; place < children.length; place++) {
@@ -200,7 +200,7 @@ class ReadAhead implements Disposable {
   #first: Visit | null = null;
   #awaited: { readonly visit: Visit; readonly wake: () => void } | null = null;
   #inFlight = 0;
-  /** Number of znodes that are known but not yet consumed. */
+  /** Number of znodes that have been read but not yet consumed. */
   #ahead = 0;
   #found = 1;
   #isEnded = false;
@@ -221,7 +221,7 @@ class ReadAhead implements Disposable {
     for (const [at, visit] of starts.entries()) this.#link(starts[at - 1] ?? null, visit);
   }
 
-  /** Resolves when the znode is known, and in a later event-loop turn at the earliest. */
+  /** Resolves once the znode has been read, but never in the current event-loop turn. */
   async waitFor(visit: Visit): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#awaited = { visit, wake: resolve };
@@ -249,7 +249,7 @@ class ReadAhead implements Disposable {
     }
   }
 
-  /** @returns The next znode that is not known. */
+  /** Starts to read a znode. @returns The next znode that has not been read yet. */
   #ask(visit: Visit): Visit | null {
     const { origin } = visit;
     visit.nextSibling = origin && childVisit(origin.parent, origin.place + 1);

@@ -23,7 +23,7 @@ const txnExtraBytes = 1024;
 /** Bytes of an ACL entry without its scheme and id. */
 const entryFrameBytes = 12;
 
-/** Bytes that a digest id has after its user: a colon, and the longest hash in base64. */
+/** Maximum bytes of a digest id after the user name: a colon, and the longest hash in base64. */
 const hashBytesMax = 1 + 88;
 
 /** Assumed size of an `auth` entry in bytes, if the server does not report the logins. */

@@ -17,7 +17,7 @@ export interface ClientSetting {
 /** Returns a setting by its name without `zookeeper.`; undefined if it is not set. */
 export type ClientSettings = (name: string) => ClientSetting | undefined;
 
-/** Variables with JVM flags, which `zkCli.sh` passes on. The second one is for servers, too. */
+/** Variables with JVM flags, which `zkCli.sh` passes to Java. `JVMFLAGS` also applies to servers. */
 export const flagVariables = ["CLIENT_JVMFLAGS", "JVMFLAGS"] as const;
 
 /** `-DKEY=VALUE`, perhaps with quotes around all of it or around the value. */

@@ -1,4 +1,4 @@
-/** Reads the user with whom Apache's shell would log in by SASL. */
+/** Reads the SASL user that Apache's shell would log in as. */
 import { LineError } from "../../../../src/base/text.ts";
 import type { SaslMechanism, SaslOptions } from "../../../../mod.ts";
 import {
@@ -24,7 +24,7 @@ const jaasVariable = "ZOON_JAAS";
  * @param file Value of `--jaas`. Without it the environment may name a JAAS file, or have settings of
  *   Apache's client that name one.
  * @returns undefined if nothing names one.
- * @throws {CliError} The file cannot be read, or has no user. The message never repeats a password.
+ * @throws {CliError} If the file cannot be read, or has no user. The message never repeats a password.
  */
 export function readJaasUser(
   file: string | undefined,
@@ -76,7 +76,7 @@ function parseLogin(
   const modules = readLoginModules(path, section, propertyOf);
   const kerberos = modules && findKerberosSection(modules);
   if (kerberos !== undefined) {
-    // Read for its error message: the Kerberos library would only say that there are no credentials.
+    // Fail early on an unreadable keytab: the Kerberos library would only report missing credentials.
     if (kerberos.keyTab !== undefined) readNamedFile(kerberos.keyTab);
     return (host) => {
       const target = principal ?? `zookeeper/${host}`;

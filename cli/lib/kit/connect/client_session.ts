@@ -18,7 +18,7 @@ export async function resolveServers({ server }: Pick<ClientFlags, "server">): P
  * Opens the session that flags describe.
  *
  * @param wait Without it there must be a session within 5 s.
- * @throws {CliError} There is none in time; says why.
+ * @throws {CliError} If there is none in time; says why.
  */
 export async function openSessionFromFlags(flags: ClientFlags, wait?: SessionWait): Promise<ZooKeeper> {
   return await openSession(await resolveServers(flags), clientOptions(flags), wait);
@@ -31,7 +31,7 @@ export async function reopenSessionFromFlags(flags: ClientFlags): Promise<ZooKee
   return client;
 }
 
-/** The session's settings that flags describe. */
+/** Builds the client's options from the flags. */
 export function clientOptions(flags: ClientFlags): ClientOptions {
   return { sessionTimeoutMs: flags.sessionTimeout, ...readCredentials(flags), tls: clientTls() };
 }

@@ -47,7 +47,7 @@ export function connectAsServer(config: TlsConfig, { isAlone }: { isAlone: boole
   known = { options: { ...own, ca: [...trusted, cert], serverName } };
 }
 
-/** Reads the key with which to connect from a key store of zoo.cfg. @throws {CliError} */
+/** Reads the client's key and certificate from a key store that zoo.cfg names. @throws {CliError} */
 export function readClientKey(store: StoreFile): KeyAndCertificate {
   return readOwnKey(store.path, undefined, readStorePassword(store));
 }
@@ -158,7 +158,7 @@ function findApacheTlsFiles(settings: ClientSettings): Files | undefined {
   for (const [name, what] of Object.entries(missingChecks)) {
     const asked = settings(name);
     if (asked === undefined || /^(?:false)?$/i.test(asked.value)) continue;
-    // Java's own flag is only the default of ssl.crl.
+    // `ssl.crl` overrides Java's own `com.sun.*` flag.
     if (name.startsWith("com.sun.") && settings("ssl.crl") !== undefined) continue;
     throw wrongUsage(
       `${asked.where}: ${name}=${asked.value} asks for ${what}, which this command does not support: remove it to connect without that`,

@@ -14,7 +14,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * Reads the credentials of the flags, the file and the environment; each may have several lines.
  * `sasl:user:password` logs in by SASL, as a JAAS file does. All others are sent as they are.
  *
- * @throws {CliError} A file cannot be read, or a line is malformed. No message repeats a secret.
+ * @throws {CliError} If a file cannot be read, or a line is malformed. No message repeats a secret.
  */
 export function readCredentials(
   { auth = [], authFile, jaas }: CredentialFlags,

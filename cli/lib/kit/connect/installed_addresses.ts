@@ -12,7 +12,7 @@ import { parsePropertiesLeniently } from "../../../../src/quorum/properties.ts";
 export interface InstalledAddresses {
   /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
   readonly own: string | undefined;
-  /** That address as configured. Its host is empty or a wildcard if the server listens on all addresses. */
+  /** This server's client address as configured. The host is empty or a wildcard for all interfaces. */
   readonly listening: ClientAddress | undefined;
   /** `host:port,host:port…` of all members. */
   readonly all: string;

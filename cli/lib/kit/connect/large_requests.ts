@@ -21,12 +21,12 @@ export function isLarge(dataBytes = 0): boolean {
   return dataBytes >= limits.frameBytesMax;
 }
 
-/** @throws {BadArgumentsError} The server does not accept a request with this much data. */
+/** @throws {BadArgumentsError} If the server does not accept a request with this much data. */
 export async function checkDataSize(client: ZooKeeper, path: string | null, dataBytes = 0): Promise<void> {
   if (isLarge(dataBytes)) await checkRequestSize(client, dataBytes + existsBytes, path);
 }
 
-/** @throws {BadArgumentsError} The server's `jute.maxbuffer` is below this number of bytes. */
+/** @throws {BadArgumentsError} If the server's `jute.maxbuffer` is below this number of bytes. */
 export async function checkRequestSize(client: ZooKeeper, bytes: number, path: string | null): Promise<void> {
   if (bytes <= (acceptedBytes.get(client) ?? limits.frameBytesMax)) return;
   try {
@@ -34,7 +34,7 @@ export async function checkRequestSize(client: ZooKeeper, bytes: number, path: s
     acceptedBytes.set(client, bytes);
   } catch (error) {
     if (!(error instanceof ZkError)) throw error;
-    // A refusal proves that the server has read the request.
+    // An error reply proves that the server accepts a request of this size.
     if (!(error instanceof ConnectionLossError)) return;
     if (error.reason.startsWith("not sent")) throw error;
     const reason = `${bytes} bytes were not sent, because the server closes the connection at this size. ` +

@@ -91,7 +91,7 @@ async function isConnected(client: ZooKeeper, timeoutMs: number): Promise<boolea
 /**
  * Opens a session.
  *
- * @throws {CliError} The connection string is not valid, or there was no session in time: says why, by
+ * @throws {CliError} If the connection string is not valid, or there was no session in time: says why, by
  *   server.
  */
 export async function openSession(

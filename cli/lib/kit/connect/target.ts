@@ -35,7 +35,7 @@ export interface TargetOptions {
   readonly isZkCli?: boolean;
   /** True to name an ensemble in another directory even if stderr is not a terminal. */
   readonly isVerbose?: boolean;
-  /** Gives the servers if there is no local ensemble. Default: {@link findInstalledServer}. */
+  /** Finds the servers to use if there is no local ensemble. Default: {@link findInstalledServer}. */
   readonly findOthers?: () => string | Promise<string>;
 }
 
@@ -49,7 +49,7 @@ export interface Target {
   findEnsemble(): Promise<string | undefined>;
 }
 
-/** @throws {CliError} A directory is named, and its ensemble does not run. */
+/** @throws {CliError} If a directory is named, and its ensemble does not run. */
 export async function chooseTarget(flags: TargetFlags, options: TargetOptions = {}): Promise<Target> {
   const hasFlag = flags.server !== undefined || flags.dataDir !== undefined;
   const { server, dataDir } = hasFlag ? flags : { server: namedServers(), dataDir: namedDataDir };
@@ -92,7 +92,7 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
  * ensemble or deletes its data must use only {@link defaultDataDir}.
  *
  * @returns The directory; undefined if no local ensemble owns the servers.
- * @throws {CliError} The launcher on the default ports does not answer.
+ * @throws {CliError} If the launcher on the default ports does not answer.
  */
 export async function chooseEnsemble(): Promise<string | undefined> {
   const servers = namedServers();
@@ -146,7 +146,7 @@ async function findOwner(servers: string): Promise<string | undefined> {
   return typeof other === "object" && other.owns(servers) ? other.dataDir : undefined;
 }
 
-/** Only warns if the servers are not the ensemble's: they may be a proxy in front of it. */
+/** Warns, but does not fail, if the servers are not in the ensemble: they may be a proxy for it. */
 async function checkOwner(servers: string, dataDir: string): Promise<string> {
   const ensemble = await readEnsemble(dataDir);
   if (ensemble !== undefined && !(ensemble.isRunning && ensemble.owns(servers))) {

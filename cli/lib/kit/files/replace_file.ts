@@ -9,7 +9,7 @@ import { realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:
  */
 export function replaceFile(path: string, text: string, mode: number): void {
   const present = statSync(path, { throwIfNoEntry: false });
-  // /dev/stdout may lead to a file that others have open.
+  // Write in place to devices and to paths like /dev/stdout, whose file other processes may have open.
   if (present?.isFile() === false || /^\/(?:dev\/(?:std|fd\/)|proc\/)/.test(path)) {
     return writeFileSync(path, text);
   }

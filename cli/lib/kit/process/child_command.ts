@@ -14,7 +14,7 @@ const forwarded = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGTERM
 /** One of the signals that are passed on to a command. */
 export type CommandSignal = (typeof forwarded)[number];
 
-/** Calls back for each of these signals until it is disposed. */
+/** Calls a function on each signal that is passed on to commands, until the listener is disposed. */
 export class SignalListener implements Disposable {
   readonly #listeners: readonly (readonly [CommandSignal, () => void])[];
 
@@ -72,7 +72,7 @@ export class ChildCommand implements Disposable {
    * @param env Variables beside those of zoon itself.
    * @param input Its standard input (default: that of zoon).
    * @param mayContinue Asked when the shell continues the command after Ctrl-Z.
-   * @throws {CliError} It cannot be run.
+   * @throws {CliError} If it cannot be run.
    */
   constructor(
     words: readonly string[],
@@ -160,7 +160,7 @@ export class ChildCommand implements Disposable {
   }
 }
 
-/** Starts a command that shares zoon's output. @throws {CliError} It cannot be run. */
+/** Starts a command that shares zoon's output. @throws {CliError} If it cannot be run. */
 export function spawnCommand(
   words: readonly string[],
   options: {

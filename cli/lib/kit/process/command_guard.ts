@@ -35,7 +35,7 @@ export class CommandGuard implements Disposable {
     this.#shell = Bun.spawn(["/bin/sh", "-c", script], {
       stdio: ["pipe", "ignore", "ignore"],
       env: { KILL_COMMAND: [...selfCommand(), "kill-command"].map(shellWord).join(" ") },
-      // In a session of its own, it outlives a signal to zoon's whole group.
+      // The guard gets its own process session, so that it survives a signal to zoon's process group.
       detached: true,
     });
     this.#shell.unref();

@@ -22,7 +22,7 @@ export class CommandJob implements Disposable {
     if (signal === "SIGTERM") this.#job.killOthers(killedCode);
   }
 
-  /** Only KILL has an effect. @returns False if all processes have ended. */
+  /** Ignores every signal but SIGKILL. @returns False if all processes have ended. */
   sendToAll(signal: NodeJS.Signals | 0): boolean {
     if (signal === "SIGKILL") this.#job.killOthers(killedCode);
     return this.#job.others().length > 0;

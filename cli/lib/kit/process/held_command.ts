@@ -67,7 +67,7 @@ export class HeldRun implements AsyncDisposable {
     return this.#endedBy === null ? null : exitCodeOf(this.#endedBy);
   }
 
-  /** Signal and timeout for a call that waits only for the server's replies. */
+  /** Abort signal and timeout for a call that waits only for replies, not for other clients. */
   get answerLimits(): WaitOptions {
     return { signal: this.signal, timeoutMs: connectTimeoutMs };
   }
@@ -107,13 +107,13 @@ export class HeldRun implements AsyncDisposable {
     }
   }
 
-  /** @throws {CliError} No session opened in time. The message gives the reason for each server. */
+  /** @throws {CliError} If no session opened in time. The message gives the reason for each server. */
   async #waitForServer(client: ZooKeeper, servers: string, waitMs: number): Promise<void> {
     const problem = await keepWaitingForSession(client, servers, waitMs, this.signal);
     if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem);
   }
 
-  /** @throws {CliError} This process runs under a lock at `path`, and would wait for itself. */
+  /** @throws {CliError} If this process runs under a lock at `path`, and would wait for itself. */
   async refuseSelfDeadlock(zk: ZooKeeper, path: string, isShared = false): Promise<void> {
     for (const node of heldLocks()) {
       if (parentPath(node) !== path || isShared && readLock.test(node)) continue;

@@ -25,12 +25,12 @@ export class Interruption {
     this.#warn = warn;
   }
 
-  /** Aborts at the first request. */
+  /** Aborts at the first request to stop. */
   get signal(): AbortSignal {
     return this.#first.signal;
   }
 
-  /** Aborts at the second request. */
+  /** Aborts at the second request to stop. */
   get abandon(): AbortSignal {
     return this.#second.signal;
   }
@@ -50,7 +50,7 @@ export class Interruption {
     }, quietMs).unref();
   }
 
-  /** Call it before writes that must not be cut off. @returns The signals for those writes. */
+  /** Defers Ctrl-C, for writes that must not be cut off. @returns The abort signals for those writes. */
   delay(): Pick<Interruption, "signal" | "abandon"> {
     this.isDelayed = true;
     return { signal: this.signal, abandon: this.abandon };

@@ -54,12 +54,12 @@ export class TerminalControl {
     this.#passTerminal(this.#libc.getpgrp(), group);
   }
 
-  /** Takes the terminal back, if that group has it. */
+  /** Takes the terminal back from a process group, if that group is in the foreground. */
   takeFrom(group: number): void {
     this.#passTerminal(group, this.#libc.getpgrp());
   }
 
-  /** @returns True if a process was stopped since the last call, as by Ctrl-Z. */
+  /** @returns True if the process was suspended since the last call, for example by Ctrl-Z. */
   hasStopped(pid: number): boolean {
     const info = new Int32Array(32);
     return this.#libc.waitid(byId, pid, ptr(info), stoppedNow) === 0 && info[0] !== 0;

@@ -15,7 +15,7 @@ const kinds = {
 /**
  * To be called with the lock held: of two commands that start together, at least one then sees the other.
  *
- * @throws {CliError} The other kind uses the path. The caller closes the session, which releases the lock.
+ * @throws {CliError} If the other kind uses the path. The caller closes the session, which releases the lock.
  */
 export async function refuseOtherKind(
   kind: keyof typeof kinds,

@@ -14,13 +14,13 @@ export class ProcessGroups {
     this.#pid = pid;
   }
 
-  /** Sends a signal to the command's own group. @returns False if that has ended. */
+  /** Sends a signal to the command's own process group. @returns False if the group has ended. */
   sendToFirst(signal: NodeJS.Signals | 0): boolean {
     // On a terminal, the command joins its group a few ms after it starts.
     return trySend(-this.#pid, signal) || trySend(this.#pid, signal);
   }
 
-  /** Sends a signal to all groups. 0 only checks the known ones. @returns False if all have ended. */
+  /** Signals all process groups; signal 0 only probes the known ones. @returns False if all have ended. */
   sendToAll(signal: NodeJS.Signals | 0): boolean {
     // Search before the signal: a process whose parent has ended is no longer a descendant.
     if (signal !== 0) this.#findOthers();

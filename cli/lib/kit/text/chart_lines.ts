@@ -13,7 +13,7 @@ export interface TimeSpan {
 }
 
 const spanMs = { min: 30_000, max: 180_000 };
-/** If no page was open for longer than this, the samples before that gap are left out. */
+/** Charts leave out the samples before a longer gap than this, as occurs while no browser is open. */
 const pauseMs = 10_000;
 
 /** @returns The last three minutes, or less if the samples cover less, but at least half a minute. */
@@ -53,7 +53,7 @@ export function linePath(
     const isLast = i === known.length - 1 || known[i + 1].atMs - atMs > gapMs;
     const x = positionInSpan(span, atMs) * width;
     const y = height - 1 - Math.min(1, (value ?? 0) / max) * (height - 2);
-    // A dot would hardly be seen.
+    // Draw an isolated point as a short dash, since a dot is hard to see.
     if (isFirst && isLast) return `M${(x - dash / 2).toFixed(1)} ${y.toFixed(1)}h${dash}`;
     return `${isFirst ? "M" : "L"}${x.toFixed(1)} ${y.toFixed(1)}`;
   }).join("");

@@ -3,7 +3,7 @@
  */
 import { LineError } from "../../../../src/base/text.ts";
 
-/** @throws {LineError} The text is not JSON, or an object has a key twice. */
+/** @throws {LineError} If the text is not JSON, or an object has a key twice. */
 export function parseJson(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text);

@@ -35,5 +35,5 @@ export const progressLine = new Progress(
   500,
 );
 
-/** The machine's disk for commands that read large files. It shows the progress. */
+/** The real disk, wrapped to show a progress line while a command reads large files. */
 export const readDisk: Disk = showReading(nodeDisk, progressLine);

@@ -4,7 +4,7 @@ export interface Column {
   readonly title: string;
   /** True to align the column to the right, as for numbers. */
   readonly right?: true;
-  /** If the table is too wide, columns with this field are left out, highest number first. */
+  /** If set, the column may be dropped from a table that is too wide. The highest value goes first. */
   readonly expendable?: number;
 }
 

@@ -1,4 +1,4 @@
-/** Reads times as people write them, and shows them in a form that it can read back. */
+/** Parses times as people write them, and formats times so that they can be parsed again. */
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { wrongUsage } from "../errors.ts";
 

@@ -18,7 +18,7 @@ export function helpWidth({ columns }: { readonly columns?: number } = process.s
   return columns || 80;
 }
 
-/** Fits help to a width: breaks paragraphs again if a line is too long, and breaks long indented lines. */
+/** Fits help to a width: rewraps paragraphs that have too long a line, and wraps long indented lines. */
 export function fitText(text: string, width: number): string {
   const lines: string[] = [];
   let paragraph: string[] = [];

@@ -129,7 +129,7 @@ function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boo
     }
     return zxid === Infinity || tree.lastProcessedZxid >= zxid;
   } catch (error) {
-    // Only txns after `zxid` are missing.
+    // The missing txns come after `zxid`, so they are not needed.
     if (error instanceof MissingTxnsError && error.before >= zxid) return true;
     throw error;
   }
