@@ -25,5 +25,5 @@ export function loadBeforeDeletion(
 
 /** @returns The error for an ephemeral znode, which cannot be restored. */
 export function ephemeralError(path: string): CliError {
-  return failure(`${path} was ephemeral: it belonged to a session that has ended, and is not put back`);
+  return failure(`${path} was ephemeral: it belonged to a session that has ended, so it is not restored`);
 }

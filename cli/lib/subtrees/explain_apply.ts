@@ -99,7 +99,7 @@ function describeState(error: ApplyError, context: ApplyContext): string {
     sentences.push(context.aclRemedy ?? `That also repairs these ACLs, if it runs ${who}`);
   }
   if (setsAcls) {
-    sentences.push("If a new ACL refuses that run, add a second --auth for it");
+    sentences.push("If a new ACL denies access on the next run, add a second --auth that the ACL allows");
   }
   if (context.wasReviewed === true) sentences.push("--plan needs the id of a new --dry-run");
   return sentences.join(". ");

@@ -149,7 +149,7 @@ describe("with new data and a new ACL", () => {
           "2 znodes may have extra ACL entries, which let this client continue\n" +
           "The last transaction may or may not have been written. Run the import again to complete it. " +
           "That also repairs these ACLs, if it runs with the same login. " +
-          "If a new ACL refuses that run, add a second --auth for it\n",
+          "If a new ACL denies access on the next run, add a second --auth that the ACL allows\n",
       );
     },
   );
