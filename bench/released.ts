@@ -1,6 +1,7 @@
 #!/usr/bin/env bun
 /**
  * `npm run bench:released`: compares this build with a release, to show whether a feature costs speed.
+ * The baseline stays 0.6.0: small losses against each previous release would add up unseen.
  */
 import { existsSync } from "node:fs";
 import { wholeNumberParser } from "../cli/lib/kit/flags.ts";

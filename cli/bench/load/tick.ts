@@ -18,7 +18,7 @@ export interface Tick {
 
 /** Final report of a worker. */
 export interface WorkerEnd {
-  /** Start of the measurement, as a time of `machineMs`. */
+  /** Start of the measurement, as a time of `machineClockMs`. */
   readonly beganMs: number;
   readonly measuredMs: number;
   /** CPU time of all threads divided by elapsed time. Near 1 the worker itself was the bottleneck. */
