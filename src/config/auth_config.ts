@@ -28,7 +28,7 @@ export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls:
     superDigest: values["DigestAuthenticationProvider.superDigest"],
     /** Whether scheme `digest` exists. */
     digestEnabled,
-    /** Hash of scheme `digest`, by Java's name; equal on all servers. */
+    /** Java's name of the hash algorithm for scheme `digest`. It must be the same on all servers. */
     digestAlgorithm,
     /** Undefined if clients cannot log in by SASL. */
     sasl,

@@ -31,7 +31,7 @@ export const authToLocal: ValueType<readonly PrincipalRule[]> = {
   expected: "rules such as RULE:[1:$1@$0](.*@OTHER[.]REALM)s/@.*// DEFAULT",
 };
 
-/** @returns Undefined if the text is no list of rules. */
+/** @returns Undefined if the text is not a list of rules. */
 function parseRules(text: string): PrincipalRule[] | undefined {
   const rules: PrincipalRule[] = [];
   for (let rest = text.trim(); rest !== "";) {

@@ -18,7 +18,7 @@ export interface ConfigFiles {
   isDirectory?(path: string): boolean;
 }
 
-/** Reads a file of text. @returns undefined if there is none. @throws {ConfigError} If it cannot be read. */
+/** Reads a text file. @returns undefined if it is missing. @throws {ConfigError} If it is unreadable. */
 export function readText(path: string, files: ConfigFiles): string | undefined {
   let bytes: Uint8Array | undefined;
   try {

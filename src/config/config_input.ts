@@ -21,7 +21,7 @@ export interface ConfigInput {
   readonly values: ValuesWithDefaults;
   /** The entry of each key that is set. */
   readonly whereOf: ReadonlyMap<KnownKey, ConfigEntry>;
-  /** Entries with an unknown key, by the key that was probably meant. */
+  /** Maps the key that was probably meant to the entry with the misspelt key. */
   readonly misspelt: ReadonlyMap<string, ConfigEntry>;
   /** Entries that may hold the server list, and its version. */
   readonly serverList: { readonly entries: readonly ConfigEntry[]; readonly version: number };
@@ -39,7 +39,7 @@ export interface ConfigInput {
   readonly problems: ConfigProblem[];
 }
 
-/** @returns The entry of the first key that is set, to name it in a message; the file if none is. */
+/** @returns The entry of the first of `keys` that is set, for a message. If none is, only the file name. */
 export function findEntry(input: ConfigInput, ...keys: KnownKey[]): Omit<ConfigProblem, "rule"> {
   const key = keys.find((each) => input.whereOf.has(each));
   return key === undefined ? { where: input.file ?? "flags" } : input.whereOf.get(key)!;

@@ -10,7 +10,7 @@ export interface EnsembleConfig extends Readonly<ReturnType<typeof memberSetting
   readonly isMirror?: true;
 }
 
-/** Defaults that the simulator varies. Apache's leader never gives out the last zxid of an epoch, either. */
+/** Defaults that the simulator varies. As in Apache, a leader never assigns the last zxid of an epoch. */
 export const defaults = { silentLeaderMs: timeouts.silentLeaderMs, zxidCounterMax: 0xfffffffe };
 
 /** Minimum of `silentLeaderMs`. With less, a garbage collection pause would depose a leader. */
@@ -140,7 +140,7 @@ function memberSettings(input: ConfigInput, membership: Membership, tickMs: numb
      */
     concurrentSnapshotSyncsMax: values["leader.maxConcurrentSnapSyncs"],
     concurrentDiffSyncsMax: values["leader.maxConcurrentDiffSyncs"],
-    /** Longest random waits of an observer after it has lost its leader. */
+    /** Upper bounds of an observer's random delays after it has lost its leader, in ms. */
     observerReconnectMs: values["observer.reconnectDelayMs"],
     observerElectionMs: values["observer.election.DelayMs"],
     /** Keep-alive probes between servers. */

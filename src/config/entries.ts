@@ -4,7 +4,7 @@ import { findKnownKey, isFileOnly, isJavaOnly, withoutPrefix } from "./keys.ts";
 export interface ConfigEntry {
   readonly key: string;
   readonly value: string;
-  /** The value before escapes were replaced, if it has any. */
+  /** The value as written, if it contains escape sequences. */
   readonly raw?: string;
   /** For messages: `zoo.cfg:12` or `--tick-time`. */
   readonly where: string;

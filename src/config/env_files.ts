@@ -16,7 +16,7 @@ const debianDefaults = "/etc/default/zookeeper";
 
 /** The variables that are set after the files of one directory have been sourced. */
 export interface EnvFiles {
-  /** The variables after the files that Apache's zkEnv.sh sources. */
+  /** The variables that are set after sourcing the same files as Apache's zkEnv.sh. */
   readonly apache: ShellScript;
   /**
    * The variables after the files of Debian's service, which does not pass on the flags of its environment.

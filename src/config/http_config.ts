@@ -38,7 +38,7 @@ export function buildHttp(input: ConfigInput) {
   };
 }
 
-/** True if one port is enough: the one for the commands has the metrics, too. */
+/** True if the admin port and the metrics port are the same plain HTTP port. */
 function isSamePlainPort(admin: HttpPort, metrics: HttpPort | undefined): boolean {
   return admin.tls === undefined && admin.port !== 0 && admin.port === metrics?.port &&
     admin.host === metrics.host;
@@ -96,7 +96,7 @@ function metricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: HttpPort
   return { plain, secure: { host, port: securePort, tls } };
 }
 
-/** Without a zoo.cfg, clients on other machines are served only if a flag says so. */
+/** The address to listen on. Without a zoo.cfg, it defaults to that of the client port. */
 function chooseHost(configured: string | undefined, { file, values }: ConfigInput): string {
   return normalizeWildcardHost(configured ?? (file === undefined ? values.clientPortAddress : undefined));
 }

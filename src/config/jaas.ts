@@ -51,7 +51,7 @@ export type JaasUser =
   | { readonly username: string; readonly password: string }
   | { readonly problem: string };
 
-/** @returns The user of a section for a login to others, such as `Client`. */
+/** @returns The user name and password to log in with, from a section such as `Client`. */
 export function findLoginUser(modules: readonly LoginModule[]): JaasUser {
   for (const { options } of modules) {
     const [username, password] = [options.get("username"), options.get("password")];
@@ -79,7 +79,7 @@ export function jaasPath(named: string, propertyOf: JavaProperties): string {
   }
 }
 
-/** @param propertyOf For `${name}` in values. @throws {LineError} */
+/** @param propertyOf Resolves `${name}` in values. @throws {LineError} If the text is not valid JAAS. */
 export function parseJaas(text: string, propertyOf: JavaProperties = () => undefined): JaasConfig {
   if (text.length > textMax) throw new LineError(1, `it is longer than ${textMax} characters`);
   const tokens = new Tokens(text, propertyOf);
@@ -117,7 +117,7 @@ function readModule(tokens: Tokens): LoginModule {
 type Token = { readonly kind: "word" | "symbol" | "end"; readonly text: string; readonly line: number };
 
 const signs: ReadonlySet<string> = new Set(["{", "}", ";", "=", "#"]);
-/** Whitespace or a comment. A literal `\n` or `\r` is a line end in a file written from a variable. */
+/** Whitespace or a comment. A literal `\n` or `\r` counts too: files written from variables have them. */
 const blankPattern = /\s+|\\[nr]|\/\/[^\n]*|\/\*.*?\*\//sy;
 const wordPattern = /[\p{L}_$][\p{L}\p{N}_\-.$]*/uy;
 const stringPattern = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"/sy;

@@ -25,7 +25,7 @@ const kafkaVariables = [
   "EXTRA_ARGS",
 ];
 
-/** The settings among JVM flags. */
+/** The ZooKeeper settings that were found in JVM flags. */
 export interface JavaFlags {
   readonly entries: readonly ConfigEntry[];
   /** All `-D` flags, for `${name}` in a JAAS file. */
@@ -97,7 +97,7 @@ class FlagReader implements JavaFlags {
     this.#readScript(debian, debianVariables, isHiddenFromApache);
   }
 
-  /** Apache's zkEnv.sh needs a shell. It has no settings, unless somebody has added them. */
+  /** Reports `-D` flags that somebody has added to Apache's zkEnv.sh, which only a shell can run. */
   reportZkEnv(path: string): void {
     readText(path, this.#files)?.split("\n").forEach((line, at) => {
       for (const [text, key, value] of line.replace(/(?:^|\s)#.*/, "").matchAll(/-D([^\s=]+)=([^\s"']*)/g)) {
@@ -128,7 +128,7 @@ class FlagReader implements JavaFlags {
       const value = script.valueOf(name)?.filter(({ text, uncertainty }) =>
         uncertainty !== "missing" || !debianVariables.includes(text.replace(/[${}]/g, ""))
       ) ?? [];
-      // Java sees its own variables only if they are exported.
+      // The JVM reads `JAVA_TOOL_OPTIONS` and similar variables only if they are exported.
       const isSeen = !name.endsWith("_OPTIONS") || script.exported.has(name) ||
         this.#environment[name] !== undefined;
       this.#read(
@@ -177,7 +177,7 @@ class FlagReader implements JavaFlags {
   /** Reports a word that cannot be fully evaluated, unless only Java uses it, like `-Xmx$(…)`. */
   #reportWord(word: Value, uncertain: Piece): void {
     const [name, value = ""] = formatAsWritten(word).split(/=(.*)/s);
-    // The word's prefix, up to where its certainty changes, shows which kind of flag it is.
+    // The kind of flag is decided by the word's prefix, up to the first expression or change of certainty.
     const end = word.findIndex((each) => isExpression(each) || each.uncertainty !== word[0].uncertainty);
     const head = (end < 0 ? `${name}=` : formatAsWritten(word.slice(0, end))).replace(/^["']/, "");
     const [, key] = /^-D([^=]+)=/.exec(head) ?? [];
@@ -226,7 +226,7 @@ function formatAsWritten(value: Value): string {
   return value.map(({ text }) => text).join("");
 }
 
-/** Splits a value at its blanks. In the result, each character and each expression is a piece. */
+/** Splits a value into words at whitespace. Each character and each expression becomes one piece. */
 function splitWords(value: Value): Value[] {
   const pieces = value.flatMap((piece) =>
     isExpression(piece) ? [piece] : piece.text.split("").map((text) => ({ ...piece, text }))

@@ -14,7 +14,7 @@ import {
   type KnownValues,
 } from "./keys.ts";
 
-/** What is wrong or remarkable about the keys of a configuration, apart from their values. */
+/** Errors and warnings about the keys of a configuration. Their values are checked elsewhere. */
 export interface KeyReport {
   /**
    * Keys that ask for protection which Zoon does not have, and misspelt keys without which the server would
@@ -22,11 +22,11 @@ export interface KeyReport {
    */
   readonly problems: readonly ConfigProblem[];
   readonly notices: readonly ConfigNotice[];
-  /** Entries with an unknown key, by the key that was probably meant. */
+  /** Maps the key that was probably meant to the entry with the misspelt key. */
   readonly misspelt: ReadonlyMap<string, ConfigEntry>;
 }
 
-/** Message of the notice for unknown keys below a prefix that guards access. */
+/** The warning about unknown keys that have a security prefix, such as `ssl.`. */
 export const unknownGuardKeys =
   "Security may differ from Apache's: Zoon does not know these keys, and ignores them";
 
@@ -136,7 +136,7 @@ function describeRefusal(entry: ConfigEntry, { protection, instead }: Refusal): 
   return { ...entry, rule: `asks for ${protection}, which Zoon does not have. Replace the line: ${instead}` };
 }
 
-/** True if the key that was probably meant protects the server, and its value does not switch that off. */
+/** True if a misspelling leaves a protection off: `meant` is a security key, and `value` would enable it. */
 function losesProtection(meant: string, value: string): boolean {
   const row = rows[meant];
   if (row?.demands === undefined) return false;

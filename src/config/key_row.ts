@@ -61,7 +61,7 @@ export function noEffect<T>(type: ValueType<T>, asksNothing?: T): KeyRow<T> {
   return { ...type, isMissed: (value) => value !== asksNothing };
 }
 
-/** A key that asks for something that Zoon always does. */
+/** A key for a feature that is always on in Zoon. */
 export function alwaysOnKey<T>(type: ValueType<T>): KeyRow<T> {
   return { ...type, isMissed: () => false };
 }

@@ -137,7 +137,7 @@ export function isFileOnly(key: string): boolean {
 const guardPrefix =
   /^(?:(?:metricsProvider\.)?ssl|sasl|(?:quorum|enforce)\.auth|kerberos|authProvider|(?:Digest|SASL|X509)AuthenticationProvider)\./i;
 
-/** True for a key, known or not, below a prefix that guards access. */
+/** True if a key, known or unknown, has a security prefix such as `ssl.`. */
 export function guardsAccess(key: string): boolean {
   return guardPrefix.test(withoutPrefix(key));
 }

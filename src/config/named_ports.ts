@@ -1,6 +1,6 @@
 import type { ServerConfig } from "./server_config.ts";
 
-/** @returns The ports of a server with the settings that name them, for messages. */
+/** @returns Each port of a server and the setting that defines it, for messages. */
 export function namedPorts(
   { client, tls, ensemble, serverId, http }: ServerConfig,
 ): readonly (readonly [name: string, port: number])[] {
@@ -21,7 +21,7 @@ export function namedPorts(
   return named.filter((each): each is [string, number] => each[1] !== undefined);
 }
 
-/** @returns The settings that give this server a port with this number, for messages. */
+/** @returns The settings that make this server listen on the given port, for messages. */
 export function settingsOfPort(config: ServerConfig, port: number): readonly string[] {
   return [...new Set(namedPorts(config).filter(([, number]) => number === port).map(([name]) => name))];
 }

@@ -37,7 +37,7 @@ export interface SaslConfig {
   readonly superUsers: readonly string[];
   /** ACL entries with this id mean every user who logged in (`letAnySaslUserDoX`). */
   readonly anyUserId: string | undefined;
-  /** A client that fails to log in may go on without its id (`allowSaslFailedClients`). */
+  /** A client whose login fails stays connected, unauthenticated (`allowSaslFailedClients`). */
   readonly allowsFailed: boolean;
 }
 

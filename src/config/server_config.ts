@@ -142,7 +142,7 @@ export function buildServerConfig(input: ConfigInput) {
   };
 }
 
-/** If a problem asks for a key, and a line has that key misspelt, the message names the line. */
+/** Builds the error. If a message asks for a key that a line has misspelt, it also points to that line. */
 function makeConfigError({ problems, misspelt }: ConfigInput): ConfigError {
   return new ConfigError(problems.map((problem) => {
     const [key, line] = [...misspelt].find(([meant]) => problem.rule.includes(` ${meant}=`)) ?? [];
@@ -177,7 +177,7 @@ function timeoutOrDefault(given: number | undefined, otherwise: number): number 
 }
 
 function shownSettings({ entries }: ConfigInput): Readonly<Record<string, string>> {
-  // An unknown key may be a misspelt one with a secret; without a value it may be the rest of a secret.
+  // An unknown key may be a misspelt secret key. If it has no value, it may itself be part of a secret.
   return Object.fromEntries(
     entries.filter(({ key, value }) => value !== "" || isKnown(key))
       .map(({ key, value }) => [key, isKnown(key) ? maskIfSecret(key, value) : "***"]),

@@ -32,7 +32,7 @@ export function resolveText(value: Value): string | undefined {
 }
 
 export interface ShellScriptHost {
-  /** @returns An environment variable. */
+  /** @returns The value of an environment variable; undefined if it is not set. */
   variable(name: string): string | undefined;
   /** @returns undefined if there is no such file. @throws If it cannot be read. */
   readText(path: string): string | undefined;

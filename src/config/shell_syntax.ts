@@ -91,7 +91,7 @@ class Parser {
     this.#tokens = tokens;
   }
 
-  /** Reads statements, and the token of `ends` that follows them. */
+  /** Parses statements up to and including one of the tokens `ends`. */
   parseListUpTo(...ends: string[]): Statement {
     const body: Statement[] = [];
     while (!this.#take(...ends)) {

@@ -46,14 +46,14 @@ export function buildStorage(input: ConfigInput) {
     trustEmptySnapshot: values["snapshot.trust.empty"],
     /** Write the last processed zxid into snapshots. */
     serializeLastProcessedZxid: values["serializeLastProcessedZxid.enabled"],
-    /** Committed txns in memory for learners that lag. */
+    /** Number of committed txns that are kept in memory for learners that lag. */
     committedTxnsKept: raiseToMinimum(input, "commitLogCount", values.commitLogCount, 500),
     /**
      * A learner that lags gets txns from the log instead of a snapshot, if they have at most this share of
      * its size. Below 0 never.
      */
     snapshotSizeFactor: values.snapshotSizeFactor,
-    /** Removal of old files; undefined removes none. */
+    /** Settings for purging old snapshots and logs; undefined if purging is off. */
     purge: buildPurge(input),
   };
 }

@@ -90,7 +90,7 @@ export interface HttpTlsConfig extends TlsSettings {
   readonly takesPlain: boolean;
 }
 
-/** Values of keys that the prefix `metricsProvider.ssl.` does not have. They are undefined for it. */
+/** TLS keys that exist for clients and between servers, but not under `metricsProvider.ssl.`. */
 type SharedValues = {
   readonly [K in "protocol" | "crl" | "crl.location" as `${TlsPrefix}${K}`]?: KnownValues[`ssl.${K}`];
 };
@@ -199,7 +199,7 @@ function buildTlsSettings(
   }
   const revokedPath = values[`${prefix}crl.location`];
   const checksRevoked = values[`${prefix}crl`];
-  // Java's flag is the default of `crl` from 3.10 on (ZOOKEEPER-4955). The port for metrics has no such key.
+  // Since 3.10 this Java flag is the default of `crl` (ZOOKEEPER-4955), except on the metrics port.
   const byDefault = prefix !== "metricsProvider.ssl." && values["com.sun.net.ssl.checkRevocation"];
   if ((checksRevoked ?? byDefault) && revokedPath === undefined) {
     const key = checksRevoked ? `${prefix}crl` : "com.sun.net.ssl.checkRevocation";

@@ -15,7 +15,7 @@ export interface ValueType<T> {
   isIgnored?(text: string): boolean;
   /** @returns The items of a list that Zoon does not use. A warning names them. */
   listUnusedItems?(text: string): readonly string[];
-  /** @returns A value as it is written in zoo.cfg, if `String` does not give that. */
+  /** Formats a value as it is written in zoo.cfg. Absent if `String(value)` is enough. */
   format?(value: T): string;
 }
 

@@ -48,11 +48,11 @@ export interface ConfigSources extends ConfigFiles {
   readonly isWindows?: boolean;
   /** The properties that Java sets itself, such as `user.home`. */
   readonly builtInProperty?: JavaProperties;
-  /** True for a tool that serves no clients. Security flags that only a shell can evaluate do not stop it. */
+  /** True for a tool that serves no clients. It ignores JVM security flags that Zoon cannot evaluate. */
   readonly isOffline?: boolean;
 }
 
-/** A configuration, and what the log should say about it. */
+/** A configuration, and the notices to log about it. */
 export interface LoadedConfig {
   readonly config: ServerConfig;
   readonly notices: readonly ConfigNotice[];

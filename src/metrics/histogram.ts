@@ -32,7 +32,7 @@ export class Summary {
     if (value > this.#greatest) this.#greatest = value;
   }
 
-  /** @returns All that was recorded, for {@link add} in another process. */
+  /** @returns The recorded values, for another process to merge with {@link add}. */
   share(): SummaryShare {
     return { count: this.count, sum: this.sum, least: this.#least, greatest: this.#greatest };
   }

@@ -68,7 +68,7 @@ export class TreeTraffic {
     return new Map(all.slice(1).filter(([, { count }]) => count > 0));
   }
 
-  /** @returns All that was recorded, for {@link add} in another process. */
+  /** @returns The recorded values, for another process to merge with {@link add}. */
   share(direction: Direction): [name: string, SummaryShare][] {
     return Array.from(this.summaries(direction), ([name, summary]) => [name, summary.share()]);
   }

@@ -101,7 +101,7 @@ export class ServerMetrics {
   readonly connectionsDropped: Counter = this.#registerShared(this.#counter("connection_drop_count"));
   /** Refused connections: too many, or throttled. */
   readonly connectionsRejected: Counter = this.#registerShared(this.#counter("connection_rejected"));
-  /** Connect requests while not serving. */
+  /** Connect requests that arrived while the server was not serving. */
   readonly connectionsClosedNotServing: Counter = this.#registerShared(
     this.#counter("cnxn_closed_without_zk_server_running"),
   );
@@ -158,10 +158,10 @@ export class ServerMetrics {
   readonly localWithoutCertificate: Counter = this.#registerShared(
     this.#counter("non_mtls_local_conn_count"),
   );
-  /** Requests for a snapshot over HTTP that failed or came too often. */
+  /** HTTP snapshot requests that failed, and those that were rate-limited. */
   readonly snapshotErrors: Counter = this.#counter("snapshot_error_count");
   readonly snapshotsRateLimited: Counter = this.#counter("snapshot_rate_limited_count");
-  /** Requests for a restore over HTTP that failed or came too often. */
+  /** HTTP restore requests that failed, and those that were rate-limited. */
   readonly restoreErrors: Counter = this.#counter("restore_error_count");
   readonly restoresRateLimited: Counter = this.#counter("restore_rate_limited_count");
   /**
@@ -211,7 +211,7 @@ export class ServerMetrics {
     for (const metric of [...this.#statistics, this.quotaExceeded, this.traffic]) metric.reset();
   }
 
-  /** The metrics without keys that `srst` resets. */
+  /** The metrics that `srst` resets, apart from those that are counted per key. */
   get #statistics(): Metric[] {
     const { packetsReceived, packetsSent, requestLatency, clientResponseSize, proposalSize } = this;
     const named = [...this.counters, ...this.summaries, ...this.histograms].map(([, metric]) => metric);

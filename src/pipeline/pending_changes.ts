@@ -79,7 +79,7 @@ export class PendingChanges {
     }
   }
 
-  /** @returns The znode at `path` as pending txns leave it; null for none. Valid until {@link endTxn}. */
+  /** @returns The znode's state after all pending txns; null if it is missing. Valid until {@link endTxn}. */
   find(path: RequestPath): PendingZnode | null {
     return this.#find(path.bytes, path.view, path.start, path.length);
   }
@@ -259,7 +259,7 @@ export class PendingChanges {
       znode.copyFrom(before);
       if (wasCreated) this.#addToOwner(znode);
     }
-    // Later entries were added by the multi.
+    // Drop the queue entries that the multi added.
     while (this.#queue.length > this.#undoQueued) {
       this.#queue.pop();
       this.#queuedZxids.pop();

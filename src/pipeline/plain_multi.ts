@@ -71,12 +71,12 @@ export class PlainMulti {
     return this.#failure;
   }
 
-  /** True if the leader has nothing to do. */
+  /** True if the translated multi has no parts, so that the leader has nothing to do. */
   get isEmpty(): boolean {
     return this.#parts.every(({ count }) => count === 0);
   }
 
-  /** @param results The leader's reply to the plain multi. @returns What failed there, or null. */
+  /** @param results The leader's reply to the plain multi. @returns The part that failed, or null. */
   findFailure(results: JuteWriter): Failure | null {
     const reader = new JuteReader(results.bytes, 0, results.length);
     for (const [part, { count }] of this.#parts.entries()) {
@@ -124,7 +124,7 @@ export class PlainMulti {
     }
   }
 
-  /** Tries one part on the tree, with the changes of those before it, and writes its translation. */
+  /** Runs one part against the tree as the earlier parts left it, and writes its ZooKeeper equivalent. */
   #translate(preparation: Preparation, op: WriteOp, request: JuteReader): void {
     const { parts, txn, path } = preparation;
     const type = op.code;
@@ -213,7 +213,7 @@ function isKeeperWrite(type: number): boolean {
   return type >= OpCode.checkNotExists && type <= OpCode.tryRemove;
 }
 
-/** @returns The types of such writes in the request. @throws {JuteError} If a multi cannot be decoded. */
+/** @returns The opcodes of the request's Keeper writes. @throws {JuteError} If a multi is malformed. */
 export function findKeeperWrites(op: WriteOp, body: JuteReader): readonly number[] {
   if (op !== multi) return isKeeperWrite(op.code) ? [op.code] : [];
   const { position } = body;
@@ -225,7 +225,7 @@ export function findKeeperWrites(op: WriteOp, body: JuteReader): readonly number
   return types;
 }
 
-/** Writes the result that a leader which knows this write would give. */
+/** Writes the result that a leader with support for this Keeper write would return. */
 function writeResult(out: JuteWriter, { type, path }: Part): void {
   if (type === OpCode.createIfNotExists) {
     writeMultiHeader(out, OpCode.create, ErrorCode.ok);

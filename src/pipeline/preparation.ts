@@ -75,7 +75,7 @@ export interface PreparationSettings {
   readonly containerNeverUsedMs: number;
   /** Bytes of the largest entry that logs and learners take (`jute.maxbuffer` and its extra size). */
   readonly entryBytesMax: number;
-  /** Gets the refusals that an operator has to act on. Clients can cause any number of them. */
+  /** Logs the refusals that an operator has to act on. Clients can cause any number of them. */
   readonly log: Pick<Logger, "warn">;
   /** `maxTreeBytes`; Infinity for no limit. */
   readonly treeBytesMax: number;

@@ -18,7 +18,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 
 const shareFraction = 1 / 32;
 const shareBytesMax = 64 * 1024;
-/** Bounds the memory for sessions that have ended. Above this count, all sessions get a new share. */
+/** Most sessions to track. Beyond it all shares are reset, so that ended sessions do not leak memory. */
 const sessionsMax = 20_000;
 
 interface CountedTree {
@@ -30,7 +30,7 @@ export class TreeLimit {
   readonly #tree: CountedTree;
   readonly #bytesMax: number;
   readonly #reserveBytes: number;
-  /** The size at which the reserve begins: the limit, unless the leader began with a far larger tree. */
+  /** Tree size above which writes use the reserve: the limit, unless the leader began far above it. */
   #reserveFrom: number;
   /** Bytes that each session has added, less those that it has freed, since the tree exceeded the limit. */
   readonly #used = new Map<SessionId, number>();
@@ -60,7 +60,7 @@ export class TreeLimit {
     return (this.#used.get(session) ?? 0) + this.growth > share;
   }
 
-  /** The present txn is pending from now on. */
+  /** Counts the growth of the txn that was just prepared as pending. */
   endTxn(zxid: Zxid, session: SessionId): void {
     if (this.growth === 0) return;
     this.#zxids.push(zxid);

@@ -4,7 +4,7 @@ import { copyRun } from "../jute/byte_runs.ts";
 import { type Chunk, chunks, newChunk } from "../jute/chunk_pool.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
-/** Smallest size of a chunk, for the txns of a few event-loop turns. */
+/** Minimum size of a chunk in bytes: enough for the txns of a few event-loop turns. */
 const chunkBytes = 128 * 1024;
 
 /**

@@ -32,7 +32,7 @@ const states = ["empty", "whole", "damaged"] as const;
 export interface Decision {
   /** The command that made the decision. */
   readonly kind: typeof decisionKinds[number];
-  /** The newest txn of the data that the new data was made from. */
+  /** The last zxid of the source data, before the decision. */
   readonly from: Zxid;
   /** The zxid of the new data. */
   readonly begins: Zxid;

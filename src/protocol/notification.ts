@@ -63,7 +63,7 @@ export const roundLimit = 2 ** 52;
  * if that is unknown, or -2 for a server that may be new.
  */
 export interface SenderData {
-  /** The newest zxid that the sender can have acknowledged; null if that is unknown. */
+  /** Upper bound of the zxids that the sender has acknowledged; null if unknown. */
   readonly acknowledgedMax: Zxid | null;
   /** True if the sender's disk is empty, so it may belong to a new ensemble. */
   readonly isNew: boolean;
@@ -252,7 +252,7 @@ export function encodeHandshake(sid: number, addresses: readonly ElectionAddress
   return writer.view().slice();
 }
 
-/** @param bytes All bytes received so far. After "more", call it again with more of them. */
+/** @param bytes All bytes received so far. If the result is "more", call again when more have arrived. */
 export function decodeHandshake(bytes: Uint8Array): HandshakeResult {
   if (bytes.length < 8) return { kind: "more" };
   if (bytes[0] === tlsStart[0] && bytes[1] === tlsStart[1]) return { kind: "bad", reason: speaksTls };

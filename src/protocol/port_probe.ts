@@ -19,7 +19,7 @@ const probeId = 2 ** 52;
 
 export interface PortProbe {
   request(): Uint8Array;
-  /** True if the bytes received so far are the answer that an admitted peer gets. */
+  /** True if the bytes received so far show that the port has accepted the probe and answered it. */
   isAnswer(bytes: Uint8Array): boolean;
 }
 
@@ -60,7 +60,7 @@ export const portProbes = {
   },
   HTTP: {
     request: () => encode(`GET /commands/ruok HTTP/1.1\r\nHost: ${probeName}\r\nConnection: close\r\n\r\n`),
-    // Zoon gives the second answer if `admin.commandURL` has moved the commands.
+    // The second pattern is Zoon's reply if `admin.commandURL` has moved the commands to another path.
     isAnswer: (bytes) => /"command" *: *"ruok"|There is nothing at \/commands/.test(decode(bytes)),
   },
 } as const satisfies Record<string, PortProbe>;

@@ -154,7 +154,7 @@ export class QuorumPacket {
 
 /** Receives bytes that are not packets: the tree after SNAP. */
 export interface RawConsumer {
-  /** @returns How many bytes of `bytes[start, end)` it used. The next call begins with the rest. */
+  /** @returns The number of bytes consumed from `bytes[start, end)`. The next call begins with the rest. */
   push(bytes: Uint8Array, start: number, end: number): number;
   /** The tree has ended: packets follow. */
   readonly done: boolean;

@@ -1,7 +1,7 @@
 /** A session's id: a signed 64-bit number, as on the wire. */
 export type SessionId = bigint;
 
-/** What a client sends if it wants a new session. */
+/** The session id that a client sends to ask for a new session. */
 export const noSession: SessionId = 0n;
 
 /**

@@ -32,7 +32,7 @@ export function skipOpenAcl(reader: JuteReader): boolean {
   return true;
 }
 
-/** Skips the jute vector of an ACL. @throws {JuteError} If it exceeds the range. */
+/** Skips the jute vector of an ACL. @throws {JuteError} If the vector runs past the end of the input. */
 export function skipAcl(reader: JuteReader): void {
   if (skipOpenAcl(reader)) return;
   for (let count = reader.vectorCount(); count > 0; count--) {

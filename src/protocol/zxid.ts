@@ -10,7 +10,7 @@ export type Zxid = number;
 
 const epochUnit = 0x100000000;
 
-/** The largest epoch: 2^21 - 1. Zxids of later ones are not exact as numbers. */
+/** The largest epoch: 2^21 - 1. Zxids of higher epochs would lose precision as JavaScript numbers. */
 export const epochMax = 0x1fffff;
 
 export function makeZxid(epoch: number, counter: number): Zxid {

@@ -56,7 +56,7 @@ export class Admission {
     const { metrics } = this.#options;
     if (this.#isOutOfDescriptors()) {
       metrics.connectionsRejected.add(1);
-      // Destroy it: a graceful close would keep the file descriptor in use.
+      // Destroy the socket: a graceful close would keep the file descriptor in use.
       socket.destroy();
       return true;
     }

@@ -9,7 +9,7 @@ import type { Connection } from "./connection.ts";
 export class AuditLog {
   readonly #logger: Logger;
   readonly #access: Access;
-  /** Lines about the writes of held clients. They may never be committed. */
+  /** Delayed log lines for the writes of held clients, since those writes may never be committed. */
   readonly #held = new WeakMap<Connection, (() => void)[]>();
 
   constructor(logger: Logger, access: Access) {

@@ -116,7 +116,7 @@ export class WaitQueues {
   }
 }
 
-/** Tries each connection once. @returns False if the time slice or the room ended before that. */
+/** Retries each queued connection once. @returns False if time or memory ran out first. */
 function serveQueue(queue: ReadonlySet<BackPressure>, flow: FlowControl, hasRoom = () => true): boolean {
   let left = queue.size;
   if (left === 0) return true;
@@ -165,7 +165,7 @@ export class BackPressure {
 
   // Handling input.
 
-  /** Bytes have come from a client with a session. A long event-loop turn still takes small reads. */
+  /** Called before a client's input is handled. In a long event-loop turn, all but small reads must wait. */
   beforeInput(bytes: Uint8Array): void {
     const { turn } = this.#host;
     const mustWait = turn.isLong &&
@@ -215,7 +215,7 @@ export class BackPressure {
     return queue.size === 0 || queue.values().next().value === this;
   }
 
-  /** A connection that is admitted gives up its place. If it wants more, it waits behind the others. */
+  /** An admitted connection leaves its queue. For its next request it queues behind the others. */
   #admitOrWait(reason: WaitReason | null): boolean {
     if (reason !== null) this.waitFor(reason);
     else if (this.#queues !== noQueues) this.#moveTo(noQueues);
@@ -233,7 +233,7 @@ export class BackPressure {
     return this.#reason === null;
   }
 
-  /** Finds memory for a large request that has begun to arrive, or leaves its rest in the socket. */
+  /** Reserves memory for a partly received large request. If there is none, the rest stays in the socket. */
   afterInput(): void {
     const { memory, isConnected } = this.#connection;
     const all = this.#host.memory;
@@ -301,7 +301,7 @@ export class BackPressure {
     if (this.waitsForServer || memory.progressMs > session.heardMs) session.heardMs = nowMs;
   }
 
-  /** Takes the requests that wait, unless there is still a reason not to. */
+  /** Resumes handling requests, unless the connection still has a reason to wait. */
   retry(): void {
     if (this.#reason === null || this.#reason === "end") return;
     if (this.#findReason() === "longRead") {
@@ -343,7 +343,7 @@ export class BackPressure {
     return unsent > 0 && (unsent > limits.outboundBytesPause || this.#host.memory.areRepliesScarce);
   }
 
-  /** True if the reason has a queue, or the event that ends it is still to come. */
+  /** True if something will end the wait: the connection is queued, or the awaited event is still to come. */
   #isWaitCertainToEnd(reason: WaitReason): boolean {
     const connection = this.#connection;
     switch (reason) {
@@ -387,7 +387,7 @@ export class BackPressure {
     this.#queues = names;
   }
 
-  /** A socket that ends is left alone: it discards its input by itself. */
+  /** Pauses or resumes the socket. A closing socket is left alone, since it discards its input anyway. */
   #updateSocket(): void {
     const reason = this.#reason;
     const mustPause = reason !== null &&

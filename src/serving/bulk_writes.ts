@@ -1,6 +1,6 @@
 import { AckWindow, windowBytesMin } from "../base/ack_window.ts";
 
-/** A client's share is never smaller than this. */
+/** Minimum bytes that each client may write while large writes are blocked. */
 const shareBytesMin = 1024;
 
 /**
@@ -24,14 +24,16 @@ export class BulkWrites {
    * returned. Otherwise another server's clients could always come first.
    */
   #mayPassOne = false;
-  /** Bytes that clients wrote since the current block began. */
+  /** Bytes that each client has written since large writes were blocked. */
   readonly #shares = new Map<unknown, number>();
 
   constructor(windowBytesMax: number) {
     this.window = new AckWindow(windowBytesMax);
   }
 
-  /** The leader says whether a follower is too far behind. @param isWaitedFor True if a write waits. */
+  /**
+   * The leader reports whether a follower is too far behind. @param isWaitedFor True if a write is queued.
+   */
   onBacklog(isFull: boolean, isWaitedFor: boolean): void {
     this.#isBackedUp = isFull;
     if (!isFull) this.#mayPassOne = isWaitedFor;

@@ -218,7 +218,7 @@ export class ClientHub implements DatabaseEffects {
     return connection;
   }
 
-  /** No session expires because of a pause: what clients sent waits in the sockets. (Apache ends them.) */
+  /** Unlike in Apache, no session expires because of a pause: the clients' pings are still in the sockets. */
   onPause(ms: number): void {
     this.workers?.onPause(ms);
     if (ms <= timeouts.health.longPauseMs) return;
@@ -247,7 +247,7 @@ export class ClientHub implements DatabaseEffects {
     }
   }
 
-  /** Proposes a write of the server itself. @returns False if not possible now. */
+  /** Proposes a write that comes from the server, not a client. @returns False if it cannot do so now. */
   submitOwn(op: WriteOp, body: JuteReader): boolean {
     this.turn.begin();
     return this.#role?.submitOwn?.(op, body) === true;
@@ -322,7 +322,7 @@ export class ClientHub implements DatabaseEffects {
     return error;
   }
 
-  /** `sync`: `Connection.onSyncDone` follows. */
+  /** Submits a client's `sync`. `Connection.onSyncDone` is called when it completes. */
   submitSync(connection: Connection, request: ClientRequest): void {
     this.turn.continue();
     this.#role?.sync(connection, request);

@@ -24,7 +24,7 @@ export interface ClientHubOptions {
   readonly trace?: Trace;
   /** @returns True if the process has no file descriptors for further connections. */
   isNetworkFull(): boolean;
-  /** An event-loop turn ends: the log writes and fsyncs what it has. */
+  /** Writes and fsyncs the buffered txns. Called at the end of an event-loop turn. */
   flushLog(): void;
   /** The server has taken a role, or has left it (null). */
   readonly onRole?: (mode: ServerMode | null) => void;

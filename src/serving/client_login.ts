@@ -50,7 +50,7 @@ export class ClientLogin {
       const provider = access.provider(scheme ?? "");
       if (provider instanceof EnsembleAuth && !provider.accepts(credential)) {
         this.#connection.onLoginRefused("it names another ensemble (ensembleAuthName)");
-        // An answer would end the session. Without one the client tries its next server.
+        // An error reply would end the session. After a plain disconnect the client tries its next server.
         socket.destroy();
         return ErrorCode.authFailed;
       }
@@ -93,7 +93,7 @@ export class ClientLogin {
     return { error: provider.allowsFailed ? ErrorCode.ok : ErrorCode.authFailed, token: null };
   }
 
-  /** @returns False if there are too many: packets to the leader contain all identities. */
+  /** Adds identities. @returns False if they would no longer fit into a packet to the leader. */
   #add(ids: readonly AuthId[]): boolean {
     const all = [...this.#connection.authIds, ...ids];
     if (!idsFitPacket(all)) return false;

@@ -31,7 +31,7 @@ const largeRepliesFraction = 3 / 4;
  * first bytes of those that wait.
  */
 const largeRequestsFraction = 1 / 4;
-/** A client with unsent replies gets no further ones once replies fill this fraction of their share. */
+/** Once replies use this fraction of their budget, a client with unsent replies gets no further replies. */
 const scarceRepliesFraction = 1 / 4;
 
 /** The queues in which connections wait for memory. */
@@ -44,7 +44,7 @@ export type ClosingUse = "requests" | "replies";
 export class ClientMemory {
   // Bytes of all connections.
   requests = 0;
-  /** Size of the large requests that may arrive now. They count in {@link requests}, too. */
+  /** Total bytes reserved for large requests that are arriving. Included in {@link requests}. */
   admitted = 0;
   /** Replies and watch events, without the bytes that they share. */
   unsharedReplies = 0;
@@ -59,7 +59,7 @@ export class ClientMemory {
   readonly #fewReplyBytes: number;
   /** When the last pause of the process ended. No client could show progress during it. */
   #pauseEndMs = -Infinity;
-  /** For each kind of memory: its size when last within its limit, or less if it has shrunk since. */
+  /** For each kind of memory: the lowest usage in bytes since it was last within its limit. */
   readonly #bytesWithinBound = { requests: 0, replies: 0 };
 
   constructor(host: ClientHub) {
@@ -73,7 +73,7 @@ export class ClientMemory {
     return this.unsharedReplies + this.#store.sharedData.bytes + this.#store.sharedLists.bytes;
   }
 
-  /** False if no read has to wait. It is cheap enough to be asked for each read. */
+  /** A quick check before each read. False means that reply memory has room, so no read has to wait. */
   get mayRepliesBeFull(): boolean {
     const bytes = this.replies + this.kernel;
     return bytes > 0 && (bytes >= this.#fewReplyBytes || this.#doReadsWait);
@@ -120,12 +120,12 @@ export class ClientMemory {
     return Math.floor(this.bytesMaxOf("replies") * largeRepliesFraction);
   }
 
-  /** Reads of shared copies wait once the kernel's queues reach this number of bytes. */
+  /** Reads whose replies use shared buffers wait once the kernel's send queues reach this many bytes. */
   get #kernelMax(): number {
     return Math.max(this.#host.budget.clientUses.replies.share, this.kernel + this.#freeBytes);
   }
 
-  /** Bytes that watches may have. A burst of requests or replies does not lower this. */
+  /** Memory limit for watches, in bytes. A burst of requests or replies does not lower it. */
   get watchBytesMax(): number {
     const { budget, connections } = this.#host;
     return budget.watchShare + Math.max(this.#lastingLoanMax - budget.connectionLoan(connections.size), 0);

@@ -13,7 +13,7 @@ export class ClientRequest {
   readonly code: number;
   /** Null if the connection answers it without an operation: ping, auth, sasl, or a refused request. */
   op: Op | null;
-  /** A read's body, kept until its turn, or the token that answers a SASL request. */
+  /** The body of a read that waits for earlier requests, or the token that answers a SASL request. */
   body: Uint8Array | null;
   /** Set by `WriteBodies`. */
   keptIn: BodyBuffer | null = null;

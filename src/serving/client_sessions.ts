@@ -65,7 +65,7 @@ export class ClientSessions {
     return this.#options.tree.sessions.size + this.local.size;
   }
 
-  /** Before a server leads: loads the sessions from the tree. They count as heard now. */
+  /** Loads the sessions from the tree before the server leads. Their timeouts start now. */
   load(): void {
     this.#turn.readClock();
     this.clear();
@@ -167,7 +167,7 @@ export class ClientSessions {
     return connection.session = session;
   }
 
-  /** Closes the connection that had the session before this claimant. */
+  /** Closes the session's previous connection, as `claimant` takes the session over. */
   detach(id: SessionId, claimant: SessionClaimant): void {
     const session = this.global.get(id);
     if (session !== undefined) this.#detach(session, claimant.sessionOwner);

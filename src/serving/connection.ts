@@ -180,7 +180,7 @@ export class Connection
   get mayBeHeld(): boolean {
     if (this.isHeld || !this.isConnected || this.session!.owner !== this) return false;
     if (this.backPressure.awaitsEarlierWrite) return false;
-    // If the mark of the move is lost, another server may hold the old connection.
+    // Until the move mark is applied, another server may still hold the session's old connection.
     if (this.session!.moveZxid > this.tree.lastProcessedZxid) return false;
     return !this.session!.closing || this.requests.isClosingSession;
   }
@@ -226,7 +226,7 @@ export class Connection
     this.close();
   }
 
-  /** ZooKeeper's clients are disconnected for such a frame, as by Apache's servers. */
+  /** Accepts an oversized frame from ClickHouse only. Other clients are disconnected, as in Apache. */
   onLongFrame(length: number): LongRequest | null {
     if (!this.isClickHouse || !this.mayBeServed || this.#phase !== "connected") return null;
     return this.#longRequest = new LongRequest(length, this.host.memory, (request) => {
@@ -304,7 +304,7 @@ export class Connection
   #onConnectFrame(): void {
     const setting = findUnsupportedFraming(this.host.frameReader);
     if (setting !== undefined) {
-      // ClickHouse names the version of this reply in its log, and tries without compression next.
+      // ClickHouse logs the protocol version of this reply, and then retries without compression.
       this.host.admission.onKeeperProtocol(this, setting);
       this.#output.writeConnectResponse(invalidSessionResponse(false));
       return this.end();
@@ -394,7 +394,7 @@ export class Connection
     this.#sendIfReadable(type, path, aclKey, -1, true);
   }
 
-  /** The event of a standard watch is withheld if the client may not read the znode. Others are dropped. */
+  /** Sends an event if the ACL allows. If not, it is withheld for a standard watch, and otherwise dropped. */
   #sendIfReadable(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void {
     const acl = this.tree.acls.get(aclKey);
     if (this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, zxid);

@@ -4,20 +4,20 @@ import type { SharedBytes } from "../base/shared_bytes.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 
-/** The kernel checks its limit before it fills a packet, and that can have 64 KiB. */
+/** Most bytes in a kernel send queue: it may exceed its limit by one packet of 64 KiB. */
 const kernelBytes = limits.socketUnsentBytesMax + 64 * 1024;
 
 /** Counts the bytes that one connection holds, and keeps the sums of {@link ClientMemory} up to date. */
 export class ConnectionMemory {
   /** Requests that have not been handled yet, or have not arrived completely. */
   requests = 0;
-  /** Size of the large request that may arrive now; 0 if there is none. */
+  /** Bytes reserved for the large request that is arriving; 0 if there is none. */
   admitted = 0;
   /**
    * Replies and watch events that the socket has got, and the kernel has not taken yet. Shared bytes, too.
    */
   unsent = 0;
-  /** When the client last moved bytes that the server waited for, or that wait began. Monotonic ms. */
+  /** When the client last made progress, or the server began to wait for it. Monotonic ms. */
   progressMs = 0;
   /** Output that waits for a lease or a leader, without its shared bytes. */
   #withheld = 0;
@@ -35,7 +35,7 @@ export class ConnectionMemory {
     this.#all = all;
   }
 
-  /** Shared bytes are divided among their holders: closing one client of a herd frees nothing. */
+  /** Shared bytes are divided among the connections that hold them, since closing just one frees nothing. */
   bytesOf(use: ClosingUse): number {
     if (use === "requests") return this.requests;
     let bytes = this.#unshared;

@@ -59,7 +59,7 @@ export class ConnectionOutput {
     this.#slice = slice;
   }
 
-  /** Bytes that wait, also those of events that are held back. */
+  /** Bytes waiting to be sent, including watch events that are held back. */
   get length(): number {
     return (this.#buffer === null ? 0 : this.#buffer.sizeFrom(0)) + this.#eventBytes;
   }

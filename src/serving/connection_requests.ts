@@ -112,7 +112,7 @@ export class ConnectionRequests {
     return this.#replyBytes = this.#estimate(bytes, start, end, false);
   }
 
-  /** @returns About how many bytes of that reply have to be copied, because no other reply holds them. */
+  /** Estimates how many bytes of a request's reply must be copied, rather than shared with other replies. */
   estimateCopies(bytes: Uint8Array, start: number, end: number): number {
     return this.#estimate(bytes, start, end, true);
   }
@@ -251,7 +251,7 @@ export class ConnectionRequests {
    */
   answerBefore(write: ClientRequest, zxid: Zxid): void {
     if (this.#pending?.peek() === write || !this.#connection.isConnected) return;
-    // The client may have seen the zxid with which that epoch began.
+    // The client may already have seen the first zxid of the txn's epoch.
     const { tree } = this.#connection;
     tree.lastProcessedZxid = Math.max(tree.lastProcessedZxid, makeZxid(epochOf(zxid), 0));
     for (let index = 0; this.#pending!.at(index) !== write; index++) {
@@ -466,7 +466,7 @@ export class ConnectionRequests {
     this.#host.metrics.readLatency.record(latencyMs);
   }
 
-  /** @returns An error to send instead. Not MARSHALLINGERROR, which makes ClickHouse end its session. */
+  /** @returns The error for a reply that cannot be built. MARSHALLINGERROR would end ClickHouse's session. */
   #onNoReply(): ErrorCode {
     this.#connection.onTooLarge(
       `its reply would exceed ${this.#host.budget.replyBytesMax} bytes, or it cannot be decoded`,
@@ -474,7 +474,7 @@ export class ConnectionRequests {
     return ErrorCode.badArguments;
   }
 
-  /** @returns An error to send instead. */
+  /** @returns The error to send in place of a large reply; 0 to send the reply anyway. */
   #onLargeReply(): ErrorCode {
     if (this.#connection.isClickHouse) return ErrorCode.ok;
     const session = this.#connection.session!;

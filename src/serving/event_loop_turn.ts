@@ -2,7 +2,7 @@ import type { Clock } from "../base/clock.ts";
 import { Deque } from "../base/deque.ts";
 import { Alarm } from "./alarm.ts";
 
-/** After this time an event-loop turn serves only reads, and only of clients with cheap requests. */
+/** A turn that has run for this many ms serves only reads, and only for clients with cheap requests. */
 const longTurnMs = 20;
 const soonMs = 1;
 /**
@@ -36,7 +36,7 @@ export class EventLoopTurn {
   #links: Flushable[] = [];
   readonly #end: () => void;
 
-  /** @param onEnd All input is handled. */
+  /** @param onEnd Called when all input of a turn has been handled. */
   constructor(clock: Clock, onEnd: () => void) {
     this.#clock = clock;
     this.nowMs = clock.monotonicMs();
@@ -100,7 +100,7 @@ export class EventLoopTurn {
       this.#links = [];
       for (let index = 0; index < links.length; index++) links[index].flush();
     }
-    // Leases are judged by the time of sending. The process may have been paused since it read the requests.
+    // Read the clock again for the lease checks: the process may have paused since it read the requests.
     if (this.#connections.length + this.#watchers.length > 0) this.readClock();
     while (this.#connections.length > 0) {
       const connections = this.#connections;

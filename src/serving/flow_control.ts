@@ -22,7 +22,7 @@ export class FlowControl {
   #pendingCount = 0;
   /** The number of pending requests at the end of the last event-loop turn. */
   #pendingBefore = 0;
-  /** Pending requests that each connection may have while those that waited are resumed. */
+  /** Limit on each connection's pending requests while waiting connections are being resumed. */
   #share = Infinity;
 
   constructor(options: ClientHubOptions) {

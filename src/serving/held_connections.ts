@@ -33,7 +33,7 @@ import type { ClientHubOptions } from "./client_hub_options.ts";
  */
 const timeoutPart = 0.3;
 
-/** When the leader, or a leader's quorum, was last heard, monotonic ms; or why clients cannot be held. */
+/** When the leader or its quorum was last heard from (monotonic ms), or why clients cannot be held. */
 export type HoldOrReason = { readonly heardMs: number } | { readonly reason: string };
 
 export class HeldConnections {
@@ -43,7 +43,7 @@ export class HeldConnections {
   readonly #held = new Map<Connection, number>();
   /** Epoch of the role that ended last. Its leader marked every move of a session. */
   #epoch = 0;
-  /** The role whose `sync` is awaited. */
+  /** The new role, while its `sync` is pending. */
   #syncing: Role | null = null;
   #sinceMs = 0;
   #timer: Timer | null = null;

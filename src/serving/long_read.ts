@@ -33,7 +33,7 @@ const portionParts = 2048;
 /** Size of a request's header: xid and operation. */
 const headerBytes = 8;
 
-/** @returns False if long reads have no room for these bytes. Nothing is taken then. */
+/** Reserves memory for a long read. @returns False, and reserves nothing, if the bytes do not fit. */
 function take(memory: ClientMemory, bytes: number): boolean {
   const fits = memory.longReads + bytes <= memory.bytesMaxOf("longReads");
   if (fits) memory.longReads += bytes;
@@ -52,7 +52,7 @@ export class LongRequest implements LongFrame {
   #bytes = new Uint8Array(headerBytes);
   #received = 0;
 
-  /** @param onEnd Takes the request. Returns false to pause the connection. */
+  /** @param onEnd Called with the complete request. Returns false to pause the connection. */
   constructor(length: number, memory: ClientMemory, onEnd: (request: LongRequest) => boolean) {
     this.length = length;
     this.#memory = memory;

@@ -11,7 +11,7 @@ export class PendingHandshakes {
   readonly #clock: Clock;
   readonly #answer: (connection: Connection, request: ConnectRequest) => void;
   readonly #pending: [Connection, ConnectRequest][] = [];
-  /** Null while no client may wait. */
+  /** Ends the period in which connect requests are queued; null outside that period. */
   #timer: Timer | null = null;
 
   /** @param answer Serves or refuses a client that has waited. */
@@ -25,7 +25,7 @@ export class PendingHandshakes {
     this.#timer ??= this.#clock.setTimer(ms, () => this.end());
   }
 
-  /** @returns False if the client may not wait. */
+  /** Queues a connect request. @returns False if requests are not being queued now. */
   add(connection: Connection, request: ConnectRequest): boolean {
     if (this.#timer === null) return false;
     this.#pending.push([connection, request]);

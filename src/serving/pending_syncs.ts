@@ -3,7 +3,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 
 interface PendingSync<Asker> {
   readonly asker: Asker;
-  /** The newest txn that must reach the asker before the answer. */
+  /** The newest txn that must reach the sender of the sync before the answer does. */
   readonly upTo: Zxid;
   /** The newest txn that was proposed when the sync came. */
   readonly proposed: Zxid;
@@ -40,7 +40,7 @@ export class PendingSyncs<Asker> {
     this.#waiting.push({ asker, upTo, proposed, round });
   }
 
-  /** A quorum still followed when this round began. */
+  /** A quorum has confirmed that it still followed this leader when `round` began. */
   onConfirmed(round: number): void {
     this.#confirmed = round;
   }

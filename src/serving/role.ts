@@ -88,7 +88,7 @@ export interface Role extends Renewer {
   /** The disk refused txn `firstZxid` and all later ones. */
   onRefused(firstZxid: Zxid, error: DiskError): void;
 
-  // Only a leader and a standalone server have the following.
+  // Only a leader and a standalone server implement the methods below.
 
   /** Called about once a tick: ends expired sessions. */
   tick?(): void;

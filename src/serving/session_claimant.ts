@@ -25,7 +25,7 @@ export interface SessionClaimant {
   readonly sessionOwner: SessionOwner;
   /** The session is open and belongs to {@link sessionOwner}. @param moveZxid The mark of this move. */
   onSessionReady(session: Session, moveZxid?: number): void;
-  /** See `Connection.awaitEarlierWrite`. A worker's client can only wait for its session instead. */
+  /** See `Connection.awaitEarlierWrite`. Absent for a worker: its client's connect response waits instead. */
   awaitEarlierWrite?(): () => void;
   /** The session has expired, or the client may not have it. */
   onSessionInvalid(): void;

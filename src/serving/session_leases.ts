@@ -97,9 +97,9 @@ export class SessionLeases {
     this.#host = host;
   }
 
-  /** The server has a role. Leases from before stay valid: they hold against every later leader. */
+  /** The server has a new role. Earlier leases stay valid, since they bind every later leader. */
   onServing(role: Renewer): void {
-    // No other server can end the sessions of a standalone one.
+    // No other server can end the sessions of a standalone server.
     if (role.mode === "standalone") this.#followedMs = Infinity;
     else this.#queueRenewal();
   }
@@ -132,7 +132,7 @@ export class SessionLeases {
     const session = connection.session!;
     const { nowMs } = this.#host.turn;
     if (!session.closing) {
-      // The client is waiting for a late reply, as after a slow fsync, so count it as heard.
+      // The client is waiting for a late reply, as after a slow fsync, so count it as alive.
       if (hasReplies) session.heardMs = nowMs;
       this.#extendWithoutRenewal(connection);
       if (nowMs <= connection.leaseUntilMs) return true;
@@ -154,7 +154,7 @@ export class SessionLeases {
     return clock.setTimer(Math.max(connection.leaseUntilMs - clock.monotonicMs(), 0), fire);
   }
 
-  /** The process that expires a session knows exactly when it was heard. */
+  /** Extends a lease without a renewal, if this process is the one that would expire the session. */
   #extendWithoutRenewal(connection: Connection): void {
     const session = connection.session!;
     if (session.closing || !(this.#host.leads || session.isLocal)) return;
@@ -216,7 +216,7 @@ export class SessionLeases {
     return leaseUntilMs < nextPingMs + reserveIntervals * this.#intervalMs;
   }
 
-  /** @param ending Sessions that the leader had begun to end before it heard of them. */
+  /** @param ending Sessions that the leader was already closing when the renewal reached it. */
   #onRenewed(askedMs: number, named: readonly Connection[], ending: ReadonlySet<SessionId>): void {
     if (this.#askedMs === askedMs) this.#askedMs = null;
     this.#followedMs = Math.max(this.#followedMs, askedMs);
@@ -231,7 +231,9 @@ export class SessionLeases {
     for (const connection of waiting) connection.onLeaseAnswered();
   }
 
-  /** Closes each connection that may not stay open until the next call, `intervalMs` from now. */
+  /**
+   * Closes the connections whose lease will have been over for too long by the next call, in `intervalMs`.
+   */
   #closeUnconfirmed(intervalMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const unconfirmed: Connection[] = [];

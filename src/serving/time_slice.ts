@@ -6,7 +6,7 @@ import type { FlowControl } from "./flow_control.ts";
  */
 const workPerClockRead = 64 * 1024;
 const requestWork = 256;
-/** A client counts as expensive if its requests take more than this many ms. It must wait in a long turn. */
+/** A client is expensive if its requests take more than this many ms. In a long event-loop turn it waits. */
 const muchMs = 1;
 
 /**
@@ -26,7 +26,7 @@ export class TimeSlice {
     this.isExpensive = false;
   }
 
-  /** @param bytes Size of a reply, or work that its size does not show. */
+  /** @param bytes The size of a reply, or the cost of other work as an equivalent number of bytes. */
   addWork(bytes: number): void {
     this.#work += bytes;
   }

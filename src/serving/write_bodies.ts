@@ -3,7 +3,7 @@ import { type Chunk, chunks } from "../jute/chunk_pool.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { ClientRequest } from "./client_request.ts";
 
-/** Smallest size of a buffer, for the writes of a few event-loop turns. */
+/** Minimum size of a buffer in bytes: enough for the writes of a few event-loop turns. */
 const bufferBytes = 128 * 1024;
 
 /** Bodies of several writes. */
@@ -26,7 +26,7 @@ export class BodyBuffer {
 export class WriteBodies {
   #current = new BodyBuffer(bufferBytes);
 
-  /** Copies the rest of the reader. It is the request's `keptBody` until {@link release}. */
+  /** Copies the reader's remaining bytes into the request's `keptBody`, valid until {@link release}. */
   keep(request: ClientRequest, { bytes, dataView, position, remaining }: JuteReader): void {
     const buffer = this.#bufferFor(remaining);
     buffer.inUse++;

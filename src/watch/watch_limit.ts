@@ -13,7 +13,7 @@ import type { WatcherPaths } from "./watcher_paths.ts";
 const shareFraction = 1 / 32;
 const shareBytesMax = 64 * 1024;
 
-/** The limit is never below `bytesMin`, which is cheaper to read. */
+/** The memory limit for watches. `bytesMin` is a lower bound of it that is cheaper to read. */
 export interface WatchBounds {
   readonly bytesMin: number;
   readonly reserveBytes: number;

@@ -93,7 +93,7 @@ export class WatchManager {
     this.#metrics = metrics;
   }
 
-  /** True without any watch. The tree then reports no changes. */
+  /** True if there are no watches. The tree then reports no changes. */
   get idle(): boolean {
     return this.#dataWatches === 0 && this.#childWatches === 0;
   }
@@ -218,13 +218,13 @@ export class WatchManager {
     }
   }
 
-  /** @returns False only if no watch is about the data of the path `bytes[start, start + length)`. */
+  /** @returns False only if no watch covers the data at the path `bytes[start, start + length)`. */
   mayWatchData(bytes: Uint8Array, start: number, length: number): boolean {
     return this.#data.filter?.mayHave(bytes, start, length) === true ||
       this.#recursive.filter?.mayHaveAncestor(bytes, start, length) === true;
   }
 
-  /** @returns False only if no watch is about the creation or deletion of the path. */
+  /** @returns False only if no watch would fire when this path is created or deleted. */
   mayWatchExistence(bytes: Uint8Array, start: number, length: number): boolean {
     if (this.mayWatchData(bytes, start, length)) return true;
     const { filter } = this.#child;
@@ -436,7 +436,7 @@ function estimateWatchBytes(path: string, modes: number): number {
   return tables * (watchBytes + 2 * path.length);
 }
 
-/** @returns The modes that a type of checkWatches and removeWatches means (DataTree.removeWatch). */
+/** @returns The mode bits for a watcher type of checkWatches or removeWatches (DataTree.removeWatch). */
 function typeToModes(type: WatcherType): number {
   switch (type) {
     case WatcherType.children:

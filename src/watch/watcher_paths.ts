@@ -13,7 +13,7 @@ export interface Watcher {
    * @param isStandard True if the event has used up a standard watch.
    */
   onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void;
-  /** Null without any watch. Set by the WatchManager. */
+  /** The watcher's watches; null if it has none. Set by the WatchManager. */
   watches: WatcherPaths | null;
 }
 
@@ -30,7 +30,7 @@ export class WatcherPaths {
   childPaths = 0;
   /** Approximate memory of this watcher's watches and withheld events. */
   bytes = 0;
-  /** {@link bytes} after its last watch that was within the limit: see `WatchLimit`. */
+  /** The value of {@link bytes} when the watcher last set a watch within the limit: see `WatchLimit`. */
   bytesWithinLimit = 0;
   /** Number of the last change reported to this watcher. One change sends it at most one event. */
   lastChange = 0;

@@ -7,7 +7,7 @@ import { noZnode, type ZnodeRef } from "../../tree/znode_store.ts";
 import type { WatchKind } from "../../watch/watch_manager.ts";
 import type { ReadContext } from "../op.ts";
 
-/** Work for one visited znode, for ReadContext.addWork(). */
+/** Cost of visiting one znode, as the number of reply bytes that would take the same time. */
 export const visitWork = 8;
 
 /** @returns True if the client has at least one of the permissions `perms` for a znode. */

@@ -21,7 +21,7 @@ export const check: WriteOp = {
     if (!preparation.access.allows(znode.acl, Perms.read, preparation.authIds)) return ErrorCode.noAuth;
     if (expected !== -1 && expected !== znode.version) return ErrorCode.badVersion;
     path.write(preparation.txn);
-    // The version must not be negative: see createdVersion.
+    // Keep the version non-negative: -1 is reserved for `createdVersion`.
     preparation.txn.int(nextVersion(znode.version) & 0x7fffffff);
     return ErrorCode.ok;
   },

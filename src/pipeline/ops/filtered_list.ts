@@ -58,7 +58,7 @@ function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFiel
   return setRequestedWatch(context, body, at, "child");
 }
 
-/** @returns The children of one kind; null unless the client may read every child, of any kind. */
+/** @returns The children of the requested kind; null if any child, of whatever kind, is unreadable. */
 function filterChildren(context: ReadContext, parent: ZnodeRef, { kind }: ChildFields): ZnodeRef[] | null {
   const { tree } = context;
   const { store } = tree;

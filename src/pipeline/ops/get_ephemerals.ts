@@ -8,7 +8,7 @@ import type { ReadOp } from "../op.ts";
  */
 const prefixOfAll = /^[\u0000-\u0020]*\/?[\u0000-\u0020]*$/;
 
-/** Work for one path that is compared with the prefix, for ReadContext.addWork(). */
+/** Cost of comparing one path with the prefix, as the number of reply bytes that would take as long. */
 const prefixWork = 8;
 
 /**

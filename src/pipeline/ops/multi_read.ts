@@ -51,7 +51,7 @@ export const multiRead: ReadOp = {
   code: OpCode.multiRead,
   execute(context, body, reply) {
     const start = body.position;
-    // Reserves the whole reply at once, which refuses one over the limit before it is built.
+    // Reserve the whole reply first, so that an oversized reply is refused before it is built.
     reply.reserve(Math.min(skimParts(context, body), context.multiReadLimits.responseBytesMax));
     body.position = start;
     const parts = new MultiReadParts();

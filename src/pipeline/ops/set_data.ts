@@ -23,7 +23,7 @@ export const setData: WriteOp = {
     const expected = body.int();
     if (!isNamed || path.length === 0) return ErrorCode.badArguments;
     const znode = pending.find(path);
-    // Only a missing znode can have an invalid path.
+    // The path is validated only if the znode is missing: the path of an existing znode is valid.
     if (znode === null) return path.isValid ? missingZnodeError(path) : ErrorCode.badArguments;
     if (!preparation.access.allows(znode.acl, Perms.write, preparation.authIds)) return ErrorCode.noAuth;
     if (preparation.isInvalidQuota(body.bytes, dataStart, dataLength)) return ErrorCode.badArguments;
