@@ -89,6 +89,6 @@ function checkSuperUsers(
     const canLogIn = sasl!.kerberos === undefined
       ? Object.hasOwn(sasl!.passwords, user)
       : sasl!.kerberos.removesRealm || user.includes("@");
-    if (!canLogIn) warn("superUser", `no user who logs in has the name ${user}`);
+    if (!canLogIn) warn("superUser", `no user named ${user} can log in`);
   }
 }

@@ -171,7 +171,7 @@ function checkServerId(input: ConfigInput, membership: Membership): void {
   const { serverId, values } = input;
   const ids = membership.servers.map((server) => server.id).join(", ");
   if (serverId === undefined) {
-    const rule = `is missing: write this server's id (${ids}) into it, or give --id`;
+    const rule = `is missing: write this server's id (${ids}) into it, or pass --id`;
     input.problems.push({ where: `${values.dataDir}/myid`, rule });
     return;
   }

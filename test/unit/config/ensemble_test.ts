@@ -264,7 +264,7 @@ describe("standalone or ensemble", () => {
     expect(refusal({ cfg: `dataDir=/data\n${three}` })).toBe(
       "zoo.cfg: initLimit is not set: add a line such as initLimit=10\n" +
         "zoo.cfg: syncLimit is not set: add a line such as syncLimit=5\n" +
-        "/data/myid: is missing: write this server's id (1, 2, 10) into it, or give --id",
+        "/data/myid: is missing: write this server's id (1, 2, 10) into it, or pass --id",
     );
     expect(refusal({ cfg: base + three, files: withId("4") })).toBe(
       "zoo.cfg: my id 4 is not among the servers 1, 2, 10: add its server.4 line, or give it another id",

@@ -75,7 +75,7 @@ test("a super user that nobody can be is named in the log", () => {
     warned("java.security.auth.login.config=/jaas\nsuperUser=bob\nsuperUser.1=eve\n", {
       "/jaas": 'Server { M required user_bob="x"; };',
     }),
-  ).toEqual(["superUser: no user who logs in has the name eve"]);
+  ).toEqual(["superUser: no user named eve can log in"]);
 });
 
 describe("an unknown key below a prefix that guards access", () => {
