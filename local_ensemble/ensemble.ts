@@ -18,7 +18,7 @@ import type {
 } from "./supervisor_protocol.ts";
 import { findOptionsProblem } from "../src/client/arguments.ts";
 
-/** What {@linkcode startEnsemble} starts. */
+/** Options of {@linkcode startEnsemble}. */
 export interface EnsembleOptions {
   /** Number of servers, 1 to 9. A single one is a standalone server. Default: 3. */
   readonly servers?: number | undefined;
@@ -67,7 +67,7 @@ export interface EnsembleServer {
 
 /** Real servers for a test. */
 export interface Ensemble extends AsyncDisposable {
-  /** For `connect()` and every other ZooKeeper client. */
+  /** The servers' addresses, to pass to `connect()` or any other ZooKeeper client. */
   readonly connectionString: string;
   readonly servers: readonly EnsembleServer[];
   /** @returns The leader, or the only server. Waits until one is elected. */

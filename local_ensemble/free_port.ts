@@ -7,7 +7,7 @@ import { answersOnLoopback } from "../src/io/network/loopback_probe.ts";
  * first port, so tests that run at the same time never get the same port.
  */
 const blockSize = 100;
-/** Most port blocks per process. After the last block, the ports of the first are used again. */
+/** Maximum port blocks per process. After the last block, the ports of the first are reused. */
 const blocksMax = 10;
 /** All blocks are below the ports that systems use for outgoing connections. */
 const firstPort = 8_000;
@@ -68,7 +68,7 @@ async function takeBlock(): Promise<number> {
   throw new Error(`Other processes use all ports from ${firstPort} to ${lastPort}`);
 }
 
-/** @returns Undefined if somebody else listens there. */
+/** @returns Undefined if the port is in use. */
 function listenOn(port: number): Promise<Server | undefined> {
   return new Promise((done) => {
     const server = createServer((socket) => socket.destroy());

@@ -22,7 +22,7 @@ export class HandshakeRewriter {
   #held: Uint8Array = new Uint8Array(0);
   #done = false;
 
-  /** @param address Returns the new address. */
+  /** @param address Returns the address to put into the handshake. */
   constructor(address: () => string) {
     this.#address = address;
   }

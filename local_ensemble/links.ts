@@ -1,9 +1,9 @@
 /** Names for the directions of traffic between servers and clients. */
 
-/** A server's id, or 0 for all clients together. */
+/** One end of a link: a server's id, or 0 for all clients together. */
 export type Place = number;
 
-/** The place that stands for all clients. */
+/** The end of a link that stands for all clients. */
 export const clients: Place = 0;
 
 /** The traffic from one place to another, in this direction alone: `from>to`. */

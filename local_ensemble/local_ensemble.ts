@@ -13,13 +13,13 @@ import { freePort } from "./free_port.ts";
 import type { Cfg, LocalServer, ServerPlace } from "./local_server.ts";
 import { ProxyNetwork, type ServerPorts } from "./proxy_network.ts";
 
-/** What differs between the servers of an ensemble. */
+/** The options of one server of an ensemble. */
 export interface ServerPlan<S> {
   readonly isObserver?: boolean;
   make(place: ServerPlace): S;
 }
 
-/** What the servers have in common. */
+/** The options that all servers of an ensemble share. */
 export interface LocalEnsembleOptions {
   readonly cfg?: Cfg;
   /**
@@ -76,7 +76,7 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
     return ensemble;
   }
 
-  /** Writes the files of a new server, which the others do not list. @param list Its `server.N` lines. */
+  /** Writes the files of a new server that is not yet a member. @param list Its `server.N` lines. */
   add(plan: ServerPlan<S>, ports: ServerPorts, list: Cfg): S {
     const id = this.members.length + 1;
     const home = join(this.#dir, String(id));

@@ -17,7 +17,7 @@ export type Mode = "leader" | "follower" | "observer" | "standalone" | "read-onl
 /** The signals that end a server. */
 export type EndSignal = "SIGKILL" | "SIGTERM";
 
-/** A server's place in its ensemble. */
+/** A server's id, ports and paths. */
 export interface ServerPlace {
   readonly id: number;
   readonly isObserver: boolean;
@@ -120,7 +120,7 @@ export class LocalServer {
     return this.#ready;
   }
 
-  /** Writes its zoo.cfg for its next start: these keys, and those of earlier calls. */
+  /** Merges these keys into the server's zoo.cfg, for its next start. */
   configure(cfg: Cfg): void {
     this.cfg = { ...this.cfg, ...cfg };
     const lines = Object.entries(this.cfg)
@@ -136,7 +136,7 @@ export class LocalServer {
     writeFileSync(join(this.dataDir, "myid"), `${this.id}\n`);
   }
 
-  /** Starts the server if it is not running. @throws {Error} The log cannot be written. */
+  /** Starts the server if it is not running. @throws {Error} If the log cannot be written. */
   start(): void {
     if (this.isRunning) return;
     const { command, hasInput, isDetached, onEnd } = this.#program;

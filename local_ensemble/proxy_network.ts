@@ -171,7 +171,7 @@ export class ProxyNetwork {
     }
   }
 
-  /** Breaks all connections between two places. */
+  /** Resets all connections between `a` and `b`. */
   reset(a: Place, b: Place): void {
     for (const { from, to, sockets } of this.#pipes) {
       if ((from !== a || to !== b) && (from !== b || to !== a)) continue;

@@ -53,7 +53,7 @@ function isAlive(pid: number): boolean {
 }
 
 const dir = mkdtempSync(join(tmpdir(), `zoon-testing-${process.pid}-`));
-/** Set by the first message. */
+/** Created when the test's first message arrives. */
 let ensemble: LocalEnsemble<LocalServer>;
 /** Ids of the servers that are cut off. */
 const cut = new Set<number>();
@@ -72,7 +72,7 @@ async function start({ command, servers, config }: SupervisorOptions): Promise<S
   return { servers: ensemble.members.map(({ id, logFile, address }) => ({ id, log: logFile, address })) };
 }
 
-/** @throws {Error} The server ends before it serves. */
+/** @throws {Error} If the server exits before it serves. */
 async function ready(server: LocalServer): Promise<void> {
   if (await server.ready) return;
   const lastLines = server.log().trimEnd().split("\n").slice(-5);

@@ -1,8 +1,8 @@
-/** The context of four-letter words and HTTP commands, and the type of a row in commands.ts. */
+/** Types that the admin commands share: their context, and their entry in the table of commands.ts. */
 import type { Json } from "./http/jackson.ts";
 import type { AdminActions, StatusView } from "./status_view.ts";
 
-/** The enabled words, and the state that words can change. One object per server. */
+/** The enabled four-letter words, and the state that they can change. One object per server. */
 export class FourLetterSettings {
   readonly enabled: ReadonlySet<string>;
   readonly actions: AdminActions;
@@ -28,12 +28,14 @@ export interface CommandContext {
   parameter(name: string): string | undefined;
 }
 
-/** Fields of a reply, before `command` and `error`. If there is a field `error`, it comes first. */
+/**
+ * Fields of an HTTP reply, printed before `command` and `error`. A command's own `error` is printed first.
+ */
 export type CommandFields = { readonly [key: string]: Json };
 
 /** An admin command: a four-letter word, an HTTP command, or both. */
 export interface AdminCommand {
-  /** The four-letter word; it is a name of the HTTP command, too. */
+  /** The four-letter word. It is also an alias of the HTTP command. */
   readonly word?: string;
   /**
    * Answers the word, in pieces if the reply lists connections, watches or ephemerals. The server's state may
@@ -49,6 +51,6 @@ export interface AdminCommand {
   fields?(context: CommandContext): CommandFields;
   /** Which form of the command is answered even while the server serves no clients. */
   readonly answersUnserved?: "word" | "http" | "both";
-  /** True if it changes something. Web pages of other sites may not call it. */
+  /** True if the command changes the server's state. Cross-site requests for it are refused. */
   readonly changes?: true;
 }

@@ -114,7 +114,7 @@ export const adminCommands = [
     fields: watchesByPath,
   },
   { name: "zabstate", answersUnserved: "http", fields: zabState },
-  // Apache has no such words.
+  // Apache does not have the following four-letter words.
   { word: "wchl", text: (view) => listWatchesByPath(view, "child") },
   { word: "apiv", text: apiv },
   { word: "ftfl", text: ftfl },

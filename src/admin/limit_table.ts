@@ -17,7 +17,7 @@ const moreMemory = "or give the server more memory";
 export const limitTable = {
   connections: {
     unit: "count",
-    // If one of three servers fails, each of the other two gets half of its clients.
+    // If one of three servers fails, each of the other two takes over half of the failed server's clients.
     warningPart: 2 / 3,
     effect: "new sessions are refused",
     advice:
@@ -63,7 +63,7 @@ export const limitNames = Object.keys(limitTable) as readonly LimitName[];
 export interface LimitUse {
   readonly name: LimitName;
   readonly used: number;
-  /** The current maximum. It changes with the memory that the tree and the other uses leave free. */
+  /** The current maximum. It depends on how much memory the tree and the other consumers leave free. */
   readonly max: number;
   /** Requests and connections that were refused or closed at this limit, since the start. */
   readonly refusals: number;

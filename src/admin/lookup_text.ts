@@ -4,7 +4,7 @@
 export interface FailedLookup {
   readonly host: string;
   readonly reason: string;
-  /** The address that the server dials meanwhile; absent if it has never had one. */
+  /** The last known address, which the server keeps dialling; absent if no lookup has ever succeeded. */
   readonly lastAddress?: string;
 }
 
@@ -19,7 +19,10 @@ export function formatLookupFailures(lookups: readonly FailedLookup[] = []): str
   ).join("");
 }
 
-/** Finds the {@link formatLookupFailures} in a reply to `srvr`. @returns Undefined if there are none. */
+/**
+ * Finds the lines of {@link formatLookupFailures} in a `srvr` reply.
+ * @returns Undefined if there are none.
+ */
 export function readLookupLines(srvr: string): FailedLookup[] | undefined {
   const lines = [...srvr.matchAll(/^Failed lookup: (\S+); (.*?)(?:; last address (\S+))?$/gm)];
   return lines.length === 0

@@ -1,4 +1,4 @@
-/** What a server and the tools say about a sickness: the line in `srvr`, and the remedy. */
+/** What a server and the tools say about a sick server: the line in `srvr`, and the remedy. */
 import type { SicknessStatus } from "./status_view.ts";
 
 const remedies: Readonly<Record<SicknessStatus["cause"], string>> = {
@@ -53,7 +53,7 @@ export function sicknessFields(sickness: SicknessStatus | undefined): Record<str
   };
 }
 
-/** Finds the {@link formatSicknessLine} in a reply to `srvr`. */
+/** Finds the line of {@link formatSicknessLine} in a reply to `srvr`. */
 export function readSicknessLine(srvr: string): SicknessStatus | undefined {
   const [, name, behind, reason] = /^Sickness: (\w+)(, behind)?; (.*)$/m.exec(srvr) ?? [];
   const cause = sicknessCauses.find((each) => each === name);

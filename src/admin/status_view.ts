@@ -30,7 +30,7 @@ export interface ConnectionStatus {
   readonly establishedAtMs: number;
   /** Op code of the last completed request; undefined before the first. */
   readonly lastOp: number | undefined;
-  /** xid of the last completed request; -1 before the first. Negative ones are not shown. */
+  /** xid of the last completed request, ignoring negative xids; -1 before the first. */
   readonly lastXid: number;
   /** zxid in the last reply; -1 before the first. */
   readonly lastZxid: Zxid;
@@ -53,7 +53,7 @@ export interface WatchCounts {
   readonly watches: number;
 }
 
-/** Limits and usage of a quota. A limit is the hard one if there is one, else the soft one; -1 for none. */
+/** Limits and usage of a quota. Each limit is the hard limit if set, else the soft limit, else -1. */
 export interface QuotaStatus {
   /** First part of the quota's path. */
   readonly namespace: string;
@@ -73,7 +73,7 @@ export interface LeaderStatus {
   readonly uptimeMs: number;
 }
 
-/** See `ElectionResult`. */
+/** Who won an election, with whose votes, and why. See `ElectionResult`. */
 export interface ElectionStatus {
   readonly winner: ServerId;
   readonly voters: readonly ServerId[];
@@ -104,7 +104,7 @@ export interface EnsembleStatus {
   readonly failedLookups?: readonly FailedLookup[];
   /** The last heal: undefined unless this server's data was replaced by a leader's since the start. */
   readonly healed?: HealedStatus;
-  /** Undefined unless this member has served nobody for a while. */
+  /** Why this member serves no clients; undefined unless that has lasted for a while. */
   readonly waiting?: WaitingStatus;
   /** Set only on a mirror. */
   readonly mirror?: MirrorStatus;
@@ -123,16 +123,16 @@ export interface MirrorStatus {
   readonly problem?: string;
 }
 
-/** Why a member serves nobody. */
+/** Why a member serves no clients. */
 export interface WaitingStatus {
-  /** In a few words, for programs: such as `full disk` or `other history`. */
+  /** A short code for programs, such as `full disk` or `other history`. */
   readonly cause: string;
   readonly reason: string;
   /** Describes the member's data, and what is wrong with that data. */
   readonly has: string;
   /** Why the member needs a leader's data; undefined if its own data is intact. */
   readonly damage?: string;
-  /** Voters that are missing. */
+  /** Ids of the voters that this member is waiting for. */
   readonly awaited: readonly number[];
   /** What the operator should do next. */
   readonly next: string;
@@ -195,7 +195,7 @@ export interface ProcessStatus {
   openFilesMax(): number;
   /** CPU time since the start, of all threads. */
   cpuSeconds(): number;
-  /** Memory that the process has now; with `--workers`, of the main process alone. */
+  /** Current resident memory; with `--workers`, of the main process only. */
   residentBytes(): number;
 }
 
@@ -230,7 +230,7 @@ export interface StatusView {
 
   /** Why writes to the disk fail, such as ENOSPC if it is full; undefined while they succeed. */
   readonly diskError: DiskErrorStatus | undefined;
-  /** Undefined while the server is healthy. */
+  /** The server's gray failure, such as a slow disk; undefined while it is healthy. */
   readonly sickness?: SicknessStatus | undefined;
   /** How long an fsync of the txn log takes now, in ms; undefined if there were too few recent fsyncs. */
   readonly recentFsyncMs?: number | undefined;
@@ -245,7 +245,7 @@ export interface StatusView {
   readonly treeSize: TreeSizeStatus;
   /** The state of each limit, in the order of `limitTable`. */
   readonly limits: readonly LimitUse[];
-  /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
+  /** The znode with the fewest sequence numbers left; undefined if no znode has used up half of them. */
   readonly highestCounter?: HighCounter;
   /** Watches of every kind. */
   readonly watchCount: number;
@@ -281,7 +281,7 @@ export interface StatusView {
   keeperFeatures(): readonly (readonly [name: string, isOn: boolean])[];
 }
 
-/** What four-letter words can change. */
+/** The actions that four-letter words can trigger on a server. */
 export interface AdminActions {
   /** Resets the statistics of all connections (`crst`). */
   resetConnectionStats(): void;

@@ -6,7 +6,7 @@ export const queuedMs = 200;
 const probeBytesMax = 4096;
 /** Highest latency that is recorded, in ms. A longer one is assumed to be a stall. */
 const latencyMsMax = 1000;
-/** The average is brought up to date at most this often, ms. */
+/** Minimum interval between two updates of the moving average, in ms. */
 const decayEveryMs = 10;
 
 /**
@@ -20,7 +20,7 @@ const decayEveryMs = 10;
 export class AckWindow {
   readonly #bytesMax: number;
   #inFlight = 0;
-  /** Acknowledged bytes, fading exponentially with the time constant `2 * (queuedMs + latency)`. */
+  /** Recently acknowledged bytes. Decays exponentially with the time constant `2 * (queuedMs + latency)`. */
   #recent = 0;
   #decayedMs = 0;
   /** Latency of the last probe: a small message that was sent while nothing else was in flight. */
@@ -37,7 +37,7 @@ export class AckWindow {
     return this.#inFlight;
   }
 
-  /** Bytes that may be in flight. */
+  /** Maximum number of bytes in flight. */
   get limit(): number {
     return Math.max(windowBytesMin, Math.min(this.#recent / 2, this.#bytesMax));
   }
@@ -58,7 +58,7 @@ export class AckWindow {
     this.#inFlight -= bytes;
   }
 
-  /** No ack will come for these bytes. */
+  /** Called for bytes in flight that will never be acknowledged. */
   onLost(bytes: number): void {
     this.#probeMs = -1;
     this.#inFlight -= bytes;

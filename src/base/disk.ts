@@ -57,7 +57,7 @@ export function isDiskFull(error: DiskError): boolean {
   return error.code === "ENOSPC" || error.code === "EDQUOT";
 }
 
-/** Makes disk calls that may fail without harm. @returns Their error; null if there is none. */
+/** Runs disk calls whose failure is harmless. @returns The error thrown; null if they succeed. */
 export function catchDiskError(calls: () => void): DiskError | null {
   try {
     calls();
@@ -124,7 +124,7 @@ export interface DiskFile extends ReadableFile {
   fsync(): void;
 }
 
-/** A {@link FileCall} that changes nothing. */
+/** A read-only {@link FileCall}. */
 export type ReadCall = Readonly<
   | { op: "list" | "exists" | "sizeOf"; path: string }
   | { op: "open"; path: string; mode: "read" }
@@ -144,7 +144,7 @@ export interface WriteCall {
   readonly position: number;
 }
 
-/** A call of a {@link Disk} or a {@link DiskFile}, as data. */
+/** Describes one method call on a {@link Disk} or a {@link DiskFile}: its name and arguments. */
 export type FileCall =
   | ReadCall
   | WriteCall
@@ -159,7 +159,7 @@ export type FileCall =
     | { op: "close"; file: FileHandle }
   >;
 
-/** The calls that have a result. */
+/** The result type of each disk call that returns a value. */
 export interface CallResults {
   list: string[];
   exists: boolean;

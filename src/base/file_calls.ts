@@ -1,4 +1,4 @@
-/** What the implementations and wrappers of a disk have in common. */
+/** Helpers shared by the implementations and wrappers of a disk. */
 import {
   type AsyncDisk,
   type CallDone,
@@ -20,7 +20,7 @@ export function hasFsync({ op }: FileCall): boolean {
   return op === "fsync" || op === "writeAndFsync" || op === "fsyncDirectory";
 }
 
-/** Makes a call, and blocks. @returns Its result. @throws {DiskError} */
+/** Performs a disk call synchronously. @returns Its result. @throws {DiskError} */
 export function callNow(disk: Disk, call: FileCall): unknown {
   switch (call.op) {
     case "open":
@@ -56,7 +56,7 @@ export function callNow(disk: Disk, call: FileCall): unknown {
   }
 }
 
-/** Like {@link callNow}, for a call that changes nothing. */
+/** Like {@link callNow}, for a read-only call. */
 export function readCallNow(disk: DiskReader, call: ReadCall): unknown {
   if (call.op === "read") return (call.file as ReadableFile).readAt(call.target, call.position);
   if (call.op === "size") return (call.file as ReadableFile).size();

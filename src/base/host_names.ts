@@ -24,7 +24,7 @@ export type Connect<Connection> = (
 /** Code of the error for a host name that has no address in DNS. It may get one later. */
 export const noAddress = "ENOTFOUND";
 
-/** Longest wait for a lookup, from its start, if the name already has a known address, in ms. */
+/** How long after its start a lookup is waited for, in ms, if the name already has a known address. */
 const answerMs = 200;
 /** While an address does not answer, its name is looked up at this interval, ms. */
 const recheckMs = 200;
@@ -87,7 +87,7 @@ export class HostNames {
     return name.addresses;
   }
 
-  /** As {@link resolve}, but never rejects. A name that DNS has dropped has no addresses here. */
+  /** Like {@link resolve}, but never rejects. Returns no addresses for a name that was removed from DNS. */
   async current(host: string): Promise<readonly string[]> {
     const name = this.#lookUp(host);
     await this.#waitForLookup(name, Infinity);

@@ -4,7 +4,7 @@ import type { LogFields, Logger } from "./log.ts";
 /** Shortest time between two lines with the same message, ms. */
 const intervalMs = 1000;
 
-/** When a message may be logged again, and how often it was omitted since the last time. */
+/** When a message may be logged again, and how many times it was suppressed since it was last logged. */
 interface Message {
   nextMs: number;
   omitted: number;

@@ -33,7 +33,7 @@ export const limits = {
   outboundBytesMax: 64 * 1024 * 1024,
   /** Unsent bytes that the kernel buffers for a client. They count as memory of the server's container. */
   socketUnsentBytesMax: 128 * 1024,
-  /** Connections without a session on a full server. Above this, the oldest is closed. */
+  /** Maximum connections without a session while the server is full. Above this, the oldest is closed. */
   sessionlessConnectionsMax: 1024,
   /** Requests of a connection that wait for an earlier write. Above this, the server stops reading it. */
   connectionRequestsPendingMax: 4096,
@@ -52,7 +52,7 @@ export const limits = {
    * that later.
    */
   removedZnodesMax: 1_000,
-  /** Maximum znodes in a tree. Above this, writes that grow it are refused: the store holds 2^26. */
+  /** Maximum znodes in a tree, just below the store's capacity of 2^26. Further growth is refused. */
   znodesMax: 66_000_000,
   /** Bytes of a packet from a learner that is not up to date yet. A larger one closes the connection. */
   learnerGreetingBytesMax: 4096,
@@ -82,7 +82,7 @@ export const limits = {
   electionMessageBytesMax: 512 * 1024,
   /** Maximum bytes of a notification from a non-member, such as a server that is about to join. */
   electionNonMemberBytesMax: 64 * 1024,
-  /** Servers that the election port remembers. Further ones are refused if they are not members. */
+  /** Maximum servers that the election port tracks. Above this, non-members are refused. */
   electionPeersMax: 1024,
   /** Connections on the election port without a handshake yet. Above this, the oldest is closed. */
   electionGreetingsMax: 256,
@@ -91,7 +91,7 @@ export const limits = {
    * closed.
    */
   peerLoginsMax: 256,
-  /** Learners that connect before this server knows that it is the leader. See {@linkcode QuorumPort}. */
+  /** Maximum learners that connect before this server knows that it leads. See {@linkcode QuorumPort}. */
   earlyLearnersMax: 64,
   /** Bytes of requests that the client library holds until the network takes them. Further requests fail. */
   clientWaitingBytesMax: 64 * 1024 * 1024,

@@ -1,7 +1,7 @@
 /** Severity of a log line. `--log-level` hides the lower ones. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-/** Values that belong to a message. A bigint is a session id and is printed in hexadecimal. */
+/** Structured fields of a log line. A bigint is a session id and is printed in hexadecimal. */
 export type LogFields = Record<string, string | number | bigint | boolean | null | undefined>;
 
 /** The log for operators: one line per event, a sentence and its values. */

@@ -7,7 +7,7 @@
 import { limits } from "./limits.ts";
 
 const mebibyte = 2 ** 20;
-/** Below this much memory the queues stop shrinking, so the shares may exceed the total. */
+/** Less memory is budgeted as if it were this much, so the shares may then exceed the total. */
 const memoryBytesMin = 256 * mebibyte;
 
 const reserveFraction = 1 / 32;
@@ -30,7 +30,7 @@ export function computeReserveBytes(treeBytesMax: number): number {
   return Math.max(Math.floor(treeBytesMax * reserveFraction), mebibyte);
 }
 
-/** @returns Bytes for each use of the memory. */
+/** @returns How the memory is divided: the share of each consumer, in bytes. */
 export function memoryShares(memoryBytes: number) {
   const scale = Math.max(memoryBytes / memoryBytesMin, 1);
   const proportional = (mebibytes: number) => Math.floor(mebibytes * mebibyte * scale);
@@ -81,7 +81,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     memoryBytes,
     /** `maxTreeBytes`; Infinity for no limit. Above it, the leader refuses writes that make the tree grow. */
     treeBytesMax,
-    /** Limits of the memory that clients use outside the tree, and of borrowing: see `ClientMemory`. */
+    /** Share and maximum of each kind of client memory outside the tree: see `ClientMemory`. */
     clientUses: {
       requests: { share: queue(shares.requests), bytesMax: 1024 * mebibyte },
       replies: { share: queue(shares.replies), bytesMax: 256 * mebibyte },
@@ -92,7 +92,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     watchReserveBytes: shares.watches / 8,
     /** Sum of the shares for requests, replies, long reads and watches. */
     clientBytes: shares.requests + shares.replies + shares.longReads + shares.watches,
-    /** @returns Bytes that all clients together may borrow while the tree has this size. */
+    /** @returns Bytes of the tree's unused share that clients may borrow while the tree has this size. */
     unusedByTree: (treeBytes: number) => Math.floor(unused(treeBytes) * (1 + wasteFraction)),
     /**
      * @returns The part of that for watches and connections. They do not give it back when the tree grows, so
@@ -108,7 +108,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
      */
     connectionsMax: (loanBytes: number) =>
       clientsMax + Math.floor(loanBytes / borrowingConnectionBytes / reconnectFactor),
-    /** @returns Bytes that this many connections have borrowed. */
+    /** @returns Bytes that `count` connections borrow beyond the share for connections. */
     connectionLoan: (count: number) => Math.max(count - clientsMax, 0) * borrowingConnectionBytes,
     /**
      * Connections whose receive buffer the kernel may widen. Such a socket can deliver a large request before

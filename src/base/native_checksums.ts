@@ -7,7 +7,7 @@ export interface NativeChecksums {
 /** Below this length our own code is faster, as it needs no new Uint8Array for the range. */
 export const nativeBytesMin = 512;
 
-/** Null until io/ provides them. */
+/** The runtime's checksum functions; null until io/ installs them. */
 export let nativeChecksums: NativeChecksums | null = null;
 
 export function useNativeChecksums(checksums: NativeChecksums | null): void {

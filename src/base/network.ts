@@ -14,7 +14,7 @@ export interface Socket {
    * @returns Bytes that wait in memory until the network takes them; 0 if there are none.
    */
   write(bytes: Uint8Array): number;
-  /** Like {@link write} for the three parts in order, but shared bytes that have to wait are not copied. */
+  /** Like {@link write} for the three parts in order, but `shared` is not copied if it has to be queued. */
   writeShared?(head: Uint8Array, shared: SharedBytes, tail: Uint8Array): number;
   /** Number of bytes that are waiting to be sent. May be absent, except on a server's client sockets. */
   readonly unsentBytes?: number;
@@ -43,7 +43,7 @@ export interface SocketEvents {
   readonly answersLater?: boolean;
   /** `bytes` are valid during the call only. */
   onData(bytes: Uint8Array): void;
-  /** The network has taken all waiting bytes. */
+  /** All queued bytes have been handed to the network. */
   onDrain(): void;
   /** The connection has ended. `error` says why if it was lost. */
   onClose(error: Error | null): void;
@@ -97,7 +97,7 @@ export type TlsUse = "required" | "optional";
 
 /** Opens ports and makes connections. */
 export interface Network {
-  /** The addresses behind {@link dial} and {@link resolve}. Absent in a network that wraps another. */
+  /** The DNS cache that {@link dial} and {@link resolve} use. Absent in a network that wraps another. */
   readonly names?: HostNames;
   /** Absent if no port uses TLS. */
   readonly handshakes?: HandshakeCounts;

@@ -10,7 +10,7 @@ export function plainText(source: Uint8Array | string): string {
   return text.replace(/\r*\n|\r/g, "\n").replace(/^\ufeff/gm, "");
 }
 
-/** Reads a file that holds one password. Line ends after it are not part of it; blanks are. */
+/** Reads a file that holds one password. Trailing newlines are removed; spaces are kept. */
 export function decodePasswordFile(source: Uint8Array | string): string {
   return plainText(source).replace(/\n+$/, "");
 }

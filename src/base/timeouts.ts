@@ -27,7 +27,7 @@ export const timeouts = {
     lateAckMs: 1500,
     /** How long a server keeps reporting that it was paused or unreachable. */
     reportedMs: 30_000,
-    /** Work up to this time fits between two heartbeats. Longer work suspends the heartbeat timeout. */
+    /** Work that takes at most this long fits between two heartbeats. Longer work suspends their timeout. */
     shortWorkMs: 100,
     /** How long the heartbeat timeout stays extended after unexpectedly long work. */
     workRememberedMs: 120_000,
@@ -38,13 +38,13 @@ export const timeouts = {
     finalizeMs: 200,
     /** Once a quorum agrees: the wait for a voter that is being dialled for the first time. */
     firstDialMs: 50,
-    /** A reply is not repeated within this time, so that two servers do not answer each other for ever. */
+    /** Minimum interval between identical replies, so that two servers do not answer each other for ever. */
     sameReplyMs: 20,
-    /** A server without a vote learns of a leader only by asking, so it asks at least this often. */
+    /** Longest interval at which an abstaining server asks who leads. It has no other way to find out. */
     askMs: 1000,
     /** After this time without a leader, a server assumes that the others need its vote. */
     neededAfterMs: 1000,
-    /** After its start a server waits two ticks for all voters, and at most this long. */
+    /** At startup a server waits for all voters for two ticks, but no longer than this. */
     startWaitMs: 1000,
     /** A quorum of empty servers waits this long for the other voters. */
     bootstrapMs: 5000,
@@ -80,11 +80,11 @@ export const timeouts = {
     ownDiskMs: 200,
     /** How long a learner waits for an elected leader that runs Zoon. `initLimit` applies as well. */
     answer: { firstMs: 1000, maxMs: Infinity },
-    /** How long a server keeps the connection of a learner before it knows that it leads. */
+    /** How long a server that does not yet know that it leads keeps a learner's connection open. */
     earlyLearnerMs: 1000,
     /** A learner's first attempts to dial the leader are 1, 2, 3 and 4 times this delay apart. */
     redialMs: 10,
-    /** How long a running leader may refuse connections. Apache's opens its quorum port late. */
+    /** How long a learner redials a running leader that refuses it. Apache opens its quorum port late. */
     openPortMs: 3000,
   },
 
@@ -105,7 +105,7 @@ export const timeouts = {
     probeMs: 1000,
     /** Timeout of each of the two hand-over steps during which writes wait for the successor. */
     stepMs: 750,
-    /** How long to wait for the other learners to disconnect. Late ones ask for the new leader. */
+    /** How long to wait for the other learners to disconnect. Late learners find the new leader by asking. */
     othersMs: 50,
     /** How long a stopping leader waits for its last commits. */
     stopMs: 200,
@@ -115,7 +115,7 @@ export const timeouts = {
     successMs: 60_000,
     /** A successor's acks may take this much longer than those of the quickest follower. */
     lagMs: 400,
-    /** How long a slow ack counts against a follower. */
+    /** How long a follower's slow ack is remembered when a successor is chosen. */
     lagRememberedMs: 5000,
   },
 
@@ -125,7 +125,7 @@ export const timeouts = {
     nextRoundMs: 500,
     /** A mirror that followed for this long reconnects at once. */
     successMs: 10_000,
-    /** Any other mirror waits before it reconnects, as each attempt may cost the leader a snapshot. */
+    /** Back-off after a shorter connection, as each attempt may cost the leader a snapshot. */
     retry: { firstMs: 1000, maxMs: 60_000 },
   },
 

@@ -15,7 +15,7 @@ export type TraceEvent =
   | { readonly kind: "established"; readonly epoch: number }
   /** A learner got UPTODATE and serves clients from now on. */
   | { readonly kind: "upToDate"; readonly epoch: number; readonly peer: number }
-  /** A leader chose how to synchronize a learner, or the learner was told. */
+  /** A leader chose how to synchronize a learner, or the learner received that choice. */
   | {
     readonly kind: "sync";
     readonly how: "DIFF" | "TRUNC" | "SNAP";
@@ -28,9 +28,9 @@ export type TraceEvent =
   | { readonly kind: "log"; readonly zxid: number }
   /** The disk was full: the log has lost this txn and all later ones. */
   | { readonly kind: "refuse"; readonly zxid: number }
-  /** The log is fsynced up to here. */
+  /** The log is fsynced up to this zxid. */
   | { readonly kind: "durable"; readonly zxid: number }
-  /** A proposal is committed: a leader has the acks of a quorum, or a learner was told. */
+  /** A proposal is committed: a leader has the acks of a quorum, or a learner received the commit. */
   | { readonly kind: "commit"; readonly zxid: number }
   /**
    * A txn was applied. `entry` holds its bytes, valid during the call only; `digest` is the tree's digest

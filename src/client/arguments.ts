@@ -14,7 +14,7 @@ import { pathProblem } from "../protocol/path.ts";
  */
 export interface OptionNames {
   readonly known: readonly string[];
-  /** Options in the same object that the calling method reads itself. */
+  /** Names of further options that the calling method handles itself. */
   readonly ofCaller?: readonly string[];
   /** Options of other client libraries, each with its equivalent here. */
   readonly foreign: Readonly<Record<string, string>>;
@@ -253,7 +253,7 @@ export function aclProblem(acl: unknown): string | null {
   return 'an ACL must be an array such as [{ perms: Perms.read, scheme: "world", id: "anyone" }]';
 }
 
-/** @param options Limits of a wait, and perhaps options of the call itself. */
+/** @param options `timeoutMs` and `signal`, possibly mixed with the call's own options. */
 export function findWaitOptionsProblem(options: unknown): string | null {
   const problem = findOptionsProblem(options, waitOptionNames);
   if (problem !== null || options === undefined) return problem;
@@ -272,7 +272,7 @@ export function findChoiceProblem(what: string, value: unknown, choices: readonl
     : `${what} must be one of ${choices.join(", ")}, not ${describeValue(value)}`;
 }
 
-/** @param auth What a scheme needs, such as `user:password`. It may be secret, so no message shows it. */
+/** @param auth The credential, such as `user:password`. It may be secret, so no message shows it. */
 export function credentialsProblem(scheme: unknown, auth: unknown): string | null {
   if (typeof scheme === "string" && (typeof auth === "string" || auth instanceof Uint8Array)) return null;
   return 'credentials must be a scheme and a string, such as "digest" and "user:password"';

@@ -274,7 +274,7 @@ export class Client extends ClientSession implements ZooKeeper {
     });
   }
 
-  /** Answers a request without operations, which is not sent. */
+  /** Answers a multi or multiRead with no operations locally, without sending it. */
   #answerEmptyRequest(op: string): Promise<never[]> {
     const refusal = this.refusal(op, null, null);
     return refusal === null ? Promise.resolve([]) : Promise.reject(refusal);

@@ -12,7 +12,7 @@ export class ContactTimes {
   #submitted = 0;
   #taken = 0;
   #answered = 0;
-  /** The value of `answered` once the timed request has its reply; Infinity for none. */
+  /** The value that `#answered` will reach when the timed request is answered; Infinity if none is timed. */
   #timed = Infinity;
   #timedSentAtMs = 0;
   /** When the pings without a reply were sent. */
@@ -20,12 +20,12 @@ export class ContactTimes {
   /** Number of those pings that were handed to the network. */
   #pingsTaken = 0;
 
-  /** Requests that the network took and that have no reply. */
+  /** Number of requests that were handed to the network and have no reply yet. */
   get unanswered(): number {
     return this.#taken - this.#answered;
   }
 
-  /** True while a request or ping that the network took has no reply. */
+  /** True while a request or ping that was handed to the network has no reply. */
   get awaitsReply(): boolean {
     return this.#taken > this.#answered || this.#pingsTaken > 0;
   }

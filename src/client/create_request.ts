@@ -48,7 +48,7 @@ export function findCreateProblem(
   const { mode = "persistent", sequential = false, parents = false, ttlMs, acl } = options;
   if (typeof sequential !== "boolean") return "sequential must be true or false";
   if (typeof parents !== "boolean") return "parents must be true or false";
-  // The server appends digits, so that "/a/" is fine here.
+  // The server appends digits to a sequential path, so "/a/" is valid here.
   const problem = pathProblem(sequential ? `${path}1` : path);
   if (problem !== null) return problem;
   // JavaScript has no types to catch a misspelt mode, and a persistent znode in place of an ephemeral one

@@ -1,6 +1,6 @@
 import { describeTlsError } from "../tls/library_error.ts";
 
-/** Texts for the codes of errno. */
+/** The message for each network or TLS error code. */
 const problems: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused, nothing listens there",
   ENOTFOUND: "no such host",
@@ -31,7 +31,7 @@ export function describeDialError(error: unknown): string {
   return problems[getErrorCode(error)] ?? describeTlsError(error);
 }
 
-/** @returns The problem that all addresses of a name have, or else each address with its own. */
+/** @returns One description if all addresses of a host failed alike; otherwise one per address. */
 export function describeEachAddress(error: Error, describe: (error: Error) => string): string {
   const errors = splitByAddress(error);
   const texts = errors.map(describe);
@@ -46,7 +46,7 @@ export function isRefused(error: Error): boolean {
     codes.every((code) => code === "ECONNREFUSED" || code === "ENETUNREACH");
 }
 
-/** @returns True if a server took the connection, and reset it. */
+/** @returns True if a server accepted the connection and then reset it. */
 export function isReset(error: Error): boolean {
   return splitByAddress(error).some((each) => getErrorCode(each) === "ECONNRESET");
 }

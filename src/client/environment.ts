@@ -59,7 +59,7 @@ export const environmentKey: unique symbol = Symbol.for("zoon.clientEnvironment"
 /** Key under which a client keeps the listeners of {@linkcode onClosing}. */
 export const closingKey: unique symbol = Symbol.for("zoon.clientClosing");
 
-/** Key under which a client keeps the time of {@linkcode openedMs}. */
+/** Key of the client property that {@linkcode openedMs} reads. */
 export const openedKey: unique symbol = Symbol.for("zoon.clientOpened");
 
 /**

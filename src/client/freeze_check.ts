@@ -27,7 +27,7 @@ export interface FreezeHost {
   /** True while a request or ping has been sent and has no reply. */
   awaitsReply(): boolean;
   askOwn(onAlive: () => void): Asking;
-  /** Asks the next other server. @param onServing Gets the function that moves the session there. */
+  /** Probes the next of the other servers. @param onServing Gets a function that moves the session there. */
   askOther(onServing: (leave: (silenceMs: number) => void) => void): Asking;
 }
 
@@ -61,7 +61,7 @@ export class FreezeCheck {
     this.#quietMs = silenceMs - this.#answerMs;
   }
 
-  /** Call this before bytes count as sent. */
+  /** Call this just before sending, while `awaitsReply()` does not yet count the new bytes. */
   onSending(nowMs: number): void {
     if (!this.#host.awaitsReply()) this.#sinceMs = nowMs;
     if (this.#timer === null) this.#arm(this.#quietMs);

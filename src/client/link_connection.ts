@@ -16,7 +16,7 @@ import type { SessionLink } from "./session_link.ts";
 import type { Attempt } from "./session_machine.ts";
 import type { SaslMechanism } from "./types.ts";
 
-/** The clients that have warned of a reply that is too large. */
+/** The clients that have already printed the warning about an oversized reply. */
 const warnedOwners = new WeakSet<SessionLink>();
 
 /**
@@ -119,7 +119,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
    * since the KDC may be back soon.
    */
   onNoToken(reason: string): void {
-    // Effects must not re-enter the machine, and this may be called within its effect `logIn`.
+    // Deferred: this may run inside the session machine's `logIn` effect, which must not re-enter it.
     this.#owner.environment.clock.endOfTurn(() => {
       if (this.#owner.state === "connecting") this.onLoginRefused(reason);
       else this.end(reason);
@@ -168,7 +168,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
       return this.end(`the server does not speak ZooKeeper's protocol: a frame of ${length} bytes`);
     }
     const reason = `a reply of ${length} bytes is larger than replyBytesMax allows`;
-    // A recipe sees only a lost connection, and would keep retrying without a warning.
+    // Warn here: a recipe sees only a lost connection, and would keep retrying silently.
     if (!warnedOwners.has(this.#owner)) {
       this.#owner.environment.warn?.(`The client disconnects each time ${reason}. Raise that option`);
     }

@@ -19,9 +19,9 @@ export interface RequestKind<T> {
   decode(reader: JuteReader, request: PendingRequest<T>): T;
   /** The list in which the request's listener is registered when the request succeeds. */
   readonly watch?: WatchKind;
-  /** Set if NONODE counts as success: the result that it stands for, and the list for the listener. */
+  /** Set if NONODE counts as success: the value to return then, and the kind of watch to register. */
   readonly ifMissing?: { readonly value: T; readonly watch: WatchKind };
-  /** A fallback that gets the result in another way after this error. Undefined if there is none. */
+  /** Tries to get the result in another way after `error`. Returns undefined if there is no other way. */
   retry?(error: ZkError, request: PendingRequest<T>): Promise<T> | undefined;
 }
 
@@ -51,7 +51,7 @@ export class PendingRequest<T = unknown> {
     this.listener = listener;
   }
 
-  /** Settles with the reply. Call it at most once. The client's internal requests have no promise. */
+  /** @returns A promise of the result. Call it at most once. The client's internal requests have none. */
   promise(): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       this.#resolve = resolve as (value: unknown) => void;

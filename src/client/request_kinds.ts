@@ -23,7 +23,7 @@ import type {
 
 const nothing = (): void => {};
 
-/** @returns An operation that changes no znode. @param op The method's name, for errors. */
+/** @returns The request kind of an operation that changes no znode. @param op Its name in errors. */
 export function read<T>(op: string, code: number, decode: RequestKind<T>["decode"]): RequestKind<T> {
   return { op, code, decode };
 }
@@ -78,7 +78,7 @@ export function addWatch(watch: "persistent" | "recursive"): RequestKind<void> {
   return { ...read("addWatch", OpCode.addWatch, nothing), watch, ifMissing: { value: undefined, watch } };
 }
 
-/** An operation of a transaction: tells how to decode its result, and names it in errors. */
+/** One operation of a transaction, with what is needed to decode its result and to name it in errors. */
 export interface TransactionStep {
   readonly op: "check" | "create" | "setData" | "delete";
   readonly path: string;

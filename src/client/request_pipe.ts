@@ -31,7 +31,7 @@ type NotificationHandler = (type: number, serverPath: string, zxid: Zxid) => voi
 export interface Credential {
   readonly scheme: string;
   readonly auth: Uint8Array;
-  /** Called once: with null when a server has accepted it, with an error if the client ends before that. */
+  /** Called once: with null when a server accepts the credential, or an error if the client ends first. */
   settle: ((error: ZkError | null) => void) | null;
 }
 
@@ -54,7 +54,7 @@ export function xidAfter(xid: number): number {
 export class RequestPipe {
   readonly #requestBytesMax: number;
   readonly #requestsMax: number;
-  /** The pipe tells this machine what the replies say about the session. */
+  /** The session machine, which is notified of what each reply means for the session. */
   readonly #machine: SessionMachine;
   readonly #watches: WatchRegistry;
   readonly #notify: NotificationHandler;
@@ -99,7 +99,7 @@ export class RequestPipe {
     return this.#contacts.awaitsReply;
   }
 
-  /** @returns The error for one more request if a bound is reached, or null. */
+  /** @returns The error for a new request if a limit on pending requests is reached; otherwise null. */
   findOverloadError(op: string, path: string | null): ZkError | null {
     const count = this.#inFlight.length + this.#waiting.length;
     if (count >= this.#requestsMax) {
@@ -180,7 +180,7 @@ export class RequestPipe {
       const persistent = batch.persistent.length > 0 || batch.recursive.length > 0;
       const code = persistent ? OpCode.setWatches2 : OpCode.setWatches;
       const out = this.begin(code);
-      // Watches whose znode changed later fire at once.
+      // The server fires a watch at once if its znode changed after this zxid.
       out.longNumber(this.#machine.lastZxid);
       for (const kind of persistent ? watchKinds : watchKinds.slice(0, 3)) {
         out.vector(batch[kind], (writer, path) => writer.string(path));
@@ -209,7 +209,7 @@ export class RequestPipe {
     return this.#out.view();
   }
 
-  /** The network took the bytes of {@linkcode take}. */
+  /** Call this once the bytes returned by {@linkcode take} were handed to the network. */
   taken(): void {
     this.#out.reset(keepBytes);
   }
@@ -244,7 +244,7 @@ export class RequestPipe {
     this.#machine.onContact(this.#contacts.onReply());
     if (zxid > this.#machine.lastZxid) this.#machine.lastZxid = zxid;
     request.answer(code, zxid, reader, this.#watches);
-    // Otherwise the watches would never fire. The next connection sets them again.
+    // Drop the connection, or the watches would never fire. The next connection sets them again.
     if (code === ErrorCode.throttledOp && request.kind.op === "setWatches") {
       return "the server was too busy to set the watches again";
     }
@@ -300,7 +300,7 @@ export class RequestPipe {
     this.#contacts.onSubmitted();
   }
 
-  /** Fills in the frame's length. @returns Where it begins. */
+  /** Fills in the frame's length. @returns The frame's offset in the output buffer. */
   #finishFrame(request: PendingRequest): number {
     const at = this.#frameAt;
     this.#frameAt = -1;

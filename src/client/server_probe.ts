@@ -1,6 +1,6 @@
 import type { Socket, SocketEvents } from "../base/network.ts";
 
-/** A four-letter word, and what its answer contains if it means yes. */
+/** A four-letter word, and the pattern of a positive answer to it. */
 export interface Question {
   readonly word: string;
   readonly yes: RegExp;
@@ -16,10 +16,10 @@ export const questions = {
   runs: { word: "srvr", yes: /./s },
 } as const satisfies Record<string, Question>;
 
-/** An answer longer than this counts as no. */
+/** Maximum length of an answer. A longer one counts as negative. */
 const answerCharsMax = 4096;
 
-/** Asks one server a question, on a connection of its own and without a session. */
+/** Sends a four-letter word to one server, on a separate connection without a session. */
 export class ServerProbe implements SocketEvents {
   readonly #question: Question;
   readonly #onAnswer: (isYes: boolean) => void;
@@ -27,7 +27,7 @@ export class ServerProbe implements SocketEvents {
   #socket: Socket | null = null;
   #text = "";
 
-  /** @param onAnswer Called once, unless the probe is dropped before. A closed connection means no. */
+  /** @param onAnswer Called once, unless `drop()` comes first. Gets false if the connection just closes. */
   constructor(question: Question, onAnswer: (isYes: boolean) => void) {
     this.#question = question;
     this.#onAnswer = onAnswer;

@@ -95,7 +95,7 @@ export class ServerRotation {
     return null;
   }
 
-  /** The server's name has `count` addresses, and this one is dialled. */
+  /** Records that the server's name resolved to `count` addresses, and that `address` is being dialled. */
   onResolved(candidate: Candidate, address: string, count: number): void {
     candidate.address = address === candidate.server.host ? null : address;
     this.#addressCounts.set(candidate.server, count);
@@ -133,7 +133,7 @@ export class ServerRotation {
     return delayMs / 2 + randomBelow(this.#random, Math.ceil(delayMs / 2) + 1);
   }
 
-  /** @returns The server to ask next whether it takes writes, while a read-only one serves the session. */
+  /** @returns The next server to probe for write access while the session is on a read-only server. */
   nextProbed(): ServerAddress {
     this.#probeIndex = (this.#probeIndex + 1) % this.#servers.length;
     return this.#servers[this.#probeIndex];

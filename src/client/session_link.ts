@@ -179,7 +179,7 @@ export class SessionLink implements SessionEffects {
     this.environment.clock.endOfTurn(this.#onEndOfTurn);
   }
 
-  // Effects of the machine.
+  // The following methods are the effects that the session machine calls.
 
   dial(server: ServerAddress, timeoutMs: number, attempt: Attempt): void {
     const replyBytesMax = this.#options.replyBytesMax ?? limits.clientReplyBytesMax;
@@ -304,7 +304,7 @@ export class SessionLink implements SessionEffects {
     });
   }
 
-  /** @param onYes Gets the address that has answered. */
+  /** @param onYes Called with the server's numeric address if the answer is positive. */
   #probeServer(
     server: ServerAddress,
     question: Question,

@@ -35,7 +35,7 @@ export interface SessionConfig {
   /** How long the caller waits for the first connection, in ms. Default: the session timeout. */
   readonly connectTimeoutMs?: number | undefined;
   readonly readOnlyAllowed: boolean;
-  /** A session to continue. */
+  /** An existing session to resume; null to open a new one. */
   readonly session: SessionHandle | null;
   readonly random: Random;
   /** True if each connection has to log in before it serves. */
@@ -128,9 +128,9 @@ export class SessionMachine {
   #seenReadWrite: boolean;
   #readOnly = false;
   readonly #servers: ServerRotation;
-  /** Connection attempts in progress. While a server serves the session, only the attempt that won. */
+  /** Connection attempts in progress. Once connected, only the attempt that succeeded. */
   #attempts: Attempt[] = [];
-  /** The attempt that began last, or that has won. */
+  /** The newest connection attempt, or the one that succeeded. */
   #last: Attempt | undefined;
   #attemptAtMs = Infinity;
   #sentAtMs = 0;
@@ -166,7 +166,7 @@ export class SessionMachine {
     return this.#password;
   }
 
-  /** The granted timeout in ms; before that the requested one. */
+  /** The session timeout in ms: as granted by the server, or as requested until one has answered. */
   get timeoutMs(): number {
     return this.#timeoutMs;
   }
@@ -223,7 +223,7 @@ export class SessionMachine {
   /** How long one attempt may take, in ms. */
   get attemptTimeoutMs(): number {
     const { roundLength } = this.#servers;
-    // While somebody waits for the first connection, a server that hangs must leave time for another one.
+    // During the first connect, one hanging server must not use up the whole connect timeout.
     const isAwaited = !this.#seenReadWrite && roundLength > 1;
     const firstMsMax = isAwaited ? (this.#config.connectTimeoutMs ?? Infinity) / 2 : Infinity;
     return Math.ceil(Math.min(this.#timeoutMs / roundLength, firstMsMax));
@@ -272,7 +272,7 @@ export class SessionMachine {
   /** The SRV records now list these servers. The list is shuffled and not empty. */
   onServersFound(servers: readonly ServerAddress[], nowMs: number): void {
     this.#servers.replace(servers);
-    // There was no further server to try.
+    // If the search had run out of servers to try, resume it with the new list.
     const isStuck = this.#attemptAtMs === Infinity && this.#attempts.every(({ step }) => step === "dialing");
     if (this.#phase === "searching" && isStuck) this.#attemptAtMs = nowMs;
   }
@@ -282,12 +282,12 @@ export class SessionMachine {
     if (this.#phase === "searching") this.#noteFailure({ server: records, address: null }, `: ${problem}`);
   }
 
-  /** The server's name has `count` addresses, and this one is dialled. */
+  /** The server's name resolved to `count` addresses, and `address` is being dialled. */
   onResolved(address: string, count: number, nowMs: number, attempt: Attempt): void {
     if (!this.#isAtStep(attempt, "dialing")) return;
     this.#servers.onResolved(attempt, address, count);
     attempt.endMs = nowMs + this.attemptTimeoutMs;
-    // There may be more addresses to try than were known.
+    // The lookup may have found more addresses to try, so schedule the next attempt.
     this.#attemptAtMs = Math.min(this.#attemptAtMs, this.#overlapMs(nowMs));
   }
 
@@ -387,7 +387,7 @@ export class SessionMachine {
     this.#sentAtMs = nowMs;
   }
 
-  /** @param writable Whether the server asked with `probe` takes writes. */
+  /** @param writable True if the probed server accepts writes. */
   onProbed(writable: boolean, nowMs: number): void {
     if (this.#readOnly && writable) this.moveToProbed("a read-write server is back", nowMs);
   }
@@ -465,7 +465,7 @@ export class SessionMachine {
     return this.#phase === "searching" && attempt?.step === step && this.#attempts.includes(attempt);
   }
 
-  /** Gives up all other attempts, and begins none until this one fails. */
+  /** Aborts all attempts except `winner`, and starts no new one unless `winner` fails. */
   #keepOnly(winner: Attempt): void {
     for (const attempt of this.#attempts) if (attempt !== winner) this.#effects.hangUp(attempt);
     this.#attempts = [winner];

@@ -4,7 +4,7 @@ import { badArguments, ifExists, ifMissing, NoNodeError, NotEmptyError } from ".
 import type { Created } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
-/** Maximum attempts of a step that other clients keep undoing. */
+/** Maximum attempts to create a parent or delete a subtree while other clients keep undoing the work. */
 const triesMax = 5;
 
 /** Number of znodes whose requests are in flight together. */

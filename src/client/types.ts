@@ -228,7 +228,7 @@ export interface WatchEvent {
   /** The znode, without the chroot; for `None` the path the watch was set on. */
   readonly path: string;
   readonly state: ClientState;
-  /** The txn that caused it; -1 from servers before 3.9, at reconnect and for events made by the client. */
+  /** The txn that caused the event; -1 from servers before 3.9, at reconnect and for client-made events. */
   readonly zxid: Zxid;
 }
 
@@ -267,7 +267,7 @@ export interface ReadOp {
   readonly path: string;
 }
 
-/** One result of `multiRead`. Each read fails by itself. */
+/** One result of `multiRead`. Each read succeeds or fails independently. */
 export type ReadResult =
   | { readonly op: "getData"; readonly path: string } & NodeContent
   | { readonly op: "getChildren"; readonly path: string; readonly children: string[] }

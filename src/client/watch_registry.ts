@@ -75,7 +75,7 @@ export class WatchRegistry {
     else this.#awaited.set(path, count - 1);
   }
 
-  /** Registers a listener; the same one twice counts once. */
+  /** Registers a listener. Registering it again for the same watch has no effect. */
   add(kind: WatchKind, path: string, listener: WatchListener): void {
     const list = this.#lists[kind];
     const known = list.get(path);
@@ -101,7 +101,7 @@ export class WatchRegistry {
     return hearers;
   }
 
-  /** @returns True if there is such a watch, of `listener` if that is given. */
+  /** @returns True if a watch of this type is set at `path`. With `listener`, only its watches count. */
   has(path: string, type: WatcherType, listener?: WatchListener): boolean {
     return kindsOfType[type].some((kind) => {
       const known = this.#lists[kind].get(path);

@@ -146,7 +146,7 @@ export interface ZooKeeper extends AsyncDisposable {
 
   /** Begins a transaction: all of its operations are done, or none. */
   multi(): Transaction;
-  /** Sends several reads in one request. Each one succeeds or fails by itself. */
+  /** Sends several reads in one request. Each read succeeds or fails independently. */
   multiRead(reads: readonly ReadOp[]): Promise<ReadResult[]>;
 
   /** Sets a watch that stays until it is removed. Adding the same listener again changes nothing. */

@@ -19,7 +19,7 @@ export function refuse(op: string, path: string | null, problem: string | null):
   if (problem !== null) throw badArguments(op, path, problem);
 }
 
-/** The arguments that most recipes begin with. */
+/** The first constructor arguments of most recipes. */
 export interface RecipeArguments<Source = unknown, Options = unknown> {
   readonly source: Source;
   readonly path: string;
@@ -28,7 +28,7 @@ export interface RecipeArguments<Source = unknown, Options = unknown> {
   readonly isLasting?: boolean;
 }
 
-/** @param op Names the recipe in errors. @throws {BadArgumentsError} Says what to write instead. */
+/** @param op The recipe's name in errors. @throws {BadArgumentsError} If an argument is invalid. */
 export function checkRecipe(
   op: string,
   { source, path, options, isLasting = false }: RecipeArguments,

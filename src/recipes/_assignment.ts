@@ -8,7 +8,7 @@ export function assign(members: readonly string[], items: readonly string[]): Ma
   const shares = new Map<string, string[]>([...members].sort().map((member) => [member, []]));
   if (shares.size === 0) return shares;
   const least = Math.floor(items.length / shares.size);
-  /** Members that may have one item more than the others. */
+  /** Number of members that may still get one item more than the others. */
   let extraCount = items.length % shares.size;
   for (const item of [...items].sort()) {
     // An item prefers the member with the highest score. Scores do not depend on the other members, so most

@@ -16,7 +16,7 @@ export interface WaitOptions extends SignalOption {
   readonly timeoutMs?: number | undefined;
 }
 
-/** @throws {BadArgumentsError} An option has a wrong name or type. */
+/** @throws {BadArgumentsError} If an option has a wrong name or type. */
 function checkWait(options: WaitOptions): void {
   const problem = findWaitOptionsProblem(options);
   if (problem !== null) throw badArguments("wait", null, problem);
@@ -85,12 +85,12 @@ export class Deadline implements Disposable {
     this.#stopListening = onAbort(signal, () => this.end(signal?.reason));
   }
 
-  /** True if the wait is over. */
+  /** True once the deadline has passed, or the wait was aborted. */
   get isOver(): boolean {
     return this.#over !== null;
   }
 
-  /** @throws The reason, if the wait is over. */
+  /** @throws The timeout error or the abort reason, if the deadline has passed or the wait was aborted. */
   check(): void {
     if (this.#over !== null) throw this.#over.reason;
   }
@@ -109,7 +109,7 @@ export class Deadline implements Disposable {
     this.end(new WaitTimeoutError(this.op, this.path, `not done within ${timeoutMs} ms`));
   }
 
-  /** Ends the wait. */
+  /** Aborts the wait: pending and later calls of `race()` reject with `reason`. */
   end(reason: unknown): void {
     if (this.#over !== null) return;
     this.#over = { reason };

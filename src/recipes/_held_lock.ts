@@ -95,7 +95,7 @@ export class Holding implements Lock, SessionLeaseHost {
   }
 }
 
-/** @throws {BadArgumentsError} An option is invalid. */
+/** @throws {BadArgumentsError} If an option is invalid. */
 export function checkHoldOptions({ zk }: RecipeSession, path: string, { graceMs = 0 }: HoldOptions): void {
   const graceMsMax = zk.sessionTimeoutMs * restShare;
   if (graceMs >= 0 && graceMs <= graceMsMax) return;

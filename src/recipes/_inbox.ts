@@ -43,7 +43,7 @@ export class Readers<K, T> {
     for (const inbox of this.#inboxes) close(inbox, error);
   }
 
-  /** Yields the values that are put from now on. */
+  /** Yields every value passed to `put()` from now on. */
   read({ signal }: SignalOption): AsyncGenerator<T, void, void> {
     const end = signal?.aborted === true ? { error: signal.reason } : this.#end;
     const inbox: Inbox<K, T> = { waiting: new Map(), end, wake() {} };
@@ -56,7 +56,7 @@ export class Readers<K, T> {
     if (signal?.aborted === true) close(inbox, signal.reason);
     try {
       for (;;) {
-        // This also visits the values that are put meanwhile.
+        // The loop also visits values that are added while it runs.
         for (const [key, value] of inbox.waiting) {
           inbox.waiting.delete(key);
           yield value;

@@ -35,7 +35,7 @@ export interface Place {
  */
 export type Layout = "curator" | "kazoo";
 
-/** What a participant wants to hold. */
+/** The kind of lock that a participant is queued for. */
 export type LineRole = "lock" | "latch" | "read" | "write";
 
 const labels: Readonly<Record<Layout, Readonly<Record<LineRole, NodeLabel>>>> = {
@@ -53,7 +53,7 @@ const labels: Readonly<Record<Layout, Readonly<Record<LineRole, NodeLabel>>>> = 
   },
 };
 
-/** @returns The parts of a participant's name. */
+/** @returns The prefix and suffix of a participant's znode name. */
 export function labelOf(layout: Layout, role: LineRole): NodeLabel {
   return labels[layout][role];
 }

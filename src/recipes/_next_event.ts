@@ -6,7 +6,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { Deadline } from "./_deadline.ts";
 import type { RecipeSession } from "./_session.ts";
 
-/** The result of a read. */
+/** The result of any read that returns a Stat. */
 interface WithStat {
   /** Null if the znode is missing. */
   readonly stat: Stat | null;

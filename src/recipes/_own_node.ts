@@ -30,9 +30,9 @@ export interface NodeLabel {
 
 /** Options of an {@linkcode OwnNode}. */
 export interface OwnNodeOptions {
-  /** The whole name; or the parts around a UUID, for a sequential znode. */
+  /** The znode's full name; or, for a sequential znode, the text before and after its UUID. */
   readonly label: NodeLabel | string;
-  /** True to append a number to a whole name. Other znodes may begin with the same name. */
+  /** True to append a sequence number to a full name. Other znodes may have the same prefix. */
   readonly sequential?: boolean;
   /** Default: empty. Null would break members of other libraries that read it. */
   readonly data?: DataInput | undefined;
@@ -174,7 +174,7 @@ export class OwnNode implements EndingNode, Disposable {
         acl,
       });
       const listed = lists ? zk.getChildren(this.#parent) : Promise.resolve({ children: [] });
-      // The listing matters only if the create succeeds.
+      // Ignore a failure here: the list of children is needed only if the create succeeds.
       listed.catch(() => {});
       try {
         const { path, stat } = await created;
@@ -238,7 +238,7 @@ export class OwnNode implements EndingNode, Disposable {
       );
       if (stat?.czxid !== this.#czxid) this.#reportDeleted();
     } catch (error) {
-      // If the session has ended, the lease tells the lock's holder.
+      // If the session has ended, the session lease notifies the lock's holder.
       if (!this.#session.isRefusal(error)) return;
     }
     this.#checkLater();
@@ -283,7 +283,7 @@ export class OwnNode implements EndingNode, Disposable {
   }
 }
 
-/** @returns A name without its number. */
+/** @returns A znode's name without its sequence number. */
 export function formatNodeName({ prefix, suffix, hyphens }: NodeLabel, uuid: string): string {
   return `${prefix}${hyphens ? uuid : uuid.replaceAll("-", "")}${suffix}`;
 }

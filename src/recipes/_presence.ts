@@ -78,7 +78,7 @@ export class Presence {
     return this.#controller.signal;
   }
 
-  /** Creates the znode. @throws {NodeExistsError} The same session has an ephemeral one of this name. */
+  /** Creates the znode. @throws {NodeExistsError} If this session has an ephemeral znode of this name. */
   async begin(deadline: Deadline): Promise<void> {
     try {
       await deadline.race(this.#join());
@@ -90,7 +90,7 @@ export class Presence {
     }
   }
 
-  /** Replaces the znode's data. @throws {LockLostError} Another client has taken the name. */
+  /** Replaces the znode's data. @throws {LockLostError} If another client has taken the name. */
   async update(data: DataInput): Promise<void> {
     if (this.#leaving !== null) return;
     const lost: LockLostError | undefined = this.#controller.signal.reason;
@@ -150,7 +150,7 @@ export class Presence {
     );
   }
 
-  /** Creates the znode. A refusal is thrown only the first time, when a caller waits for the result. */
+  /** Creates the znode, with retries. Only the first create throws a refusal: later ones have no caller. */
   async #createUntilDone(session: RecipeSession, create = () => this.#create(session)): Promise<void> {
     while (!this.#isOver) {
       try {
@@ -233,7 +233,7 @@ export class Presence {
       const isTaken = await session.retryUntilAnswered(() => session.zk.exists(path)).then(
         Boolean,
         (error) => {
-          // Only a znode that exists has an ACL.
+          // NOAUTH proves that the znode exists.
           if (error instanceof NoAuthError) return true;
           throw error;
         },
@@ -244,7 +244,7 @@ export class Presence {
       this.#stop("deleted", createZkError(ErrorCode.nodeExists, { op: null, path, reason }));
     };
     await session.pause(restoreMs);
-    // This fails only if the session has ended. Then #onState() decides.
+    // This fails only if the session has ended, which #onState() handles.
     await this.#createUntilDone(session, createIfMissing).catch(() => {});
     if (!this.#isOver && !session.isOver && this.#status.problem !== null) this.#status.reportReady();
   }

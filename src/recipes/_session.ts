@@ -43,7 +43,7 @@ export interface EndingNode {
   onOver(callback: () => void): Disposable;
 }
 
-/** The parts that all recipes of one client share. */
+/** The state and helpers that all recipes of one client share. */
 export class RecipeSession {
   readonly zk: ZooKeeper;
   readonly clock: Clock;
@@ -55,12 +55,12 @@ export class RecipeSession {
   readonly warn: (message: string) => void;
   /** Functions that end the pauses in progress. */
   readonly #pauses = new Set<() => void>();
-  /** Callbacks for the next check; null if none is scheduled. */
+  /** Callbacks of `scheduleCheck()` that wait for the shared timer; null if it is not running. */
   #checks: Set<() => void> | null = null;
   readonly #uuidStart: string;
   #uuidCount = 0;
 
-  /** @throws {BadArgumentsError} `zk` was not made by `connect()` or `openClient()`. */
+  /** @throws {BadArgumentsError} If `zk` was not made by `connect()` or `openClient()`. */
   static of(zk: ZooKeeper): RecipeSession {
     let session = sessions.get(zk);
     if (session === undefined) {
@@ -114,7 +114,9 @@ export class RecipeSession {
     });
   }
 
-  /** Calls `callback` once within {@linkcode checkMs}. All share one timer, since most are cancelled soon. */
+  /**
+   * Calls `callback` once within {@linkcode checkMs}. Callbacks share a timer, as most are soon cancelled.
+   */
   scheduleCheck(callback: () => void): Timer {
     const checks = this.#checks ??= this.#startCheckTimer();
     checks.add(callback);

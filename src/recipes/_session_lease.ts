@@ -68,7 +68,7 @@ export class SessionLease {
   #timer: Timer | null = null;
   #timerAtMs = Infinity;
   #stopListening: (() => void) | null = null;
-  /** Connections lost while somebody used the lease. */
+  /** How many times the connection was lost while a recipe used the lease. */
   lossCount = 0;
 
   constructor(zk: ZooKeeper, clock: Clock) {
@@ -87,7 +87,7 @@ export class SessionLease {
     );
   }
 
-  /** Keeps the session confirmed for `host` from now on. */
+  /** Registers `host` as a user of the lease, so that the session is confirmed periodically. */
   add(host: SessionLeaseHost): void {
     this.#users.add(host);
     if (this.#stopListening === null) this.#listen();
@@ -243,7 +243,7 @@ export class SessionLease {
   }
 }
 
-/** @returns True if there was no reply, or none that tells whether the request was done. */
+/** @returns True if the error leaves it unknown whether the request was executed. */
 export function isLostReply(error: unknown): boolean {
   return error instanceof ConnectionLossError || error instanceof SessionMovedError;
 }

@@ -77,7 +77,7 @@ export class Cache implements AsyncDisposable {
   readonly #refused = new Map<string, ZkError>();
   /** Why a server refused the watch; null if none did. */
   #watchError: ZkError | null = null;
-  /** A refusal to report when all reads are done. */
+  /** The newest read error. It is reported once all reads have finished. */
   #newRefusal: ZkError | null = null;
   /** The root's `pzxid` when its children were last listed. */
   #listedZxid: Zxid | undefined;
@@ -246,7 +246,7 @@ export class Cache implements AsyncDisposable {
     this.#isFollowing = true;
     if (!this.#isWatching) this.#watch();
     this.#read(this.path, true);
-    // No listing reaches the znodes below an omitted znode, so read them directly.
+    // A znode below an unreadable parent is in no list of children, so read it directly.
     for (const parent of this.#children.keys()) {
       if (!this.#nodes.has(parent)) this.#readCachedChildren(parent);
     }

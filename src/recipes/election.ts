@@ -182,7 +182,7 @@ export class Election {
     }
   }
 
-  /** Sets a watch for the first candidate. @returns Null if there is one already. */
+  /** Watches for the first candidate to appear. @returns Null if there is a candidate already. */
   async #watchForFirstCandidate(
     session: RecipeSession,
     deadline: Deadline,

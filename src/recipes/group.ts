@@ -22,7 +22,7 @@ export interface Membership extends AsyncDisposable {
   readonly id: string;
   /** Aborts when there is no session any more, or another client has joined under this id. */
   readonly signal: AbortSignal;
-  /** Replaces this member's `data`. @throws {LockLostError} Another client has joined under this id. */
+  /** Replaces this member's `data`. @throws {LockLostError} If another client has joined under this id. */
   update(data: DataInput, options?: WaitOptions): Promise<void>;
   /** Leaves the group. Never rejects. */
   leave(): Promise<void>;

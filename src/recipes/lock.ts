@@ -165,7 +165,7 @@ export abstract class Lockable {
   }
 }
 
-/** The same lock with another signal, or another way to release it. */
+/** Wraps `lock`, replacing its `signal` or its `release`. */
 export function wrapLock(lock: Lock, { signal, release }: Partial<Pick<Lock, "signal" | "release">>): Lock {
   const end = release ?? (() => lock.release());
   return {

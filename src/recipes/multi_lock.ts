@@ -34,7 +34,7 @@ export class MultiLock extends Lockable {
     return "exclusive";
   }
 
-  /** A multi-lock never joins an outer lock: each of its mutexes checks that itself. */
+  /** Re-entry into an enclosing `run()` is checked by each mutex, not by the multi-lock. */
   protected override joinOuter(): null {
     return null;
   }

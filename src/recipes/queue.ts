@@ -108,7 +108,7 @@ export class Queue extends Recipe {
     });
   }
 
-  /** Waits for an item. @throws {WaitTimeoutError} No item arrived within `timeoutMs`. */
+  /** Waits for an item. @throws {WaitTimeoutError} If no item arrives within `timeoutMs`. */
   async take(options: WaitOptions = {}): Promise<QueueItem> {
     const session = RecipeSession.of(this.source);
     const rest = trackRemainingWait(session.clock, options);
@@ -178,7 +178,7 @@ export class Queue extends Recipe {
     }
   }
 
-  /** Claims the first free item. @throws The reason of the deadline. No item is claimed then. */
+  /** Claims the first free item. @throws If the deadline passes or is aborted. No item is claimed then. */
   async #claim(session: RecipeSession, deadline: Deadline): Promise<QueueItem | null> {
     const [entries, taken] = await Promise.all([
       session.children(this.#entries),

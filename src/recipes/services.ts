@@ -226,7 +226,7 @@ export class Service implements AsyncDisposable {
     return this.#cache.problem;
   }
 
-  /** All instances that are enabled, by id. */
+  /** All enabled instances, sorted by id. */
   get instances(): readonly ServiceInstance[] {
     const cache = this.#cache;
     if (cache.revision !== this.#revision) {

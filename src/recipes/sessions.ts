@@ -103,7 +103,7 @@ export function hasNextSession(source: SessionSource, { zk }: RecipeSession): bo
   try {
     return source instanceof Sessions && zk.state === "expired" && source.client.state !== "expired";
   } catch {
-    // The program's function cannot open a session. `Sessions` throws that as an uncaught error.
+    // The application's `open` function failed. `Sessions` rethrows that as an uncaught error.
     return false;
   }
 }

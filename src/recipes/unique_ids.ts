@@ -40,7 +40,7 @@ export class UniqueIds {
     refuse("reserve", path, isSize ? null : `blockSize must be 1 or more, not ${this.#blockSize}`);
   }
 
-  /** @throws {WaitTimeoutError} No id was reserved in time. */
+  /** @throws {WaitTimeoutError} If no id was reserved in time. */
   next(options: WaitOptions = {}): Promise<number> {
     return withDeadline(this.#clock, options, "reserve", this.#counter.path, async (deadline) => {
       while (this.#last === this.#end) await deadline.race(this.#reserving ??= this.#reserve());

@@ -72,7 +72,7 @@ const notServing = "This ZooKeeper instance is not currently serving requests";
  * | `/ready` | while the server serves clients, and its disk keeps up with the others | send clients only to such servers |
  */
 export class AdminService {
-  /** A restore replaces the server's `admin`. */
+  /** Read `admin` at each use: a restore replaces it. */
   readonly #server: { readonly admin: AdminServiceOptions };
   readonly #snapshot = new SnapshotCommand();
   readonly #restore = new RestoreCommand();

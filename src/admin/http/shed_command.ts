@@ -3,7 +3,9 @@ import { type Caller, type CommandHost, type FileOutcome, refuseIfNotAllowed } f
 
 /** What the command `shed_connections` needs of a server. */
 export interface ShedCommandHost extends Pick<CommandHost, "authenticate"> {
-  /** Disconnects this percentage of the clients, in all processes of the server. `done` gets their number. */
+  /**
+   * Disconnects this percentage of the clients, across all processes. `done` gets the number disconnected.
+   */
   shed(percentage: number, done: (count: number) => void): void;
 }
 
@@ -47,7 +49,7 @@ async function readPercentage(body: AsyncIterable<Uint8Array>): Promise<number |
   }
   const request = z.object({ percentage: z.union([z.number(), z.string()]) }).safeParse(json);
   if (!request.success) return `Missing required field: percentage; ${example}`;
-  // Apache takes a number in quotes, too, and drops a fraction.
+  // Apache also accepts a quoted number, and drops any fractional part.
   const number = z.coerce.number().check(z.gte(0), z.lte(100)).safeParse(request.data.percentage);
   return number.success ? Math.trunc(number.data) : "Percentage must be between 0 and 100";
 }

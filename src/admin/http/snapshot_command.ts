@@ -116,7 +116,7 @@ export function refuseIfNotAllowed(
 const notSuperUser =
   "Not authorized: only the super user may do this (DigestAuthenticationProvider.superDigest, X509AuthenticationProvider.superUser)";
 
-/** @param lastMs When the command last ran. @returns The reply if it may not run again yet. */
+/** @param lastMs When the command last ran. @returns An error reply if it is too soon to run again. */
 export function refuseIfTooSoon(
   command: string,
   host: CommandHost,

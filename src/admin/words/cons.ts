@@ -3,7 +3,7 @@ import type { CommandFields } from "../command.ts";
 import type { ConnectionStatus, StatusView } from "../status_view.ts";
 import { formatConnection, formatLastOp } from "./connection_text.ts";
 
-/** The reply to `cons` in pieces: each connection with its statistics, then an empty line (ConsCommand). */
+/** Yields the reply to `cons`: each connection with its statistics, then an empty line (ConsCommand). */
 export function* cons(view: StatusView): Iterable<string> {
   for (const connection of view.connections()) yield `${formatConnection(connection, false)}\n`;
   yield "\n";

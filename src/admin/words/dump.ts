@@ -51,7 +51,7 @@ function formatExpirySets<Member>(
 }
 
 function* listEphemerals(view: StatusView): Iterable<string> {
-  // The owners are collected first, because their number is printed before them.
+  // Collect the sessions first, because their count is printed before the list.
   const owners = [...view.ephemeralsBySession()];
   yield `Sessions with Ephemerals (${owners.length}):\n`;
   for (const [owner, paths] of owners) {

@@ -1,4 +1,4 @@
-/** HTTP commands about the ensemble. No four-letter word has the same meaning. */
+/** HTTP commands about the ensemble. They have no equivalent four-letter word. */
 import { counterOf, epochOf, zxidToHex } from "../../protocol/zxid.ts";
 import { type EnsembleAddress, type EnsembleMember, findMember, votersOf } from "../../quorum/membership.ts";
 import type { CommandContext, CommandFields } from "../command.ts";

@@ -95,7 +95,7 @@ export function mntr(view: StatusView): string {
   return lines.join("");
 }
 
-/** @returns The lines of a member that serves no clients: its newest txn, and why. */
+/** @returns The lines for a member that serves no clients: its newest txn, and why it is not serving. */
 export function formatNotServingLines(view: StatusView): string {
   if (view.ensemble === undefined) return "";
   const newest = view.lastZxid < 0 ? "" : `zk_last_zxid\t0x${zxidToHex(view.lastZxid)}\n`;
@@ -115,7 +115,7 @@ function voterFields({ ensemble, config }: StatusView): Record<string, number> {
   return { voters: voters.length, is_voter: Number(voters.some(({ id }) => id === config.serverId)) };
 }
 
-/** @returns The lines that say why a member serves nobody. */
+/** @returns The lines that say why a member serves no clients. */
 function formatWaitingLines({ ensemble, config }: StatusView): string {
   if (ensemble?.waiting === undefined) return "";
   const { cause, reason, has, next, damage, awaited } = ensemble.waiting;

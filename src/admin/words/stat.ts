@@ -23,7 +23,7 @@ export function formatFaultLines({ sickness, ensemble }: StatusView): string {
   return formatLookupFailures(ensemble?.failedLookups) + formatSicknessLine(sickness);
 }
 
-/** The reply to `stat` in pieces: `srvr` with the clients in it. */
+/** Yields the reply to `stat`: the reply to `srvr`, plus the list of clients. */
 export function* stat(view: StatusView): Iterable<string> {
   yield `${formatHeading(view)}Clients:\n`;
   for (const connection of view.connections()) yield `${formatConnection(connection, true)}\n`;

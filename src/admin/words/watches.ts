@@ -8,7 +8,7 @@ export function wchs(view: StatusView): string {
   return `${connections} connections watching ${paths} paths\nTotal watches:${watches}\n`;
 }
 
-/** The reply to `wchc` in pieces: watched paths by session, then an empty line. */
+/** Yields the reply to `wchc`: watched paths by session, then an empty line. */
 export function* wchc(view: StatusView): Iterable<string> {
   for (const [sessionId, paths] of view.dataWatchesBySession()) {
     yield `${sessionIdToHex(sessionId)}\n`;
@@ -17,7 +17,7 @@ export function* wchc(view: StatusView): Iterable<string> {
   yield "\n";
 }
 
-/** The reply to `wchp` (data) or `wchl` (child) in pieces: watching sessions by path, then an empty line. */
+/** Yields the reply to `wchp` (data) or `wchl` (child): watching sessions by path, then an empty line. */
 export function* listWatchesByPath(view: StatusView, kind: "data" | "child"): Iterable<string> {
   for (const [path, sessionIds] of view.watchesByPath(kind)) {
     yield `${path}\n`;

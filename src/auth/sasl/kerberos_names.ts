@@ -21,7 +21,7 @@ export function userOfPrincipal(
   const short = rules.map((rule) => shortName(rule, realm, parts, ownRealm)).find((each) =>
     each !== undefined
   );
-  // A name that contains such a character could be mistaken for another user's principal.
+  // A short name that contains `/` or `@` could be mistaken for another user's principal.
   if (short === undefined || /[/@]/.test(short)) return principal;
   return `${short}${removesHost || host === undefined ? "" : `/${host}`}${removesRealm ? "" : `@${realm}`}`;
 }

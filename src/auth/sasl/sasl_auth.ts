@@ -14,7 +14,7 @@ export type SaslStep =
   | { readonly kind: "refused"; readonly reason: string };
 
 export interface SaslLogin {
-  /** Takes the client's next token. */
+  /** Processes the client's next token. */
   step(token: Uint8Array): SaslStep;
 }
 
