@@ -26,7 +26,7 @@ export async function freePort(): Promise<number> {
     const port = block + 1 + next % perBlock;
     if (await isPortFree(port)) return port;
   }
-  throw new Error(`All ports of this process are in use; it can have ${blocksMax * perBlock}`);
+  throw new Error(`All ${blocksMax * perBlock} ports that this process may reserve are in use`);
 }
 
 /** @returns True if this user can listen on the port of 127.0.0.1, and nobody answers at localhost. */

@@ -240,7 +240,11 @@ export class Client extends ClientSession implements ZooKeeper {
     const { listener, local = false } = options;
     const serverPath = withChroot(this.chroot, path);
     if (!this.watches.has(serverPath, type, listener)) {
-      const details = { op: "removeWatches", path, reason: `this client has no such watch there (${type})` };
+      const details = {
+        op: "removeWatches",
+        path,
+        reason: `this client has no such watch on this path (${type})`,
+      };
       return Promise.reject(new NoWatcherError(ErrorCode.noWatcher, details));
     }
     const shared = listener !== undefined && this.watches.hasOthers(serverPath, type, listener);

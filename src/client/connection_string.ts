@@ -97,7 +97,9 @@ function parseServer(text: string, part: string): ServerAddress {
     if (end === -1) throw refuse(text, `"${part}" lacks the closing bracket`);
     host = part.slice(1, end);
     const rest = part.slice(end + 1);
-    if (rest !== "" && !rest.startsWith(":")) throw refuse(text, `"${part}" has something after the bracket`);
+    if (rest !== "" && !rest.startsWith(":")) {
+      throw refuse(text, `"${part}" has unexpected text after the bracket`);
+    }
     port = rest.slice(1);
   } else {
     const colon = part.indexOf(":");

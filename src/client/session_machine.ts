@@ -316,7 +316,7 @@ export class SessionMachine {
     if (asked !== noSession && (refused || response.sessionId !== asked)) {
       return this.#die(
         "expired",
-        `session ${sessionIdToHex(asked)} has expired, says ${formatCandidate(attempt)}`,
+        `session ${sessionIdToHex(asked)} has expired, according to ${formatCandidate(attempt)}`,
       );
     }
     const readOnly = response.readOnly === true;

@@ -33,7 +33,7 @@ export class EventStream implements WatchStream {
     if (this.#ended) return;
     if (event.type === "PersistentWatchRemoved" || event.state === "closed") return this.#end(null);
     if (event.state === "expired" || event.state === "authFailed") {
-      const reason = "the session ended, and the watch with it";
+      const reason = "the watch stopped because its session ended";
       return this.#end(
         new SessionExpiredError(ErrorCode.sessionExpired, { op: "watch", path: this.path, reason }),
       );

@@ -456,7 +456,7 @@ function isServed(state: ClientState): boolean {
 }
 
 function expiredError(path: string): ZkError {
-  const reason = "the session ended, and the cache with it";
+  const reason = "the cache stopped because its session ended";
   return new SessionExpiredError(ErrorCode.sessionExpired, { op: "cache", path, reason });
 }
 

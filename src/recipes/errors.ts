@@ -68,7 +68,7 @@ export class LockLostError extends RecipeError {
 }
 
 const meanings: Readonly<Record<LossReason, string>> = {
-  disconnected: "no server has confirmed it in time, so somebody else may get it",
+  disconnected: "no server confirmed the session in time, so somebody else may get the lock",
   expired: "the session has expired",
   closed: "the client was closed",
   deleted: "somebody deleted its znode",
