@@ -30,7 +30,7 @@ export function defineKillCommand() {
     .action(async (pid) => {
       const { ProcessGroups } = await import("../lib/kit/process/process_groups.ts");
       const groups = new ProcessGroups(pid);
-      // A frozen process cannot start another between the search and the signal.
+      // Stop the processes first, so that none can start a child between the search and the kill.
       groups.sendToAll("SIGSTOP");
       groups.sendToAll("SIGKILL");
     });

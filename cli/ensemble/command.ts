@@ -103,7 +103,7 @@ export function defineEnsembleCommand() {
     });
 }
 
-/** A command for a running ensemble. */
+/** Defines a subcommand that acts on a running ensemble. */
 function defineOrder(name: string, about: string, example: string, more = "") {
   return new Command(name)
     .description(`${about}.`)
@@ -158,7 +158,7 @@ async function runOrder(
   process.exitCode = printAnswer(await order(orders, dataDir ?? await findEnsemble()), json === true);
 }
 
-/** @throws {CliError} `ZOON_SERVER` names servers that belong to no ensemble here. */
+/** @throws {CliError} If `ZOON_SERVER` names servers that belong to no local ensemble. */
 async function findEnsemble(): Promise<string> {
   const dataDir = await (await import("../lib/kit/connect/target.ts")).chooseEnsemble();
   const servers = namedServers();

@@ -19,7 +19,7 @@ import { chooseNodes } from "./choose_nodes.ts";
  * The ensemble counts as ready this long after it has a leader, even if some nodes do not follow yet, in ms.
  */
 const stragglersMs = 2_000;
-/** `start` answers after this time at the latest, even if the node does not serve clients yet, in ms. */
+/** The longest time that `start` waits for the node to serve clients, in ms. */
 const startWatchMs = 5_000;
 /** If there is no leader this long after the start, a message says so, in ms. */
 const noLeaderNoticeMs = 15_000;
@@ -46,7 +46,7 @@ export class Launcher {
   /** Callbacks that run after every change, until they return true. */
   readonly #waiting = new Set<() => boolean>();
   #leaderSeenAt: number | undefined;
-  /** The epoch of the newest leader that was asked about its election. */
+  /** The latest epoch for which the leader was asked to explain its election. */
   #explainedEpoch = 0;
   #ready = false;
   /** True once a command for a node has been carried out. */
@@ -228,7 +228,7 @@ export class Launcher {
 
   #reportIfReady(): void {
     const views = this.#monitor.views;
-    // No command stopped them, so all of them failed.
+    // If all nodes are down and no command stopped them, they all failed.
     if (!this.#ordered && views.every(({ state }) => state === "down")) {
       this.#options.display.tell({
         event: "notice",

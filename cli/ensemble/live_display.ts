@@ -64,7 +64,7 @@ export class LiveDisplay implements Display {
     this.#redraw([]);
   }
 
-  /** Replaces the table on the screen by these lines and the present table. */
+  /** Erases the table on the screen, then prints the lines of `above` and the current table. */
   #redraw(above: readonly string[]): void {
     const { columns } = this.#terminal;
     // If the terminal has become narrower, it has wrapped the lines.

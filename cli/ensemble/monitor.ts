@@ -97,7 +97,7 @@ export class Monitor {
       this.#updateView(node, { state: "down", pid: null, rssBytes: null, connections: null });
     } else if (isPaused) this.#updateView(node, { state: "paused", pid });
     else if (state === "down") this.#updateView(node, { state: "starting", reason: null, pid, zxid: null });
-    // After a pause the next poll tells the state.
+    // For a resumed node, poll immediately to learn its state.
     node.askAgainAt = 0;
     this.#changedAt = this.#host.now();
     this.#pollDueNodes();
@@ -168,7 +168,7 @@ export class Monitor {
   #applyFinding(node: Watched, pid: number, finding: ServerFinding): void {
     const before = node.view.state;
     const found = toNodeState(finding);
-    // A node that has already listened on its port is silent now, not starting.
+    // A node that has answered before is reported as silent, not as starting.
     const state = found === "starting" && before !== "starting" ? "silent" : found;
     // Only the second failure counts: a process that has just ended does not answer either, and
     // `onProcessEnd` will report it.

@@ -9,7 +9,7 @@ export function nextSteps(
     readonly dataDir: string;
     readonly leader: number;
     readonly voters: number;
-    /** Where the console is; undefined if it has to be started. */
+    /** URL of the console; undefined if no console is running. */
     readonly consoleUrl?: string;
     /** Flags with which commands connect by TLS; undefined if the ensemble has none. */
     readonly tlsFlags?: string;

@@ -10,7 +10,7 @@ import { findExitReason } from "./log_reason.ts";
 const tailBytes = 64 * 1024;
 
 export interface NodeEvents {
-  /** The process is about to start. If this throws, the process is not started. */
+  /** Called before the process starts. If it throws, the process is not started. */
   onStart(): void;
   /** Clients can connect. Happens once for each start. */
   onReady(): void;

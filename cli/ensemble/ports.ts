@@ -50,7 +50,7 @@ export function* randomBasePorts(): Iterable<number> {
   for (let tries = 0; tries < 200; tries++) yield 10_000 + Math.floor(Math.random() * 22_000);
 }
 
-/** Base ports at steps of 1000 above this one, then random ones. */
+/** Yields 20 base ports in steps of 1000 above `basePort`, then random ones. */
 export function* nextBasePorts(basePort: number): Iterable<number> {
   for (let step = 1; step <= 20; step++) yield basePort + 1000 * step;
   yield* randomBasePorts();

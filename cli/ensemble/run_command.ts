@@ -50,7 +50,7 @@ export async function runWithEnsemble(
     await started.stop(graceMs);
     return exitCode;
   } catch (error) {
-    // Exit code 1 would look like the command's own.
+    // Exit code 1 would be mistaken for the exit code of the user's command.
     const isFailure = error instanceof CliError && error.exitCode === ExitCode.failed;
     throw isFailure ? new CliError(ExitCode.zoonFailed, error.message) : error;
   }

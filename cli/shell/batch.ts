@@ -8,7 +8,7 @@ import { currentScreen } from "./screen.ts";
 import type { RunnerSession } from "./shell_command.ts";
 import type { ShellHost, ShellState } from "./shell_state.ts";
 
-/** How long after Ctrl-C to wait for the reader to take the remaining output, in ms. */
+/** After Ctrl-C, how long to wait for the remaining output to be read, in ms. */
 const lastOutputMs = 1_000;
 
 /** After a signal, how long the server may take to close the session, in ms. */

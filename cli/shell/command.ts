@@ -125,7 +125,7 @@ export function defineShellCommand() {
           checkOnly: flags.check === true,
           isStrict: flags.strict === true,
           variables: flags.var ?? new Map(),
-          // A user who passes flags that Apache's shell lacks wants our shell.
+          // Flags that Apache's shell lacks turn zkCli mode off.
           isZkCli: flags.asZkcli === true && !isScript && !(flags.json || flags.strict || flags.pipeline),
         }, words);
       } finally {
@@ -135,7 +135,7 @@ export function defineShellCommand() {
     });
 }
 
-/** Tells Tab in bash, zsh and fish what may follow the words of a command after `zoon shell`. */
+/** Finds what bash, zsh and fish may complete next in a command that follows `zoon shell`. */
 export async function expectInShell(before: readonly string[], isFlag: boolean): Promise<Expected> {
   const { commandTable } = await import("./command_table.ts");
   return (await import("./expected_word.ts")).expectAfter(commandTable, before, isFlag);

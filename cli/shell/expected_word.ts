@@ -1,4 +1,4 @@
-/** Tells Tab what may follow in a command of the shell, both at its prompt and after `zoon shell`. */
+/** Finds what Tab may complete next in a shell command, both at the prompt and after `zoon shell`. */
 import { type Expected, offerWords } from "../lib/kit/expected_word.ts";
 import { findCommand } from "./find_command.ts";
 import { findFlag, flagNames, operandAt } from "./parse_call.ts";

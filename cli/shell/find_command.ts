@@ -39,7 +39,7 @@ export function findCommand(commands: readonly ShellCommand[], name: string): Sh
     null;
 }
 
-/** @returns The line without its secrets: of a command with a secret, only the name and the scheme remain. */
+/** @returns The line without secrets. A command with a secret is cut to its name and auth scheme. */
 export function withoutSecret(commands: readonly ShellCommand[], line: string): string {
   const words = splitLine(line).words.map(({ text }) => text);
   const at = words[1] === "=" ? 2 : 0;

@@ -8,9 +8,9 @@ export interface Line {
 
 /** How a line ended. */
 export interface Outcome {
-  /** 0 done, 1 refused or failed, 2 wrong usage, 3 a yes/no check or a write got no reply. */
+  /** 0: success; 1: refused or failed; 2: wrong usage; 3: a yes/no check or a write got no reply. */
   readonly exitCode: number;
-  /** The line at fault. For a `commit` that is one of the lines before it. */
+  /** The line that caused the failure. For a `commit`, this is one of the transaction's lines. */
   readonly line: Line;
   /** The error that the line ended with, if any. */
   readonly failure?: Failure;

@@ -27,7 +27,7 @@ export function findMisplacedWords(
     findDataReadAsFlag(command, words);
 }
 
-/** People expect the shell's `--timeout` to end a `wait`. */
+/** Users may expect the shell's `--timeout` to limit a `wait`, but it is the session timeout. */
 export const notWaitsTimeout =
   "The shell's --timeout is the session timeout, so wait has no time limit. Put --timeout after wait";
 

@@ -30,7 +30,7 @@ export function waitMs({ text }: Word): number {
   );
 }
 
-/** @param of What the version belongs to, such as "its data". */
+/** @param of Names the versioned part of the znode in the help, such as "its data". */
 export function versionFlag(of: string) {
   const about = `Only if ${of} has this version`;
   return { short: "v", value: "version", read: wholeNumber("-v"), about } as const satisfies FlagSpec;

@@ -11,14 +11,14 @@ export interface ShellOutput {
   readonly problem: string | null;
   print(text: string | Uint8Array): void;
   warn(text: string): void;
-  /** Writes what has been printed. Waits if the reader is far behind, or if the write can still fail. */
+  /** Flushes the output. Waits if the reading process is far behind, or if the write can still fail. */
   keepUp(): Promise<void> | void;
 }
 
 /** Every pipe has room for this many bytes, so that writing them never blocks for long. */
 const pipeBytes = 4096;
 
-/** The shell waits once its reader is this many characters behind. */
+/** The shell waits once this many characters of output are still unwritten. */
 const backlogMax = 64 * 1024;
 
 /** How long to wait if a full pipe refuses a write, in ms. */

@@ -64,7 +64,7 @@ export function parseCall(
   const data = isBase64 ? decodeBase64(dataWord.text) : dataWord?.data ?? null;
   const pending = words.filter(({ isPending }) => isPending);
   const call = new Arguments(flags, checked, data, json, pending.map(({ text }) => text));
-  // For a path or data, a placeholder is as good as the value.
+  // The check needs no real path or data, so it can run with placeholders for those operands.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
   const warnings: string[] = [];
@@ -345,7 +345,7 @@ function operandWarnings(
 ): string[] {
   const { kind, name, warning } = operandAt(command, at)!;
   if (kind === "path") return pathWarnings(word, place ?? null);
-  // `cd` is meant to leave the current path.
+  // The operand of `cd` may lead out of the current znode, so do not warn about that.
   if (kind === "place") return word.text === "/" ? [] : pathWarnings(word, null);
   const mayBeEmpty = kind === "data" || command.literal === true;
   return [

@@ -29,7 +29,7 @@ export function resolvePath(word: Word, place: string | null, sequential = false
   return checkPath(childPath(place, rest), sequential);
 }
 
-/** @throws {CliError} The word has an empty value, and so would name another znode, such as the parent. */
+/** @throws {CliError} If a variable is empty, so that the path names another znode, such as the parent. */
 export function refuseEmptyPart({ emptyPart }: Word): void {
   if (emptyPart === undefined) return;
   throw wrongUsage(

@@ -86,7 +86,7 @@ function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<
         if (!printedWarnings.has(text)) shell.warn(text);
       };
       let mustExplainTimeout = options.hasTimeoutFlag;
-      // --strict does not refuse this: a script may well need a session timeout, and wait for ever.
+      // --strict allows this: a script may need both a session timeout and an unlimited `wait`.
       const onRun = ({ command, call }: Statement, { number }: Line) => {
         if (!mustExplainTimeout || command.name !== "wait" || call.flags.timeout !== undefined) return;
         mustExplainTimeout = false;

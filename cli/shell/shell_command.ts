@@ -55,7 +55,7 @@ export interface OperandSpec {
   readonly here?: boolean;
   /** True if the last operand may be given several times. */
   readonly repeats?: boolean;
-  /** @throws {CliError} The operand is wrong. */
+  /** @throws {CliError} If the operand is invalid. */
   readonly check?: (word: Word) => unknown;
   /** @returns A warning if the operand may not do what the user intended; otherwise undefined. */
   readonly warning?: (word: Word) => string | undefined;
@@ -101,7 +101,7 @@ export interface Answer {
   readonly text: string | Uint8Array | null;
   /** True to print the text without a trailing line feed. */
   readonly isExact?: boolean;
-  /** Called only for `--json`. Absent if the command has printed that itself. */
+  /** Builds the result for `--json`. Absent if the command has already printed its JSON. */
   readonly json?: () => Json;
   readonly value?: Kept;
   /**
@@ -157,7 +157,7 @@ export interface Shell {
   readonly session: RunnerSession;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;
-  /** Lets a command defer Ctrl-C while it must not be cut off. Replaced after each Ctrl-C. */
+  /** Lets a command defer Ctrl-C during a critical section. Replaced after each Ctrl-C. */
   readonly interruption: Interruption;
   /** Null if the results go to a pipe or file. */
   readonly screen: Screen | null;
@@ -172,7 +172,7 @@ export interface Shell {
   printWatches: boolean;
   /** Mode of addWatch calls without `-m`. */
   addWatchMode: AddWatchMode;
-  /** Null without `--pipeline`. */
+  /** Creates missing parents for pipelined lines; null without `--pipeline`. */
   readonly parentsAhead: ParentsAhead | null;
 
   /**
@@ -202,7 +202,7 @@ export interface Shell {
    * pipe.
    */
   printAll(pieces: Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>): Promise<void>;
-  /** Reads a local file, or standard input for `-`. @throws {CliError} It cannot be read. */
+  /** Reads a local file, or standard input for `-`. @throws {CliError} If it cannot be read. */
   readInput(file: string): Promise<Uint8Array>;
   /** Lets another program use the terminal while `work` runs. */
   lendTerminal<T>(work: () => Promise<T>): Promise<T>;
@@ -222,9 +222,9 @@ export interface DryRun extends Shell {
    * @throws {CliError} The file cannot be read.
    */
   peekInput(file: string): Promise<Uint8Array | null>;
-  /** True if the line will find this local file or directory as it is now. */
+  /** True if this local file or directory is not expected to change before the line runs. */
   isSettled(file: string): boolean;
-  /** Records that a line will write this local file or directory. @throws {CliError} It is not writable. */
+  /** Records that a line will write this local file or directory. @throws {CliError} If not writable. */
   willWrite(file: string): void;
   /** Records that a line will wait, during which other programs may write files. */
   willWait(): void;
@@ -262,13 +262,13 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly examples: readonly string[];
   /** False if the command works without a server, or connects by itself. */
   readonly needsSession: boolean;
-  /** The line contains a secret: it is not written to the history file, and is masked elsewhere. */
+  /** True if the line has a secret. It is kept out of the history file, and masked elsewhere. */
   readonly secret?: boolean;
   /** True if the command has no flags: all its words are operands. */
   readonly literal?: boolean;
-  /** True if the command answers yes or no. Exit code 1 means no, and 3 that it could not ask. */
+  /** True if the command answers yes or no. Exit code 1 means no, and 3 that no server answered. */
   readonly isQuestion?: boolean;
-  /** What `name = command` stores: text, or a znode's data or path with its Stat. Absent if nothing. */
+  /** What `name = command` stores: text, or a znode's data or path with its Stat (default: nothing). */
   readonly keeps?: "text" | "data" | "path";
   /**
    * What it does between `begin` and `commit`: become a step, or run at once. Absent: it is refused there.

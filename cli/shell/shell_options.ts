@@ -59,7 +59,7 @@ const valueFlags: ReadonlySet<string> = new Set([
   "--var",
 ]);
 
-/** Flags for which `zkCli.sh` behaves as `zoon shell` does. */
+/** Flags that make `zkCli.sh` behave like `zoon shell`. */
 const scriptFlags = /^(?:-f|--(?:file|var|check|strict|json|pipeline))(?:=|$)/;
 
 /** Our one-dash flags: combined, as in `-rk`, or with a value, as in `-szk1:2181`. Not `-force`. */
@@ -126,7 +126,7 @@ function commandAdvice([first = "COMMAND", ...rest]: readonly string[]): string 
   return `A command needs no flag, and no quotes around it: zoon shell ${line}`;
 }
 
-/** @param words A command and its words. After `--` they are data. */
+/** Moves a `--server` flag in front of the command, unless it comes after `--`. */
 function withServerFirst(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => word === "--" || word === "--server" || word.startsWith("--server="));
   if (at < 0 || words[at] === "--") return words;
@@ -145,7 +145,7 @@ function withServerFirst(words: readonly string[]): readonly string[] {
 export function clientConfigurationProblem(text: string): string | null {
   for (const [key, { value }] of parseProperties(text)) {
     const name = key.replace(/^zookeeper\./, "");
-    // Apache's client reads any other word as false, and connects without TLS.
+    // Apache's client treats any value but "true" as false, and would connect without TLS.
     if (name === "client.secure" && !/^(?:true|false)$/i.test(value)) {
       return `${key}=${value} must be true or false`;
     }

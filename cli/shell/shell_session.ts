@@ -133,7 +133,7 @@ export class ShellSession {
     const old = this.#client;
     this.#forget();
     await old?.close();
-    // The passwords are for the servers of the command line and must not be sent to others.
+    // The passwords are for the servers named on the command line and must not be sent to others.
     this.#credentials = servers === null ? [...this.#options.auth] : [];
     this.#sasl = servers === null ? this.#options.sasl : undefined;
     this.#closed = false;
@@ -148,7 +148,7 @@ export class ShellSession {
     await this.#client?.close();
   }
 
-  /** @throws {AuthFailedError} The session has ended. @throws {CliError} */
+  /** @throws {AuthFailedError} If the credentials are refused, which ends the session. @throws {CliError} */
   async addAuth(scheme: string, auth: Uint8Array): Promise<void> {
     const client = await this.client();
     await client.addAuth(scheme, auth);

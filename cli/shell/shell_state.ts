@@ -25,7 +25,7 @@ import { checkDataSize, isLarge } from "../lib/kit/connect/large_requests.ts";
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;
 
-/** After a second interruption, how long a command gets to report what it left undone, in ms. */
+/** After a second interruption, how long a command has to report its unfinished work, in ms. */
 const lastWordsMs = 1_500;
 
 /** The environment in which a shell runs. */
@@ -70,7 +70,7 @@ export class ShellState implements Shell {
   interruption = new Interruption((line) => this.warn(line));
   /** Resolves when the running command has ended or been abandoned. */
   idle: Promise<void> = Promise.resolve();
-  /** The session's client, and the one that commands use. */
+  /** The session's client, and the wrapper around it that commands use to retry reads. */
   #client: { readonly plain: ZooKeeper; readonly used: ZooKeeper } | null = null;
   #writesSent = 0;
   #hasTakenStdin = false;
@@ -156,13 +156,13 @@ export class ShellState implements Shell {
       }
       return await command.run!(call, this);
     } catch (error) {
-      // The advice reports the current version, which a pipelined line may have changed.
+      // The error's advice names the current version, which a pipelined line may have changed.
       const isOutdated = error instanceof BadVersionError && writesSent !== this.#writesSent;
       throw await explainRefusal(error, isOutdated ? null : this.session.ready);
     }
   }
 
-  /** Awaits `work`, or an interruption that it has not deferred. `work` may then go on in the background. */
+  /** Waits for `work`, or for a Ctrl-C that is not deferred. `work` may continue in the background. */
   async perform<T>(work: () => Promise<T>): Promise<T> {
     if (this.signal.aborted) this.interruption = new Interruption((line) => this.warn(line));
     const { interruption, interruption: { signal, abandon } } = this;
@@ -289,7 +289,7 @@ export class ShellState implements Shell {
     }
   }
 
-  /** @throws {CliError} Standard input has no data for this line. */
+  /** @throws {CliError} If standard input holds the commands, or has already been read. */
   protected takeStdin(): void {
     if (this.host.source === "stdin" || this.isPrompt) {
       throw wrongUsage(

@@ -23,7 +23,7 @@ export interface Value {
   readonly isPending?: boolean;
   /** The name of an empty variable that this value was built from, as in `path = echo /$tenant`. */
   readonly emptyPart?: string;
-  /** True if it is the path of a znode that an earlier line has named. */
+  /** True if the value is the path of a znode that an earlier line has named. */
   readonly isPath?: boolean;
 }
 
@@ -51,7 +51,7 @@ export interface Source {
   readonly uses: readonly Use[];
   /** Names of variables that are not set, and so stay text. */
   readonly unset: readonly string[];
-  /** Why the word has no text: a variable has no value. */
+  /** The error if a variable in the word has no value; otherwise null. */
   readonly problem: string | null;
 }
 
@@ -81,7 +81,7 @@ export class Word {
     this.#data = more.data;
   }
 
-  /** True if a part of it comes from a variable. */
+  /** True if part of the word comes from a variable. */
   get hasValue(): boolean {
     return this.source.uses.length > 0 || this.source.problem !== null;
   }

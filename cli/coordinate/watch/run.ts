@@ -161,7 +161,7 @@ class Watch {
     while (this.#pending.length > 0 && !this.#hasEnded) {
       const exitCode = await this.#handle(this.#pending.shift()!);
       if (exitCode === null && !this.#isStopping) {
-        // If no server answers until `--timeout`, this change was not handled.
+        // The change does not count as seen yet, in case no server answers before `--timeout`.
         this.#hasSeenChange = this.#pending.length > 0;
         continue;
       }

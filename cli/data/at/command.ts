@@ -16,7 +16,7 @@ Examples:
   $ zoon at 2026-12-21T08:00:00Z get -s /app/config
   $ zoon at 0x1a3 export /app app.json`;
 
-/** `zoon at`: reads the tree as it was. */
+/** `zoon at`: reads the tree as it was at an earlier time or zxid. */
 export function defineAtCommand() {
   return new Command("at")
     .description("Read znodes as they were at an earlier time or zxid.")

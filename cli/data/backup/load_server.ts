@@ -17,12 +17,12 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { nearbyHint } from "../../lib/server_files/data_near_config.ts";
 import { checkServing } from "./check_serving.ts";
 
-/** A running server may complete a snapshot after its log was read, which needs another try. */
+/** Loading is retried, as a running server may complete a snapshot after its log was read. */
 const triesMax = 3;
 
 /** The data of a server, exactly as of its newest txn. */
 export interface LoadedServer {
-  /** All znodes. With a cursor: only those that the txn log has changed since the newest snapshot. */
+  /** All znodes; if `cursor` is set, only those that the txn log changed after the newest snapshot. */
   readonly tree: DataTree;
   /** Makes a snapshot of all data. Null if `tree` has all znodes. */
   readonly cursor: MergedCursor | null;

@@ -158,7 +158,7 @@ export class MergedCursor extends TreeSnapshotCursor {
   readonly #file: DiskFile;
   readonly #compression: Compression;
   #check: SnapshotCheck | undefined;
-  /** Znodes of the tree that are written. */
+  /** The znodes of the tree that have already been written to the new snapshot. */
   readonly #written = new Set<ZnodeRef>();
   #writer!: JuteWriter;
   #isMerged = false;

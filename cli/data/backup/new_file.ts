@@ -25,14 +25,14 @@ const pauseMsMax = 100;
  */
 export class NewFile {
   readonly path: string;
-  /** Where the file is until it is complete. */
+  /** The temporary path of the file until it is complete. */
   readonly partialPath: string;
   readonly #file: DiskFile;
   readonly #packer: SnapshotPacker | null;
   #position = 0;
   #unfsyncedBytes = 0;
 
-  /** @throws {CliError} If there is such a file, or no directory for it. @throws {DiskError} */
+  /** @throws {CliError} If the file exists, or its directory does not. @throws {DiskError} */
   constructor(path: string) {
     const directory = dirname(path);
     if (existsSync(path)) {
@@ -55,7 +55,7 @@ export class NewFile {
     }
   }
 
-  /** Forgets what was written. */
+  /** Truncates the file, so that writing starts over. */
   restart(): void {
     this.#file.truncate(0);
     this.#position = 0;

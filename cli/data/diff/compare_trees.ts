@@ -139,7 +139,7 @@ class Side {
     return other.tree.store.find(writer.bytes, lengthBytes, writer.length - lengthBytes);
   }
 
-  /** @returns The data, until the next call. It begins with its length, which is -1 for null data. */
+  /** @returns The data, prefixed with its length (-1 for null). Valid only until the next call. */
   viewData(ref: ZnodeRef): Uint8Array {
     const writer = this.#writer;
     writer.reset();

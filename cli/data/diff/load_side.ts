@@ -207,7 +207,8 @@ function buildTree(
     const place = joinSubtreePath(path, znode.relativePath);
     if (place !== "/") create(place, znode, znode.stat?.ephemeralOwner ?? 0n);
   }
-  // A create does not set these: a new tree has them already, or computes their data (the usage of quotas).
+  // A create does not set the root or reserved znodes: a new tree already has them, or computes their
+  // data (the usage of quotas).
   for (const { relativePath, data, acl } of znodes) {
     const place = joinSubtreePath(path, relativePath);
     if (place !== "/" && !isReservedPath(place)) continue;

@@ -40,7 +40,7 @@ function classifyDifference({ before, after }: Difference): "created" | "changed
   return before === null ? "created" : after === null ? "deleted" : "changed";
 }
 
-/** @returns One line. A diff follows it if the data does not fit there. */
+/** @returns One line, followed by a diff if the data does not fit on that line. */
 export function formatDifference(difference: FoundDifference, showsData: boolean): string {
   const { path, before, after, hasOtherData, hasOtherAcl } = difference;
   const isShown = showsData || !difference.isProtected;

@@ -8,12 +8,12 @@ import { type Membership, membershipLines, votersOf } from "../../../src/quorum/
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
 
-/** Settings of a copy. */
+/** Settings of a mirror. */
 export interface MirrorOptions {
   readonly directory: string;
   /** The members of the source ensemble, if it lets clients read them. */
   readonly membership: Membership | undefined;
-  /** A zoo.cfg with keys for connections between servers. */
+  /** Path of a zoo.cfg with the settings for connections between servers. */
   readonly file: string | undefined;
   readonly client: { readonly host: string; readonly port: number } | undefined;
 }
@@ -37,7 +37,7 @@ const noMembers =
   "The servers do not let clients read /zookeeper/config, which lists their quorum ports. Use --config to name " +
   "a zoo.cfg with their server.N lines";
 
-/** Largest txn in bytes. The copy must take whatever the source allows. */
+/** Largest txn in bytes. The mirror must accept any txn that the source allows. */
 const fieldBytesMax = 0x3fffffff;
 
 /**

@@ -112,7 +112,7 @@ async function checkSourceAndDirectory(
   try {
     const membership = await fetchMembers(client);
     const copy = hasData ? loadData(config) : undefined;
-    // The leader replaces damaged data.
+    // A damaged copy needs no check: the leader's data will replace it.
     if (copy !== undefined && !("problem" in copy)) {
       await requireSameEnsemble(client, directory, copy, isSameSource);
     }
@@ -122,7 +122,7 @@ async function checkSourceAndDirectory(
   }
 }
 
-/** Never returns. */
+/** Reports the mirror's progress until the process ends. */
 async function showProgress(server: RunningServer, json: boolean): Promise<never> {
   const isLive = !json && isScreen() && isatty(2);
   let shown = "";

@@ -61,6 +61,6 @@ export function isSameEnsemble(
     (source.pzxid <= newest && source.pzxid !== copy.pzxid)
   );
   if (isOther) return false;
-  // The root is in every ensemble.
+  // Ignore znodes with czxid 0, such as the root: every ensemble has them.
   return pairs.some(([copy, source]) => copy.czxid > 0 && source.czxid === copy.czxid) || undefined;
 }

@@ -133,7 +133,7 @@ class Comparison {
     this.#print("All layers compared.\n");
   }
 
-  /** Prints what each line asks for, until the deepest layer was printed or the lines end. */
+  /** Prints the layer or subtree that each input line names, until the last layer or the end of input. */
   async runInteractively(lines: AsyncIterator<string>): Promise<void> {
     for (let depth = 0; depth < this.#depths;) {
       this.#print(`Current depth is ${depth}\n${interactiveHelp}`);

@@ -91,7 +91,7 @@ function recover(
         writeErr("Recovery aborted.\n");
         return ExitCode.done;
       }
-      // Without this txn, no server would load the later ones.
+      // If this txn is not fixed, stop here: no server would load the txns after a gap.
       if (answer !== "y") break;
       fixed++;
     } else if (verbose) {

@@ -21,7 +21,7 @@ export interface DoctorFlags {
   readonly json?: true;
 }
 
-/** The first reply is short, and reveals a frozen server. Later replies may list thousands of clients. */
+/** The first reply is short, so a short timeout finds a frozen server. Later replies may be long. */
 const firstAnswerMsMax = 2000;
 const answerMsMax = 5000;
 
@@ -46,7 +46,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
         : askWord(address, word, timeout);
     const evidence = await Promise.all(addresses.map(async (address) => {
       const first = await examineServer(address, timeout, undefined, ask);
-      // The server gained or lost its role between two words, so the replies are inconsistent.
+      // The server's role changed between two four-letter words, so the replies are inconsistent.
       const isMixed = !first.isServing && (first.report !== undefined || first.figures?.has("server_state"));
       return isMixed ? await examineServer(address, timeout, undefined, ask) : first;
     }));

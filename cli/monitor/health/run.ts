@@ -42,7 +42,7 @@ export async function runHealth(
   return ExitCode.failed;
 }
 
-/** `ZOON_SERVER` counts only if it names one server: a container may have it for its clients. */
+/** Uses `ZOON_SERVER` only if it names one server: in a container it may list a whole ensemble. */
 function ownServer(): string {
   const named = namedServers();
   if (named !== undefined && !named.includes(",") && !named.startsWith(srvScheme)) return named;

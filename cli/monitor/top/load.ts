@@ -126,7 +126,7 @@ function parseZxidCounter(zxid: string | undefined): number | undefined {
   return zxid === undefined ? undefined : Number(BigInt(zxid) & 0xffffffffn);
 }
 
-/** Matches a line of `cons` with a session. Connections without one only send four-letter words. */
+/** Matches a `cons` line that has a session. Other connections only send four-letter words. */
 const connectionPattern =
   /^ \/(\S+)\[\d+\]\(queued=(\d+),recved=(\d+),sent=\d+,sid=(0x[0-9a-f]+),lop=(\w+).*,maxlat=(\d+)/;
 

@@ -17,7 +17,7 @@ export interface UpgradePlan {
   readonly first?: string;
   /** Servers to replace, in this order; those that run this version already are left out. */
   readonly order: readonly { readonly server: string; readonly state: string; readonly version: string }[];
-  /** The differences after the upgrade. */
+  /** How the servers will behave differently after the upgrade. */
   readonly changes: readonly string[];
 }
 

@@ -82,7 +82,7 @@ function planForFiles(path: string): UpgradePlan {
   );
   for (const { message, fields: { setting, line, remedy, flags } } of notices) {
     if (flags !== undefined) changes.push(`${message}: ${flags}`);
-    // Such a server could lock out its clients and the other members, or let everybody in.
+    // A security setting that Apache ignores could lock out clients and other members, or let anyone in.
     if (message === onlyInZoon && isAboutSecurity(`${setting}`.split("=")[0])) {
       const seen = `${setting} is a security setting that would take effect only in Zoon`;
       obstacles.push({ severity: "error", where: `${line}`, seen, advice: `${remedy}` });

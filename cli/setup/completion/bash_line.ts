@@ -1,4 +1,4 @@
-/** Bash hands over the line as it was typed, and inserts an answer as it is. So quoting is our job. */
+/** Bash passes the line as typed and inserts completions verbatim, so this file handles the quoting. */
 
 export interface BashLine {
   /** The words after `zoon`, without their quotes. The last one is at the cursor, and may be empty. */

@@ -2,7 +2,7 @@
 import type { CommandUnknownOpts, Option } from "@commander-js/extra-typings";
 import { type Expected, type Offer, offerWords } from "../../lib/kit/expected_word.ts";
 
-/** Tells what may follow the words of one of the shell's commands. */
+/** Finds what may be completed next in a command of `zoon shell`. */
 export type ExpectInShell = (before: readonly string[], isFlag: boolean) => Promise<Expected>;
 
 /** The flags of a command line, by their names in code. A flag without a value has the value "true". */
@@ -28,7 +28,7 @@ export async function readWords(
   let command = program;
   for (let at = 0; at < before.length; at++) {
     const word = before[at];
-    // After the name of one of the shell's commands, the flags are that command's.
+    // Flags after a command of `zoon shell` belong to that command.
     const isOwn = command.name() !== "shell" || operands.length === 0 || /^--server(?:=|$)/.test(word);
     const name = word === "guide" ? `${before[at - 1]} guide` : word;
     const child = operands.length === 0 ? command.commands.find((each) => each.name() === name) : undefined;

@@ -16,7 +16,7 @@ export function noteDrafts(paths: readonly string[]): void {
 
 export function removeDrafts(): void {
   const drafts = [...(process.env[draftsVariable] ?? "").matchAll(/^(\w+) (.+)$/gm)];
-  // A zoo.cfg and the file with its logins stay or go together.
+  // A zoo.cfg and its JAAS file are kept or removed together.
   const keptDirs = drafts.filter(([, hash, path]) => !isUnchanged(path, hash)).map(([, , path]) =>
     dirname(path)
   );

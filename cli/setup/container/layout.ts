@@ -37,7 +37,7 @@ const bitnamiData = "/bitnami/zookeeper/data";
 /** Confluent's image has its volumes `data` and `log` here. */
 const confluentVolumes = "/var/lib/zookeeper";
 
-/** @returns The value of a variable, unless it is the image's own. */
+/** @returns The value of a variable; undefined if it is the image's default. */
 function readUserValue(variables: Variables, name: keyof typeof ownValues): string | undefined {
   const value = variables.get(name);
   return value === ownValues[name] ? undefined : value;
@@ -75,7 +75,7 @@ export function chooseData(variables: Variables, mounts: Mounts): DataDirs {
     ? undefined
     : findVolume(variables, mounts);
   const dataDir = readUserValue(variables, "ZOO_DATA_DIR") ?? volume?.dataDir ?? "/data";
-  // Logs in /datalog without snapshots in /data belong to the snapshots of another directory.
+  // If /datalog has logs but /data has no snapshots, the logs belong to another directory's snapshots.
   const usesOwnLog = volume === undefined || (hasDatabase("/datalog") && !hasDatabase("/data"));
   const dataLogDir = usesOwnLog
     ? variables.get("ZOO_DATA_LOG_DIR")

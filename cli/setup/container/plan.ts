@@ -46,7 +46,7 @@ export function makePlan(namedFile: string | undefined): Plan {
 export function readVariables(namedFile?: string) {
   try {
     const variables = new Variables(process.env, readFileSync);
-    // Files beside the usual zoo.cfg, such as zookeeper-env.sh, may name another one.
+    // Files next to the default zoo.cfg, such as zookeeper-env.sh, may name a different zoo.cfg.
     const file = namedFile ?? envFileVariable("ZOOCFG", chooseConfig(variables, mounts).zooCfg);
     const config = chooseConfig(variables, mounts, file);
     const data = chooseData(variables, mounts);

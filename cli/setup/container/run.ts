@@ -46,7 +46,7 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
   try {
     const plan = makePlan(file);
     const user = findOwnUser();
-    // A client must not leave the default id in the volume of a server with another id.
+    // A client must not write a default myid into the volume of a server that has another id.
     const written = writeFiles(plan, { skipsMyid: isClient && plan.files.idVariable === undefined });
     if (user !== undefined) { for (const path of written) changeOwner(path, user); }
     noteDrafts(written);

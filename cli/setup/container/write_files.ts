@@ -37,11 +37,11 @@ export function writeFiles(
   }
 }
 
-/** @param isData The directory must outlive the container. */
+/** @param isData True if the directory must outlive the container. */
 function writeNewFile(path: string, text: string, isData: boolean): void {
   try {
     mkdirSync(dirname(path), { recursive: true });
-    // It may hold passwords.
+    // The file may contain passwords.
     writeFileSync(path, text, { flag: "wx", mode: 0o600 });
   } catch (error) {
     const reason = explainFailedWrite(error as NodeJS.ErrnoException, dirname(path), isData);

@@ -115,7 +115,7 @@ export class PageRenderer {
     return command.replaceAll(" ", fixedBlank) + (anchor === undefined ? "" : ` ${anchor}`);
   }
 
-  /** Paints each word, so that no colour runs over the end of a line. */
+  /** Colours each word separately, so that no colour continues past the end of a line. */
   #paintWords(style: Style, text: string): string {
     return text.replace(/[^ ]+/g, (word) => this.#paint(style, word));
   }

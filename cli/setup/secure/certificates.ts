@@ -19,7 +19,7 @@ export interface Certificates {
   /** Paths of the CA certificate, and of the client key and certificate that this command uses. */
   readonly ca: string;
   readonly client: string;
-  /** How this command connects. */
+  /** TLS options for this command's own connections. */
   readonly tls: TlsOptions;
   /** The certificate file of each host, if the directory has one. */
   readonly ofHosts: ReadonlyMap<string, string>;

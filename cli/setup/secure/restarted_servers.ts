@@ -20,7 +20,7 @@ export interface Step {
 
 const pollMs = 300;
 export const answerMs = 2_000;
-/** If the servers do not serve again this long after a restart, the operator is told. */
+/** Print a notice if the servers are still not serving this long after a restart, in ms. */
 const slowMs = 20_000;
 
 /** The servers of an ensemble that an operator restarts one after another, as clients see them. */
@@ -45,7 +45,7 @@ export class RestartedServers {
     return askWord(this.toSecureAddress(server), "srvr", answerMs, this.#tls);
   }
 
-  /** Finds all ports of all members, by TLS as soon as all servers speak it. */
+  /** Finds all ports of all members. Uses TLS for the queries once all servers support it. */
   async findPorts(): Promise<EnsemblePorts> {
     const modes = await Promise.all(this.#servers.map((server) => this.#askMode(server, true)));
     const found = modes.includes(null)
@@ -55,7 +55,7 @@ export class RestartedServers {
     return { ...found, ports: distinctPorts([...named, ...found.ports]) };
   }
 
-  /** @throws {CliError} A server does not serve: restarting another one could end the quorum. */
+  /** @throws {CliError} If a server is not serving, since restarting another could lose the quorum. */
   async requireAll(): Promise<void> {
     const down = await this.#listDownServers();
     if (down.length === 0) return;

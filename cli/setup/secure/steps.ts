@@ -45,7 +45,7 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
         const dials = srvr.get(tlsLineNames.dialsByTls);
         if (dials === "false") return "it connects to other servers without TLS: it needs sslQuorum=true";
         if (dials === "true" || srvr.get("Mode") === "standalone") return null;
-        // Apache's servers do not report this. But a server refuses peers without TLS only if sslQuorum=true.
+        // Apache's servers do not report sslQuorum, but only that setting refuses peers without TLS.
         const port = (await tryPortsOf(server)).find(({ kind }) => kind === "election");
         return port?.speaksTls && port.open !== "without TLS" ? null : undefined;
       },

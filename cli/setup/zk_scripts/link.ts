@@ -32,7 +32,7 @@ export function enterByLink(calledAs: string, words: readonly string[]): readonl
   env.ZOOBINDIR = resolve(dirname(link));
   env.ZOOCFGDIR = (at >= 0 && all[at + 1]) || configDirectory(isServer ? rest[1] : undefined);
   env[envFilesVariable] = "unread";
-  // A server reads its flags itself.
+  // Only the client needs its JVM flags loaded here: a server reads them itself.
   for (const each of name === "zkCli.sh" ? flagVariables : ["ZOOCFG"]) {
     env[each] = envFileVariable(each) ?? "";
   }

@@ -27,7 +27,7 @@ const imageScripts: Readonly<Record<string, readonly string[]>> = {
 /** The names that `zoon install-links` makes. */
 export const scriptNames: readonly string[] = Object.keys(scripts);
 
-/** A script passes this and its own name as the first two arguments. */
+/** An installed script passes this flag and its own name to zoon as the first two arguments. */
 export const scriptFlag = "--as-script";
 
 /** True for the scripts that source `java.env` and similar files. */

@@ -139,7 +139,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
     return ExitCode.failed;
   }
   const { log, output } = openLog(zooCfg, config);
-  // Do this before the server starts, so that "stop" can always find a running server.
+  // Create the pid file before the server starts, so that "stop" can always find a running server.
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, "");
   const child = spawn(process.execPath, serverCommand(zooCfg).slice(1), {

@@ -55,7 +55,7 @@ export const duCommand = defineCommand({
     const sort = () => sizes.sort((one, other) => other[first] - one[first] || other[second] - one[second]);
     let count = 0;
     for await (const batch of batches) {
-      // Sizes that are complete and too small to be shown need not be kept.
+      // Save memory: drop the fully counted subtrees that are too small to be shown.
       if (sizes.length > 2 * top + 10_000) {
         sizes = sort().filter((size, at) => at <= top || above.includes(size));
       }

@@ -55,7 +55,7 @@ export const editCommand = defineCommand({
   },
 });
 
-/** Editors end every file with a line end. In a password or an address it would be a part of the value. */
+/** Editors add a final newline, which would become part of a value such as a password or address. */
 function withoutAddedLineEnd(after: Buffer, before: Uint8Array): Buffer {
   const [lineFeed, carriageReturn] = [10, 13];
   if (before.at(-1) === lineFeed || after.at(-1) !== lineFeed) return after;

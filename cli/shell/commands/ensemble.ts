@@ -127,7 +127,7 @@ export const reconfigCommand = defineCommand({
   },
 });
 
-/** @see Apache's VersionCommand, which knows only its own version too */
+/** @see Apache's VersionCommand, which also prints only the client's version */
 export const versionCommand = defineCommand({
   name: "version",
   family: "shell",
@@ -143,7 +143,7 @@ export const versionCommand = defineCommand({
   },
 });
 
-/** @throws {CliError} With the reason if it can be found out, else the server's error. */
+/** Throws a CliError that explains a failed reconfig, or the server's error if the cause is unknown. */
 async function throwReconfigError(
   error: unknown,
   request: ReconfigRequest,
@@ -182,7 +182,7 @@ interface ReconfigFlags {
   readonly remove: string | undefined;
 }
 
-/** @throws {CliError} With Apache's message. */
+/** @throws {CliError} If the flags are invalid. The message is Apache's. */
 function checkReconfig(flags: ReconfigFlags): void {
   const { file, members, add, remove } = flags;
   const whole = file !== undefined || members !== undefined;

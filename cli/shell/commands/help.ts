@@ -63,7 +63,7 @@ function requireCommand(name: string, commands: readonly ShellCommand[]): ShellC
   return command;
 }
 
-/** The commands that `help` describes on a terminal. */
+/** The commands that the short help describes. */
 const common = ["ls", "get", "set", "create", "delete", "tree", "addWatch", "status", "ensemble", "quit"];
 
 /** The short help. It fits an 80 × 24 terminal, including the prompts before and after it. */

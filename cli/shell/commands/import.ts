@@ -192,7 +192,7 @@ function alreadyExistsError(path: string): CliError {
   });
 }
 
-/** @throws {CliError} Its message says what was already written. */
+/** @throws {CliError} If the import stops. The message says what was already written. */
 async function writePlan(
   call: ImportCall,
   source: Source,
@@ -265,7 +265,7 @@ function explainStop(
   });
 }
 
-/** Applies a plan and reports it. On a terminal, the result is the summary. */
+/** Applies a plan and reports the changes. On a terminal, the command's result is a summary. */
 async function applyAndReport(
   call: ImportCall,
   shell: Shell,
@@ -343,7 +343,7 @@ async function findRefusal(plan: Plan, shell: Shell): Promise<string | undefined
   }
 }
 
-/** With `--exit-code`, 1 means a difference. So a failure needs another code. */
+/** With `--exit-code`, 1 means that something differs, so a failure needs another exit code. */
 function toUnansweredError(error: unknown): unknown {
   const { exitCode, json: { code, path, message: sentence } } = describeFailure(error);
   if (exitCode !== ExitCode.failed || !(error instanceof CliError || error instanceof ZkError)) return error;

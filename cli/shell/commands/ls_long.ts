@@ -8,7 +8,7 @@ import type { Shell } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
 import { formatName } from "./list_text.ts";
 
-/** Number of children whose requests are in flight together. */
+/** Number of children that are read concurrently. */
 const batchSize = 1_000;
 
 interface Entry {
@@ -73,7 +73,7 @@ function formatCells({ name, stat, kind }: Entry, isShown: boolean): string[] {
   return [kind ?? "persistent", ...numbers, formatAge(stat), shown];
 }
 
-/** @returns One word, such as `5min`. The server's own znodes have no time. */
+/** @returns The time since the last change, such as `5min`; `-` for a znode without an mtime. */
 function formatAge({ mtime }: Stat): string {
   return mtime === 0 ? "-" : durationText(Date.now() - mtime).split(" ", 2).join("");
 }

@@ -37,10 +37,10 @@ export async function reportChanges(
 }
 
 /**
- * Connects an apply to the shell. From now on an interruption waits for the command.
+ * Makes the options for applying a plan in the shell. From now on, Ctrl-C waits for the command.
  *
  * @param writes The number of all writes, for the progress line.
- * @param interruption That of the command's start: the shell may have gone on to the next command since.
+ * @param interruption Taken when the command started, as the shell may have moved on to the next command.
  */
 export function reportTo(
   report: ApplyReport,

@@ -152,7 +152,7 @@ function readLimit(flags: FlagValues<typeof limitFlags>): Limit {
   return { key, value };
 }
 
-/** @throws {CliError} A znode below has a quota. */
+/** @throws {CliError} If a descendant has a quota. */
 async function checkNoQuotaBelow(client: ZooKeeper, path: string, shell: Shell): Promise<void> {
   const own = `${quotaRoot}${path}`;
   let paths: string[];
@@ -168,7 +168,7 @@ async function checkNoQuotaBelow(client: ZooKeeper, path: string, shell: Shell):
   throw failure(`${path} has a child ${child} which has a quota`, { code: "QUOTAEXISTS", path });
 }
 
-/** @throws {CliError} A znode above has a quota. */
+/** @throws {CliError} If an ancestor has a quota. */
 async function checkNoQuotaAbove(client: ZooKeeper, path: string): Promise<void> {
   const parents = ancestorsOf(path);
   const found = await Promise.all(parents.map((parent) => client.exists(quotaLimitsPath(parent))));

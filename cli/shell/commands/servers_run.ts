@@ -1,4 +1,4 @@
-/** What `status` and `ensemble` do in the shell. */
+/** Implements the shell's `status` and `ensemble` commands. */
 import { chooseTarget, printEnsembleNotice } from "../../lib/kit/connect/target.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { defaultDataDir } from "../../lib/kit/local_ensemble.ts";
@@ -12,7 +12,7 @@ import type { ServersAnswer } from "../../lib/servers/servers_answer.ts";
 import { askStatus } from "../../lib/servers/status_answer.ts";
 import type { Answer, Shell } from "../shell_command.ts";
 
-/** After a fault, the next line waits this long at most for the end of the election, in ms. */
+/** After a fault, the longest time that the next line waits for the election to end, in ms. */
 const settleMaxMs = 15_000;
 const settlePollMs = 50;
 
@@ -66,7 +66,7 @@ async function findOwnEnsemble(server: string, named: string | undefined): Promi
   return dataDir;
 }
 
-/** Prints the text at once, and leaves JSON and problems to the shell. */
+/** Prints a text answer immediately. JSON and problems are returned for the shell to print. */
 async function print(answer: ServersAnswer, isJson: boolean, shell: Shell): Promise<Answer> {
   const { paint = plain, columns = Infinity } = shell.screen ?? {};
   if (!isJson) await shell.printAll([answer.text({ paint, width: columns })]);

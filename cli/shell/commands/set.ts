@@ -71,7 +71,7 @@ function buildAnswer(call: Call<typeof flags>, stat: Stat, changed = true): Answ
   };
 }
 
-/** Replaces or creates a znode, also while other clients create and delete it. */
+/** Replaces or creates a znode, even while other clients create and delete it. */
 async function put(client: ZooKeeper, path: string, data: Uint8Array | null): Promise<Stat> {
   for (;;) {
     try {

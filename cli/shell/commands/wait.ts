@@ -166,7 +166,7 @@ class Waiting {
       }
       return data === undefined ? null : (await compareData(client, path, data)).difference;
     } catch (error) {
-      // It was deleted after the first request, whose watch has fired.
+      // The znode was deleted after the first request, so that request's watch has fired.
       if (error instanceof NoNodeError) return "does not exist";
       throw error;
     }

@@ -17,7 +17,7 @@ function readMode({ text }: Word): AddWatchMode {
   return mode;
 }
 
-/** @see Apache's AddWatchCommand. It keeps the mode for the next call. */
+/** @see Apache's AddWatchCommand, which also remembers the mode for the next call */
 export const addWatchCommand = defineCommand({
   name: "addWatch",
   family: "watches",

@@ -47,7 +47,7 @@ export async function complete(
     return offer(expected.map(({ word }) => word), " ");
   }
   const isPath = expected === "path";
-  // Data may be a path, too.
+  // Also complete data that begins with a slash: it may be a path.
   if (isPath ? typed.startsWith("/") || place !== null : expected !== "file" && typed.startsWith("/")) {
     const list = async (parent: string) => await listChildren(resolvePath(new Word(parent || "."), place));
     return offer(await completePath(typed, list).catch(() => []), "");

@@ -235,7 +235,7 @@ class Terminal implements ShellOutput {
     this.#readline.close();
   }
 
-  /** Ctrl-D, `quit`, a closed terminal, or a signal. */
+  /** Ends the shell after Ctrl-D, `quit`, a closed terminal, or a signal. */
   #onEnd(): void {
     if (this.#ended) return;
     this.#ended = true;

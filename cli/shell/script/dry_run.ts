@@ -43,7 +43,7 @@ export class DryRunShell extends ShellState implements DryRun {
     return this.#answer(command, call);
   }
 
-  /** One mistake must not make the lines after it look wrong. */
+  /** Assumes that a failed `cd` went to the root, so that later relative paths are not reported too. */
   override onFailure({ name }: ShellCommand): void {
     if (name === "cd") this.place ??= "/";
   }
@@ -61,7 +61,7 @@ export class DryRunShell extends ShellState implements DryRun {
 
   protected override async withFile(call: Call, file: string): Promise<Call> {
     const bytes = await this.peekInput(file);
-    // A transaction keeps its calls, so the data is only checked.
+    // A transaction stores its calls, so only validate the data, and do not attach it to the call.
     if (bytes !== null) withFileData(call, bytes);
     return call;
   }
@@ -108,7 +108,7 @@ export class DryRunShell extends ShellState implements DryRun {
     return this.#written.values().some((each) => path.startsWith(each + sep) || each.startsWith(path));
   }
 
-  /** @returns False if the name has a placeholder, or its line never runs. */
+  /** @returns False if the file name contains a placeholder, or the line comes after a `quit`. */
   #isKnown(file: string): boolean {
     return !this.quitting && !this.#pending.some((word) => word.endsWith(file));
   }

@@ -284,7 +284,7 @@ export class Interpreter implements LineRunner {
   }
 }
 
-/** The result of `echo` is made of its words, so it inherits what is unknown or suspect about them. */
+/** A variable set by `echo` inherits `isPending` and `emptyPart` from the echoed words. */
 function makeVariableEntry(kept: Kept, { command, words }: Statement) {
   const parts = command.literal === true ? words : [];
   const isPending = kept.isPending ?? parts.some((word) => word.isPending);

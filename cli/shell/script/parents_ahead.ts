@@ -38,7 +38,7 @@ export class ParentsAhead {
     }
   }
 
-  /** To be called for any other write, as it may delete a parent or change a permission. */
+  /** Call this on any other write, which may delete a parent or change a permission. */
   forget(): void {
     this.#inFlight.clear();
   }

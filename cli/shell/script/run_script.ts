@@ -152,7 +152,7 @@ class Pipeline {
     return ++this.#lines >= groupLinesMax || this.#bytes >= groupBytesMax;
   }
 
-  /** Resolves when the group before the full one is printed. */
+  /** Starts a new group of lines. Resolves once all but the group that just ended are printed. */
   async nextGroup(): Promise<void> {
     const former = this.#formerGroup;
     this.#formerGroup = this.printed;

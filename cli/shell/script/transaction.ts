@@ -38,12 +38,12 @@ export class OpenTransaction {
     this.begin = begin;
   }
 
-  /** Records a line that could not become a step. The other steps must not be written without it. */
+  /** Records an invalid line, so that `commit` writes none of the other steps. */
   markFailed(line: Line): void {
     this.#firstMistake ??= line;
   }
 
-  /** @returns The steps to send. @throws {StepError} A line could not become a step. */
+  /** @returns The steps to send. @throws {StepError} If a line of the transaction was invalid. */
   complete(): readonly Step[] {
     if (this.#firstMistake === null) return this.steps;
     throw new StepError(this.#firstMistake, failure("A line of the transaction is invalid"));
@@ -85,7 +85,7 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   }
   const answers: Answer[] = [];
   const errors: unknown[] = [];
-  // All steps are written, so each must finish and say what it changed.
+  // The transaction has committed, so every step must finish and report its changes.
   for (const { finish } of added) {
     try {
       answers.push(await finish(results));
@@ -97,7 +97,7 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   return answers;
 }
 
-/** @throws {CliError} The transaction is too large for the server. @throws {ZkError} */
+/** @throws {CliError} If the transaction is too large for the server. @throws {ZkError} */
 async function checkSize(multi: PendingWrites, shell: Shell): Promise<void> {
   const size = await multi.measure();
   const bytes = neededBufferBytes(size);

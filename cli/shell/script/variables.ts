@@ -29,7 +29,7 @@ const fields: ReadonlyMap<string, keyof Stat> = new Map([
 
 type Entry =
   | { readonly value: Kept & Pick<Value, "emptyPart" | "isPath"> }
-  /** Why the variable has no value. A name that was meant to be set must not be written as `$name`. */
+  /** Why the variable has no value. Using it is an error, so that `$name` is not stored as text. */
   | { readonly problem: string };
 
 export function isVariableName(text: string): boolean {

@@ -65,7 +65,7 @@ export function wordWarnings({ source }: Word, names: Iterable<string>): string[
   ];
 }
 
-/** @returns The text without variables, and without the escapes that bash has, too. */
+/** @returns The text without variables, and without the escape sequences that bash also supports. */
 function withoutEscapes(unquoted: string): string {
   return unquoted.replaceAll("\\\\", "\\_").replace(/^\\["']|\\[ \t]/g, "_").replace(variables, "_");
 }

@@ -47,7 +47,7 @@ export function parseApacheCall(
   }
   if (call.operands.length > 1 && (name === "ls" || name === "get" || name === "stat")) {
     shell.warn(oldWatchWarning(name));
-    // Apache's shell replaces the second word, whichever that is.
+    // Apache's shell replaces the second word with `-w`, whatever that word is.
     words[1] = "-w";
     call = read();
   } else if (call.operands.length > 1 && name === "delete") {

@@ -127,7 +127,7 @@ async function deleteRoot(call: Call, shell: Shell): Promise<Answer | null> {
   });
 }
 
-/** Sets each ACL before listing the children, so an ACL without `r` stops it. A rejected ACL does not. */
+/** Sets each ACL, then lists the children. Stops at an ACL without `r`, but not at a rejected ACL. */
 async function setAclsInTurn(call: Call, shell: Shell): Promise<null> {
   const { client } = shell;
   const { acl } = parseAcl(call.text(1));

@@ -149,7 +149,7 @@ export class ZkCli implements LineRunner {
     }
   }
 
-  /** Prints the error of `work`, and sets the exit code. */
+  /** Runs `work`, prints its error if it fails, and sets the exit code. */
   async #guard(apache: ApacheCommand | null, work: () => Promise<void>): Promise<void> {
     const { shell } = this;
     try {
