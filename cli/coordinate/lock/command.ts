@@ -39,7 +39,7 @@ export function defineLockCommand() {
     )
     .option("--data <text>", "text that tells others who holds the lock")
     .addOption(
-      new Option("--layout <name>", "client library whose locks to be compatible with").choices(
+      new Option("--layout <name>", "be compatible with the locks of this client library").choices(
         ["curator", "kazoo"] as const,
       )
         .default("curator" as const),

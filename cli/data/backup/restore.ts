@@ -100,7 +100,7 @@ function formatRestored(restored: Restored): string {
   const { directories, backupZxid, zxid, znodes, closedSessions, deletedEphemerals, oldData } = restored;
   return [
     `Restored ${znodes} znodes to ${directories.join(", ")}`,
-    `The backup is of zxid ${backupZxid}; the new ensemble begins at ${zxid}`,
+    `The backup was taken at zxid ${backupZxid}; the new ensemble begins at ${zxid}`,
     ...(closedSessions + deletedEphemerals > 0
       ? [`Left out: ${closedSessions} sessions and their ${deletedEphemerals} ephemeral znodes`]
       : []),

@@ -130,6 +130,6 @@ function missingFollowers(servers: readonly ServerEvidence[]): Finding[] {
     severity: "error",
     where: leader.server,
     seen: `${synced} of ${voters - 1} followers are in step`,
-    advice: "wait for the others, or start them: each restart takes one more server away",
+    advice: "wait for the others, or start them: each restart takes one more server offline",
   }];
 }

@@ -12,7 +12,7 @@ export const helpCommand = defineCommand({
   family: "shell",
   usage: "[command]",
   about: "List the commands, or explain one",
-  flags: { all: { short: "a", about: "Describe every command, also on a terminal" } },
+  flags: { all: { short: "a", about: "Describe every command, even on a terminal" } },
   operands: [{ name: "command", kind: "command", optional: true }],
   examples: ["help", "help create"],
   needsSession: false,

@@ -54,7 +54,7 @@ export const importCommand = defineCommand({
   family: "znodes",
   usage:
     "[-f [--if-different] [--delete] [--acls]] [--no-acls] [--dry-run [--exit-code] [--show-data]] [--plan id] path [file | directory/]",
-  about: "Write a subtree from JSON or a directory, as export makes them",
+  about: "Write a subtree from JSON or a directory that export made",
   flags,
   operands: [
     { name: "path", kind: "path" },

@@ -50,7 +50,7 @@ export const waitCommand = defineCommand({
   flags,
   operands: [{ name: "path", kind: "path" }],
   details:
-    "It uses watches, and goes on while no server is up. --data and --children can be combined. The exit code is 0 " +
+    "It uses watches, and keeps waiting while no server is up. --data and --children can be combined. The exit code is 0 " +
     "when the condition is met, 1 if it is still not met at the timeout, and 3 if the server could not be asked.",
   examples: [
     "wait /ready",
