@@ -31,13 +31,13 @@ export class DriveFlush {
     this.#command = command;
   }
 
-  /** Blocks. @throws {Error} With the `code` of errno. */
+  /** Flushes the drive's cache synchronously. @throws {Error} If that fails; its `code` names the errno. */
   now(descriptor: number): void {
     const error = makeFlushError(this.#call?.(descriptor, this.#command));
     if (error !== null) throw error;
   }
 
-  /** The descriptor must stay open until `done` is called. */
+  /** Flushes the drive's cache on a thread. The descriptor must stay open until `done` is called. */
   later(descriptor: number, done: (error: Error | null) => void): void {
     this.#thread ??= this.#startThread();
     if (this.#waiting.push(done) === 1) this.#thread.ref();

@@ -41,7 +41,7 @@ const [forInitiating, forAccepting] = [1, 2];
 /** Mutual authentication, and detection of replayed, reordered and changed messages. */
 const requestFlags = 2 | 4 | 8 | 32;
 
-/** A struct or an out parameter. The view must live as long as C may read it. */
+/** Memory for a C struct or out parameter. It must stay referenced as long as C code may read it. */
 type Memory = BigUint64Array;
 const cell = (): Memory => new BigUint64Array(1);
 const addressOf = (view: NodeJS.TypedArray): bigint => BigInt(ptr(view));
@@ -162,7 +162,7 @@ const forgotten = new FinalizationRegistry<Memory>((context) => {
   if (context[0] !== 0n) gss.gss_delete_sec_context(cell(), context, 0n);
 });
 
-/** The common part of the two sides of a login. */
+/** What the client's and the server's side of a Kerberos login have in common. */
 abstract class Context implements GssContext {
   protected readonly context = cell();
   isEstablished = false;

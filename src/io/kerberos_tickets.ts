@@ -83,7 +83,7 @@ function makeCacheKey(target: string, principal: string | undefined): string {
 function ensureTicket(order: string): Promise<void> {
   const known = tickets.get(order);
   if (known !== undefined && performance.now() < known.goodUntilMs) return known.ready;
-  // Logins that begin before the ticket arrives wait for this one.
+  // Cache the pending request, so that logins which begin before the ticket arrives share it.
   const ticket = { goodUntilMs: Infinity, ready: Promise.resolve() };
   ticket.ready = askThread(order).then((lifetimeSeconds) => {
     ticket.goodUntilMs = performance.now() + 1000 * Math.max(0, lifetimeSeconds / 2 - marginSeconds);

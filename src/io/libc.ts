@@ -27,7 +27,7 @@ export function loadCall(name: CallName): LibcCall | undefined {
   return load(describe(name));
 }
 
-/** @returns An expression that does {@link loadCall} in another thread. */
+/** @returns JavaScript source that another thread can evaluate to get the result of {@link loadCall}. */
 export function loadCallSource(name: CallName): string {
   return `(${load})(${JSON.stringify(describe(name))})`;
 }
@@ -36,7 +36,7 @@ function describe(name: CallName) {
   return { libraries, errnoFunction, name, args: argumentsOf[name] };
 }
 
-/** Uses nothing of this module, so that another thread can run its source. */
+/** Must use nothing else from this module, because another thread runs this function's source. */
 function load({ libraries, errnoFunction, name, args }: ReturnType<typeof describe>): LibcCall | undefined {
   const { dlopen, read } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
   for (const library of libraries) {

@@ -5,7 +5,6 @@ import { sessionIdToHex } from "../protocol/session_id.ts";
 import { addPriority, isStderrJournal, journalPriorities } from "./process/journal.ts";
 import { enlargeThreadPool } from "./thread_pool.ts";
 
-/** How log lines look. */
 export type LogFormat = "text" | "json";
 
 /** Settings of a logger. */
@@ -121,7 +120,7 @@ export interface FileWriter {
   write(bytes: Uint8Array, done: (error: NodeJS.ErrnoException | null, written: number) => void): void;
   /** Writes some of the bytes and waits for it. @throws {Error} With a `code`. */
   writeNow(bytes: Uint8Array): number;
-  /** Calls `fire` once, later. */
+  /** Calls `fire` once, after `delayMs`. */
   later(delayMs: number, fire: () => void): void;
 }
 

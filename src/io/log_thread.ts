@@ -11,13 +11,13 @@ import { type LibcCall, loadCall, loadCallSource } from "./libc.ts";
  * Largest write for this thread. Its bytes are copied, and a larger copy costs more than a second wake-up.
  */
 const bytesMax = 256 * 1024;
-/** The thread takes 4 MB. So it starts after this many writes, and never on a server that is hardly used. */
+/** The thread needs 4 MB, so it starts only after this many writes. An idle server never starts it. */
 const startsAfterWrites = 100;
 
 interface Shared {
   /** A `sem_t`. `Atomics.notify` would wake the thread twice, as it holds a lock that the thread needs. */
   readonly semaphore: Uint8Array;
-  /** Descriptor, position and length. */
+  /** The file descriptor, position and length of the write that the thread is to make. */
   readonly order: Float64Array;
   readonly bytes: Uint8Array;
   /** Reports a success to the event loop. `postMessage` would take a tenth more CPU time for each fsync. */
@@ -31,13 +31,15 @@ export class LogThread {
   #writes = 0;
   /** Null until the thread runs. */
   #running: { readonly worker: Worker; readonly shared: Shared; readonly post: LibcCall } | null = null;
-  /** The thread keeps the process alive until this file is closed. Doing that per write is too slow. */
+  /**
+   * The open log file. The thread keeps the process alive until it closes; a `ref()` per write is too slow.
+   */
   #descriptor = -1;
   #done: ((failure: WriteFailure) => void) | null = null;
   /** Kept alive, as the thread has only its address. */
   #onSuccess: JSCallback | null = null;
 
-  /** @returns False, with nothing done, if the caller has to make the two calls itself. */
+  /** @returns False if the thread cannot take this write. The caller must then write and fsync by itself. */
   writeAndFsync(
     descriptor: number,
     chunks: readonly Uint8Array[],

@@ -62,7 +62,7 @@ const logThread = new LogThread();
 /** Systems take at most 1,024 chunks in one write. */
 const chunksMax = 1024;
 
-/** The calls, as error messages name them. */
+/** The verb that an error message uses for each file call. */
 const verbs: Readonly<Record<FileCall["op"], string>> = {
   list: "listing",
   exists: "looking for",
@@ -185,7 +185,7 @@ class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
   readonly #closes: "blocking" | "on a thread";
-  /** Calls that other threads have not finished. The descriptor is closed after them. */
+  /** Number of unfinished calls on other threads. The descriptor is closed only after they finish. */
   #pending = 0;
   #closed = false;
 

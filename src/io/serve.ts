@@ -58,7 +58,7 @@ function makeExpiryWarnings(
 ): ExpiryWarnings | undefined {
   if ((tls ?? ensemble?.tls ?? http.admin?.tls ?? http.secureMetrics) === undefined) return undefined;
   const warnings = new ExpiryWarnings(logger, Date.now);
-  // New connections cause checks, too, but there may be none for weeks.
+  // Each new connection also checks for expiry, but a server may get no new connection for weeks.
   setInterval(() => warnings.check(), expiryCheckMs).unref();
   return warnings;
 }

@@ -26,7 +26,7 @@ export interface LongFrame {
   end(): boolean;
 }
 
-/** Size of the buffer. Most chunks are not larger. */
+/** Size of the receive buffer that all connections share. Most received chunks fit into it. */
 const intakeBytes = 64 * 1024;
 
 /**

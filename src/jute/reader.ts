@@ -2,7 +2,7 @@ import { limits } from "../base/limits.ts";
 
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Malformed bytes from outside. If a client sent them, it gets MARSHALLINGERROR. */
+/** Thrown for malformed input. A client that sent it gets MARSHALLINGERROR. */
 export class JuteError extends Error {
   override name = "JuteError";
 }

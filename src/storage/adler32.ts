@@ -61,9 +61,9 @@ export class Adler32 {
     this.#high = high;
   }
 
-  /** Appends bytes given by their own checksum, as the runtime's function cannot continue a checksum. */
+  /** Extends the checksum by `length` bytes that have `checksum`. The runtime cannot continue a checksum. */
   #append(checksum: number, length: number): void {
-    // The appended low sum began at 1. Here it begins `offset` higher; each byte adds that to the high sum.
+    // The appended block's low sum began at 1, but here `offset` higher. Each byte adds that to the high sum.
     const offset = this.#low - 1 + modulus;
     this.#low = ((checksum & 0xffff) + offset) % modulus | 0;
     this.#high = (this.#high + (checksum >>> 16) + length * offset) % modulus | 0;

@@ -15,7 +15,7 @@ export class ChunkQueue {
   #filled: Chunk[] = [];
   #taken: Chunk[] = [];
 
-  /** The chunk of the latest {@link reserve}. */
+  /** The chunk in which the latest {@link reserve} made room. */
   get last(): Chunk {
     return this.#filled[this.#filled.length - 1];
   }

@@ -9,7 +9,7 @@ export interface DataDirs {
   readonly logs: string;
 }
 
-/** The files of a server, and the logger that reports what happens to them. */
+/** A server's disk and data directories, and the logger for events that concern them. */
 export interface DataFiles {
   readonly disk: AsyncDisk;
   readonly dirs: DataDirs;

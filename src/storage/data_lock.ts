@@ -5,15 +5,17 @@ import { joinPath } from "./file_names.ts";
 import { overwriteFile, readText } from "./small_files.ts";
 import { runNow } from "./disk_work.ts";
 
-/** The process that locks a data directory, and how it recognises others. */
+/** The process that locks a data directory, with the means to check on the holder of an existing lock. */
 export interface LockHolder {
   /** One line that identifies this process: its id, and a value that differs if the id is reused. */
   readonly identity: string;
   /** @returns True if the process with this identity runs. */
   isRunning(identity: string): boolean;
-  /** @returns One line that differs for a copy of the directory, after a reboot, and on another host. */
+  /**
+   * @returns An id of the directory, in one line. It differs for a copy, after a reboot, and on another host.
+   */
   placeOf(directory: string): string;
-  /** Asks the operating system for a lock that ends with this process. Absent if it has none. */
+  /** Takes an operating system lock that ends with this process. Absent if the system has no such locks. */
   takeSystemLock?(directory: string): SystemLock;
 }
 

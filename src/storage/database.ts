@@ -175,7 +175,7 @@ export class Database {
     return this.#damage;
   }
 
-  /** What this server tells others of its data. */
+  /** The summary of its data that this server sends to other servers. */
   get summary(): DataSummary {
     if (this.#use.name === "changing") return this.#use.old.summary;
     const epochs = this.#epochs.planned;
@@ -244,7 +244,7 @@ export class Database {
     if (this.#damage === null && isAcceptedKnown) runNow(disk, raiseEpochs(dirs.snapshots, epochs));
     if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
     trace?.({ kind: "currentEpoch", epoch: epochs.currentEpoch });
-    // The epoch files may not record the log's last txn: Apache wrote them, or they were damaged.
+    // The epoch files may not record the log's last txn, if Apache wrote them or they were damaged.
     runNow(disk, this.#noteLogEnd());
     return recovered;
   }
@@ -360,7 +360,7 @@ export class Database {
     if (endsNew) this.#addStep(this.#removeInitializeFiles(), (error) => done(error as DiskError | null));
   }
 
-  /** Tests that this accepted epoch can be written. An error goes to the next {@link saveEpochLater}. */
+  /** Checks that this accepted epoch can be written. The next {@link saveEpochLater} reports any error. */
   stageAcceptedEpoch(epoch: number, onStaged: () => void): void {
     this.#addStep(this.#epochs.stageAccepted(epoch), (error) => error === null && onStaged());
   }
@@ -369,7 +369,7 @@ export class Database {
     this.#epochs.stage(epoch, this.#options.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
-  /** Stages the files of the next epoch. The log is busy until those writes succeed or fail. */
+  /** Writes the next epoch's files under temporary names. The log is busy until that succeeds or fails. */
   prepareEpoch(): void {
     this.#stageEpoch(this.acceptedEpoch + 1);
     this.#addStep(this.#epochs.awaitStaged(), () => {});
@@ -467,7 +467,7 @@ export class Database {
     return recovered;
   }
 
-  /** Runs work in order with the txns and epochs. A disk error in an earlier step fails this work, too. */
+  /** Queues disk work behind the pending txns and epoch writes. It fails if one of those writes fails. */
   #addStep<Result>(work: DiskWork<Result>, done: WorkDone<Result>): void {
     let outcome: Parameters<WorkDone<Result>> = [null];
     this.log.add({
@@ -480,7 +480,7 @@ export class Database {
     });
   }
 
-  /** Runs a TRUNC or SNAP as a step of the log, and sets {@link isChanging} until it ends. */
+  /** Queues a TRUNC or SNAP behind the pending txns, and sets {@link isChanging} until it ends. */
   #change<Result>(makeWork: (old: OldData) => DiskWork<Result>, done: WorkDone<Result>): void {
     assert(this.#use.name === "idle", "a leader changes data only before clients are served");
     const old = { summary: this.summary, damage: this.#damage };
@@ -540,7 +540,7 @@ export class Database {
     this.#change((old) => this.#truncAndSnap.replace(old, leader), done);
   }
 
-  /** See {@link openHistory}. @param isPreferred The log is used even if a snapshot would be smaller. */
+  /** See {@link openHistory}. @param isPreferred Use the log even if a snapshot would be smaller. */
   openHistory(zxid: Zxid, isPreferred = false): HistoryReader | null {
     const { config: { storage }, disk, dirs, logger } = this.#options;
     // The log is read on the event loop. A snapshot comes from memory.
@@ -566,7 +566,7 @@ export class Database {
     runLater(this.#options.disk, this.#closeAndNoteEnd(), () => done());
   }
 
-  /** Like {@link close}, but it does not note the end of the log: other data will replace it. */
+  /** Like {@link close}, but does not record the log's last zxid, because other data will replace the log. */
   abandon(done: () => void): void {
     this.whenFilesIdle(() => runLater(this.#options.disk, this.#closeFiles(), () => done()));
   }

@@ -21,7 +21,7 @@ import {
 } from "../base/disk.ts";
 import { callNow, readCallNow, reportCall } from "../base/file_calls.ts";
 
-/** Waits for something other than one file call. */
+/** An asynchronous operation, other than a single file call, that disk work can wait for. */
 type Wait = (done: WorkDone<unknown>) => void;
 
 /** If a call fails, its `yield` throws the {@link DiskError}. */
@@ -46,7 +46,7 @@ export function* fileCall<const Call extends FileCall>(
   return (yield call) as ResultOf<Call["op"]>;
 }
 
-/** @returns What to yield to make created, renamed and removed names durable. */
+/** @returns The call that fsyncs a directory, so that creations, renames and removals in it are durable. */
 export function fsyncNames(directory: string): FileCall {
   return { op: "fsyncDirectory", path: directory };
 }
@@ -63,7 +63,7 @@ export function* attempt(work: DiskWork<unknown> | FileCall): DiskWork<DiskError
   }
 }
 
-/** Begins the work, whose calls run on threads. If it makes no call, `done` is called at once. */
+/** Starts disk work, with its file calls on threads. If it makes no file call, `done` is called at once. */
 export function runLater<Result>(disk: Starter, work: DiskWork<Result>, done: WorkDone<Result>): void {
   let failure: StorageError | null = null;
   let value: unknown;
@@ -100,7 +100,7 @@ export function runAsync<Result>(disk: Starter, work: DiskWork<Result>): Promise
   );
 }
 
-/** Does the work, and blocks. @throws {StorageError} */
+/** Runs disk work synchronously. @throws {StorageError} */
 export function runNow<Result>(disk: Disk, work: DiskWork<Result>): Result {
   return runBlocking(work, (call) => callNow(disk, call));
 }

@@ -35,7 +35,7 @@ export class DynamicConfig {
     this.#ownId = ownId;
   }
 
-  /** Copies zoo.cfg. Call it at the start if zoo.cfg has `server.N` lines: a commit removes them. */
+  /** Backs up zoo.cfg. Call it at startup if zoo.cfg has `server.N` lines: a reconfiguration removes them. */
   *backUp(): DiskWork {
     const path = backupConfigPath(this.#zooCfg);
     const bytes = yield* readBytes(this.#zooCfg);

@@ -4,7 +4,7 @@ import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 interface Place {
   readonly file: string;
   readonly offset: number;
-  /** A sentence about what follows the damage in the file. */
+  /** A sentence that describes the file's content after the damaged part. */
   readonly behind?: string;
 }
 
@@ -55,7 +55,7 @@ export class MissingTxnsError extends CorruptLogError {
   }
 }
 
-/** A snapshot cannot be used: it is cut short or damaged. An older one may be whole. */
+/** A snapshot cannot be used, because it is truncated or damaged. An older snapshot may be intact. */
 export class BadSnapshotError extends Error {
   override name = "BadSnapshotError";
   /** True if the snapshot lacks its end, like a file that was still being written. */

@@ -13,7 +13,7 @@ import { fileCall, readNow, type ReadWork } from "./disk_work.ts";
  * as a log too, and a forgotten copy brings back old values.
  */
 
-/** Files with a zxid in their name. */
+/** The kinds of files that have a zxid in their name. */
 export type FileKind = "log" | "snapshot";
 
 /** How a snapshot is compressed. */
@@ -39,10 +39,10 @@ export function snapshotName(zxid: Zxid, compression: Compression = "none"): str
   return `snapshot.${zxidToHex(zxid)}${compression === "none" ? "" : `.${compression}`}`;
 }
 
-/** Name of the next log until it has a txn. */
+/** Temporary name of the next log file, until its first txn is written. */
 export const nextLogName = ".log.next";
 
-/** See history_file.ts. */
+/** Name of the file with the history of epochs: see history_file.ts. */
 export const historyName = ".zoon.epochs";
 export const historyCopyName = "epochHistory";
 

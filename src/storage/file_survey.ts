@@ -5,7 +5,7 @@ import { joinPath, listByZxidInSteps } from "./file_names.ts";
 import { findReplaced } from "./recovery/moved_files.ts";
 import { DiskError } from "../base/disk.ts";
 
-/** Pause between two surveys, in ms: a minimum, plus some time for each file. */
+/** Pause between two scans of the data directories, in ms: a minimum, plus some time for each file. */
 const pauseMsMin = 1000;
 const pauseMsPerFile = 20;
 /** Factor by which the pause grows if no txn was logged meanwhile. */
@@ -36,7 +36,7 @@ export class FileSurvey {
     this.#queue = new DiskQueue(disk);
   }
 
-  /** Begins a survey if one is due. If it fails, the old figures stay. */
+  /** Starts a scan of the data directories if one is due. If the scan fails, the old figures stay. */
   refresh(nowMs: number): void {
     const zxid = this.#durableZxid();
     const pauseMs = Math.max(pauseMsMin, this.#files * pauseMsPerFile);

@@ -1,7 +1,7 @@
 import type { ReadableFile } from "../base/disk.ts";
 import { type ByteSource, FileSource } from "./byte_source.ts";
 
-/** A window grows up to this size as the file fills it. Most files read at startup are small. */
+/** Size up to which the read buffer grows while the file fills it. Most files read at startup are small. */
 const usualBytes = 256 * 1024;
 
 /**

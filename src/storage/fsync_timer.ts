@@ -55,12 +55,12 @@ export class FsyncTimer {
     return pickSlowerCall(this.#inFlight.find(({ call }) => isForLog(call)), this.#slowLog);
   }
 
-  /** True if a blocking read might not return. */
+  /** True if a file call has been pending for so long that a blocking read might hang, too. */
   get isStalled(): boolean {
     return this.#inFlight[0]?.ms >= timeouts.health.stalledDiskMs;
   }
 
-  /** The process has run for `ms`. Time in which it was paused does not count against the disk. */
+  /** Adds `ms` to the age of the calls in flight. `ms` excludes pauses of the process. */
   onTime(ms: number): void {
     for (const timed of this.#inFlight) timed.ms += ms;
   }

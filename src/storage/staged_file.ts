@@ -10,7 +10,7 @@ export class StagedFile<Content> {
   readonly #queue: DiskQueue;
   readonly #path: string;
   readonly #creating: (path: string, content: Content) => DiskWork;
-  /** The wanted content of the file, and its durable content; null means no file. */
+  /** The content that the file should have; null for no file. `#staged` is the content that is durable. */
   #wanted: Content | null = null;
   #staged: Content | null = null;
 

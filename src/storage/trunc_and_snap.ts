@@ -105,7 +105,7 @@ export class TruncAndSnap {
     log.releaseFiles();
     yield* snapshots.drainInSteps();
     yield* this.#options.forgetTxnsAfter(zxid);
-    // A leader that has these txns sends them again.
+    // The removed txns need not be kept if the leader has them: it will send them again.
     const moved = isContainedInLeaderHistory(old, leader) ? undefined : this.#makeMovedFiles(false);
     try {
       if (!(yield* truncateData(this.#options, zxid, { entryBytesMax, moved }))) return false;
@@ -187,7 +187,7 @@ export class TruncAndSnap {
     return received;
   }
 
-  /** A pending log counts only if its snapshot is newer than all old data. */
+  /** True if recovery would ignore the pending log, because its snapshot is not newer than all old data. */
   *#wouldPendingLogBeIgnored(): DiskWork<boolean> {
     const received = this.#received;
     if (received === null || received.isDiscarded || received.txns.length === 0) return false;
@@ -258,7 +258,7 @@ export class TruncAndSnap {
     });
   }
 
-  // The old files.
+  // Handling of the files that a TRUNC or SNAP replaces.
 
   #makeMovedFiles(isRedundant: boolean): MovedFiles {
     const name = makeOldFilesDirName("replaced", this.#options.clock.wallMs());

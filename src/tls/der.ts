@@ -42,7 +42,7 @@ export class DerValue {
     return readAll(this.content);
   }
 
-  /** @returns This value, if it has the tag. @throws {DerError} Otherwise. */
+  /** @returns This value. @throws {DerError} If it has a different tag. */
   as(tag: number, what: string): DerValue {
     if (this.tag !== tag) throw new DerError(`expected ${what}, but found something else`);
     return this;

@@ -52,7 +52,7 @@ export function readJks(file: Uint8Array, password: string, functions: StoreCryp
       const chain: string[] = [];
       for (let count = reader.int(); count > 0; count--) chain.push(readCertificate(reader));
       keys.push({ key: toPem("PRIVATE KEY", decryptKey(encrypted, secret, functions)), chain });
-      // As in Java, a server trusts itself.
+      // As in Java, a server trusts its own certificate.
       if (chain.length > 0) trusted.push(chain[0]);
     } else if (tag === 2) trusted.push(readCertificate(reader));
     else throw new StoreError("the file has an entry that is neither a key nor a certificate");

@@ -37,7 +37,7 @@ export function toPem(label: string, der: Uint8Array, headers: readonly string[]
   return [`-----BEGIN ${label}-----`, ...head, ...lines, `-----END ${label}-----`, ""].join("\n");
 }
 
-/** @returns The blocks of a PEM text as OpenSSL reads them, without anything else. */
+/** @returns A PEM text reduced to its blocks, in the form that OpenSSL accepts. */
 export function tidyPem(file: string): string {
   return pemBlocks(file).map(({ text }) => text).join("");
 }

@@ -11,7 +11,7 @@ export interface Store {
   readonly trusted: readonly string[];
 }
 
-/** A private key, and the certificates that prove its owner. */
+/** A private key with its certificate chain. */
 export interface StoredKey {
   /** The private key as PEM. It is encrypted if there is a `passphrase`. */
   readonly key: string;

@@ -123,7 +123,7 @@ export class AclCache {
     const entry = this.#byKey.get(key);
     assert(entry !== undefined, "a znode's ACL key is in the cache");
     if (this.#decodedBytes > decodedBytesMax) this.#clearDecoded();
-    // Copy the bytes: a small array keeps its own ArrayBuffer once a DataView has asked for one.
+    // Decode a copy: a DataView on the stored array would permanently allocate an ArrayBuffer for it.
     this.#reader.reset(entry.bytes.slice());
     const acl = this.#reader.vector(decodeAcl) ?? openAcl;
     this.#decoded.set(key, acl);

@@ -83,17 +83,17 @@ export class CellPages {
     return this.#totalBytes;
   }
 
-  /** The page of a cell. */
+  /** The bytes of the page that contains a cell. */
   bytesAt(address: CellAddress): Uint8Array {
     return this.#bytes[address >>> cellBits];
   }
 
-  /** A DataView of the same page. */
+  /** A DataView of the page that contains a cell. */
   viewAt(address: CellAddress): DataView {
     return this.#views[address >>> cellBits];
   }
 
-  /** Bytes of a cell. */
+  /** Size of a cell, in bytes. */
   sizeAt(address: CellAddress): number {
     return this.#cellBytes[address >>> cellBits];
   }

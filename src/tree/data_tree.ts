@@ -42,7 +42,7 @@ export class DataTree {
   readonly quotas: Quotas;
   readonly digestEnabled: boolean;
   readonly digestAudit: DigestAudit;
-  /** The newest txn that was applied as a whole. */
+  /** The newest txn that was applied completely. */
   lastProcessedZxid: Zxid = 0;
   readonly #derived: DerivedState;
   readonly #txns: TxnApplier;
@@ -95,7 +95,7 @@ export class DataTree {
     return this.#derived.newestCzxid;
   }
 
-  /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
+  /** The znode with the fewest sequence numbers left; undefined if no znode has used half of them. */
   get highestCounter(): HighCounter | undefined {
     return this.#derived.highCounters.highest;
   }

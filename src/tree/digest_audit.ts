@@ -43,7 +43,7 @@ export class DigestAudit {
   readonly #logger: Logger;
   /** The digest stored in the loaded snapshot, kept until replay reaches its zxid. */
   #awaited: ZxidDigest | null = null;
-  /** See {@link awaitMatch}. */
+  /** True while mismatches are ignored: see {@link awaitMatch}. */
   #awaitsMatch = false;
   /**
    * The newest txn, 0 for none since the tree was created or loaded; its digest, and whether that was
@@ -138,7 +138,7 @@ export class DigestAudit {
     }
   }
 
-  /** Compares the digest of the newest txn, unless that was done. Called at an interval. */
+  /** Compares the newest txn's digest with the tree's, unless that is already done. Called periodically. */
   compareNewest(): void {
     if (this.#isLookedAt) return;
     this.#isLookedAt = true;

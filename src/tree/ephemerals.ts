@@ -37,7 +37,7 @@ export class EphemeralIndex {
     for (const ref of this.refsOf(session)) yield this.#store.pathOf(ref);
   }
 
-  /** A session's end is about to be prepared or applied. */
+  /** Calls {@link beforeRemoval}. Call it before a session's `closeSession` txn is prepared or applied. */
   announceRemoval(session: SessionId): void {
     this.beforeRemoval?.(this.refsOf(session).size);
   }

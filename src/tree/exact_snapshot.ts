@@ -6,7 +6,7 @@ import { noZnode, type ZnodeRef } from "./znode_store.ts";
 
 /** Bytes of a znode in a snapshot besides path and data: two lengths, the ACL key and the stat. */
 const znodeFixedBytes = 4 + 4 + 8 + 60;
-/** Saved znodes are kept in buffers of about this size. */
+/** Znodes that change before they are written are first copied into buffers of about this size. */
 const savedChunkBytes = 64 * 1024;
 
 /**
@@ -19,12 +19,12 @@ const savedChunkBytes = 64 * 1024;
 export class ExactSnapshotCursor extends TreeSnapshotCursor {
   /** Bytes that the whole tree will take. */
   readonly byteLength: number;
-  /** A bit for each znode that is written or saved. */
+  /** A bit for each znode, set once the znode is written, or copied to be written later. */
   #taken: Int32Array<ArrayBuffer>;
   readonly #saved: JuteWriter[] = [];
-  /** Bytes of the first saved buffer that are written. */
+  /** Bytes of the first buffer in `#saved` that are already written to the snapshot. */
   #savedPosition = 0;
-  /** Bytes that may still be saved. */
+  /** Remaining memory budget, in bytes, for copies of znodes that change before they are written. */
   #roomBytes: number;
 
   constructor(tree: DataTree, savedBytesMax = Infinity) {
@@ -109,7 +109,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
     return (this.#taken[ref >>> 5] & (1 << (ref & 31))) !== 0;
   }
 
-  /** Marks a znode as written or saved. @returns False if it already was. */
+  /** Marks a znode as written or copied. @returns False if it was already marked. */
   #markHandled(ref: ZnodeRef): boolean {
     if (this.#isHandled(ref)) return false;
     const word = ref >>> 5;

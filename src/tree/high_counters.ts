@@ -13,7 +13,7 @@ export class HighCounters {
     this.#store = store;
   }
 
-  /** The znode with the fewest numbers left; undefined if all have more than half. */
+  /** The znode with the fewest sequence numbers left; undefined if no znode has used half of them. */
   get highest(): HighCounter | undefined {
     let highest: HighCounter | undefined;
     for (const ref of this.#refs) {

@@ -27,7 +27,7 @@ export class Namespaces {
   /** Must be called before a znode is removed. Removing a top-level znode drops its namespace's metrics. */
   forget(ref: ZnodeRef): void {
     const store = this.#store;
-    // One txn may remove a million top-level znodes, and few of them have metrics. The others need no string.
+    // Build the path string only for znodes with metrics: one txn may remove a million top-level znodes.
     if (this.#numbers.of(ref) > ignoredNumber && store.parentOf(ref) === store.root) {
       this.#traffic.remove(store.pathOf(ref).slice(1));
     }
@@ -43,7 +43,7 @@ export class Namespaces {
     const [, name] = this.#store.pathOf(ref).split("/", 2);
     const number = this.#traffic.findOrAssignNumber(name);
     this.#numbers.set(ref, number);
-    // `forget` looks up the namespace by the number of the top-level znode.
+    // Store the namespace's number for its top-level znode too, because `forget` looks it up there.
     if (number > ignoredNumber) this.#numbers.set(this.#store.findPath(`/${name}`), number);
     return number;
   }

@@ -22,7 +22,7 @@ export interface PathRecords {
 
 const tagBits = 6;
 const tagMask = (1 << tagBits) - 1;
-/** Upper bound of record numbers. They must leave room for the tag. */
+/** Upper bound of record numbers. A 32-bit table entry holds a record number and 6 bits of the hash. */
 export const refsMax = 2 ** (32 - tagBits);
 
 const capacityMin = 256;

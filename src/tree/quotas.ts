@@ -43,7 +43,7 @@ export class Quotas {
   readonly #beforeWrite: (ref: ZnodeRef) => void;
   readonly #limited = new Set<string>();
 
-  /** @param beforeWrite Called before a usage is written, with its znode. */
+  /** @param beforeWrite Called with a `zookeeper_stats` znode before its data is updated. */
   constructor(store: ZnodeStore, logger: Logger, beforeWrite: (ref: ZnodeRef) => void) {
     this.#store = store;
     this.#logger = logger;
@@ -93,7 +93,7 @@ export class Quotas {
     const limited = this.#findDeepestQuotaPath(path);
     if (limited === null) return;
     const ref = this.#store.findPath(quotaRoot + limited + statsName);
-    // A client that sets a quota creates this znode after the one with the limits.
+    // The stats znode may be missing, as a client that sets a quota creates the limits znode first.
     if (ref === noZnode) return;
     const usage = this.#readStatsTrack(ref);
     usage.count += BigInt(countDelta);

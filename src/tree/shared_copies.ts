@@ -13,7 +13,7 @@ import type { SharedBytes } from "../base/shared_bytes.ts";
 import { type Chunk, chunks } from "../jute/chunk_pool.ts";
 import type { ZnodeRef } from "./znode_record.ts";
 
-/** Free bytes before and after a copy, for the rest of a reply: see `SharedBytes.between`. */
+/** Space reserved before and after a copy, for a reply's header and trailer: see `SharedBytes.between`. */
 const marginBytes = 512;
 
 /** The copies of one part of the znodes: their data, or the names of their children. */

@@ -10,7 +10,7 @@ export class StatsTrack {
   count: bigint;
   /** Bytes of data: the usage, or the soft limit. */
   bytes: bigint;
-  /** The values by key, as read. Hard limits and unknown keys are written out only if they are here. */
+  /** The parsed values by key. Hard limits and unknown keys are serialized only if this map has them. */
   readonly #values = new Map<string, bigint>();
 
   constructor(text = "") {

@@ -68,7 +68,7 @@ export class TreeDigest {
     this.#sum.add(crc);
   }
 
-  /** Adds a znode that the store omits, as it still counts. @param crc Its contribution to the digest. */
+  /** Adds a znode that was not loaded into the store. @param crc The znode's contribution to the digest. */
   addOmitted(crc: number): void {
     this.#sum.add(crc);
   }

@@ -13,7 +13,7 @@ export interface TreeEvents {
   /** False if nobody needs {@link onCreated} or {@link onDeleted} for the path. */
   mayWatchExistence(bytes: Uint8Array, start: number, length: number): boolean;
   onCreated(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void;
-  /** `path` was deleted; `aclKey` is the one it had. */
+  /** `path` was deleted; `aclKey` is the key of the ACL that the znode had. */
   onDeleted(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void;
   onDataChanged(path: string, aclKey: number, zxid: Zxid): void;
 }

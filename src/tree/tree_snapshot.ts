@@ -61,7 +61,9 @@ export class TreeSnapshotCursor implements TreeWalker {
     tree.addWalker(this);
   }
 
-  /** Writes about `budgetBytes` more; a large znode may exceed them. @returns True when all is written. */
+  /**
+   * Writes the next znodes, about `budgetBytes` (more for a large znode). @returns True when all are written.
+   */
   writeSome(writer: JuteWriter, budgetBytes: number): boolean {
     const enough = writer.length + budgetBytes;
     if (this.#sessionsWritten < 0) {
@@ -168,7 +170,7 @@ export interface ZnodeChoice {
    *   znodes above that.
    */
   has(bytes: Uint8Array, start: number, length: number): boolean;
-  /** Reports the key that an ACL of the file has in the tree. */
+  /** Called for each ACL, with its key in the snapshot file and its new key in the tree. */
   onAcl(keyInFile: number, key: number): void;
 }
 

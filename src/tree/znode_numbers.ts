@@ -12,7 +12,7 @@ export class ZnodeNumbers {
     return this.#numbers.byteLength;
   }
 
-  /** @returns The number; 0 if none is set. */
+  /** @returns The int32 stored for the znode; 0 if none is stored. */
   of(ref: ZnodeRef): number {
     return ref < this.#numbers.length ? this.#numbers[ref] : 0;
   }

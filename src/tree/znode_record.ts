@@ -48,7 +48,7 @@ const pathLengthBits = 27;
 /** Maximum length of a path, in bytes. */
 export const pathLengthMax: number = 2 ** pathLengthBits - 1;
 
-/** A bit for each group. */
+/** The optional groups of stat fields in a record, each with its bit in the record's head. */
 export const groups = { children: 1, modified: 2, lineage: 4, guarded: 8, owned: 16 } as const;
 /** One of {@link groups}. */
 export type Group = typeof groups[keyof typeof groups];
@@ -57,9 +57,9 @@ const openAclKey = -1;
 const groupBytes = { children: 8, modified: 20, lineage: 12, guarded: 8, owned: 8 } as const;
 const bytesInOrder = Object.values(groupBytes);
 const setsOfGroups = 1 << bytesInOrder.length;
-/** Total bytes of the groups, for each set of groups. */
+/** Total bytes of the optional field groups, indexed by the bit mask of the groups that are present. */
 const bytesOfSet = new Uint8Array(setsOfGroups);
-/** Offset of a group, for each set of groups and each group. */
+/** Offset of each optional field group, for each bit mask of groups that are present. */
 const startInSet = new Uint8Array(setsOfGroups * setsOfGroups);
 for (let set = 0; set < setsOfGroups; set++) {
   for (let index = 0; index < bytesInOrder.length; index++) {
@@ -68,12 +68,12 @@ for (let set = 0; set < setsOfGroups; set++) {
   }
 }
 
-/** @returns Bytes of a group. */
+/** @returns Size of an optional field group, in bytes. */
 export function bytesOfGroup(group: Group): number {
   return bytesOfSet[group];
 }
 
-/** @returns The bits of the groups that the record at `at` has. */
+/** @returns The bit mask of the optional field groups that the record at `at` has. */
 export function groupsIn(view: DataView, at: number): number {
   return view.getInt32(at + headAt, true) >>> pathLengthBits;
 }
@@ -82,7 +82,7 @@ export function pathLengthIn(view: DataView, at: number): number {
   return view.getInt32(at + headAt, true) & pathLengthMax;
 }
 
-/** @returns Bytes of a record with these groups, without its data. */
+/** @returns Size in bytes of a record with these field groups, without the znode's data. */
 export function bytesBeforeData(pathLength: number, set: number): number {
   return pathAt + pathLength + bornBytes + bytesOfSet[set];
 }
@@ -93,7 +93,7 @@ export function dataIn(view: DataView, at: number): number {
   return at + bytesBeforeData(head & pathLengthMax, head >>> pathLengthBits);
 }
 
-/** @returns Where a group begins in the page, or would begin if the record lacks it. */
+/** @returns Where a field group begins in the page, or would begin if the record lacks it. */
 export function groupIn(view: DataView, at: number, group: Group): number {
   const head = view.getInt32(at + headAt, true);
   const start = startInSet[(head >>> pathLengthBits) * setsOfGroups + group];
@@ -114,7 +114,7 @@ export function beginRecord(
   view.setInt32(at + headAt, pathLength | (set << pathLengthBits), true);
 }
 
-/** Adds a group, for which the caller has made room, with its default values. */
+/** Adds a field group to a record, with default values. The caller must have made room for it. */
 export function beginGroup(view: DataView, at: number, group: Group): void {
   view.setInt32(at + headAt, view.getInt32(at + headAt, true) | (group << pathLengthBits), true);
   const start = groupIn(view, at, group);
@@ -125,7 +125,7 @@ export function beginGroup(view: DataView, at: number, group: Group): void {
   else if (group === groups.guarded) view.setInt32(start, openAclKey, true);
 }
 
-/** @returns The groups that a znode needs for the StatPersisted at `stat[from]`. */
+/** @returns The bit mask of the field groups needed to store the StatPersisted at `stat[from]`. */
 export function groupsOfStat(aclKey: number, stat: DataView, from: number): number {
   let set = 0;
   if (
@@ -142,7 +142,7 @@ export function groupsOfStat(aclKey: number, stat: DataView, from: number): numb
   return set;
 }
 
-/** Writes the fields of a StatPersisted for which the record has groups. */
+/** Copies a StatPersisted into a record, except for fields whose group the record lacks. */
 export function setStatIn(view: DataView, at: number, stat: DataView, from: number): void {
   const set = groupsIn(view, at);
   const born = at + pathAt + pathLengthIn(view, at);

@@ -38,7 +38,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
   readonly #key1: number;
   readonly #pages = new CellPages(this, dataLengthAt);
   readonly #table = new PathTable(this);
-  /** Address of each handle's record. A free handle has the complement of the next free one. */
+  /** Address of each handle's record. For a free handle: the bitwise complement of the next free handle. */
   #slots = new Int32Array(initialSlots);
   #slotsUsed = 1;
   #freeSlot = 0;
@@ -67,7 +67,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return this.#slots[ref] >= 0;
   }
 
-  /** See {@link PathTable.expect}. */
+  /** Announces how many records there will soon be, so that the hash table grows in a few large steps. */
   expect(count: number): void {
     this.#table.expect(count);
   }
@@ -88,7 +88,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return this.#pages.bytesAt(this.#slots[ref]);
   }
 
-  /** A DataView of the same page. */
+  /** A DataView of the page that contains a record. */
   viewOf(ref: ZnodeRef): DataView {
     return this.#pages.viewAt(this.#slots[ref]);
   }
@@ -147,7 +147,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return ref;
   }
 
-  /** Removes a record. Others may move. */
+  /** Removes a record. Other records may move in memory. */
   remove(ref: ZnodeRef): void {
     this.#table.remove(ref);
     const address = this.#slots[ref];
@@ -156,7 +156,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     this.#pages.free(address);
   }
 
-  /** Replaces the data; a length of -1 means null. The record, and others, may move. */
+  /** Replaces a record's data; a length of -1 means null. This and other records may move in memory. */
   setData(ref: ZnodeRef, data: Uint8Array, start: number, length: number): void {
     const address = this.#slots[ref];
     let view = this.viewOf(ref);

@@ -263,7 +263,7 @@ export class ZnodeStore {
     const path = at + pathAt;
     let end = path + pathLengthIn(view, at) - 1;
     while (view.getUint8(end) !== slash) end--;
-    // Use the view: a look-up by bytes would have to create a view each time.
+    // Look up by DataView: a look-up by Uint8Array would have to create a view each time.
     return end === path ? this.root : this.#records.findIn(view, path, end - path);
   }
 

@@ -33,7 +33,7 @@ const peerEnded = new Deque<() => void>();
 /** Closing a connection takes the kernel 10 µs, and 20,000 clients may leave at once. */
 const endsPerTurnMax = 500;
 
-/** Ends connections one whole event-loop turn from now. */
+/** Closes connections that the peer has ended, after a full event-loop turn, a limited number per turn. */
 function endSoon(): void {
   setImmediate(() => {
     const count = Math.min(peerEnded.length, endsPerTurnMax);

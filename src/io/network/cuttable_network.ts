@@ -101,9 +101,9 @@ class Link implements Socket, SocketEvents {
   readonly #onEnd: () => void;
   #isCut = false;
   #isPaused = false;
-  /** How the owner closed the socket during the partition. Applied to the real socket when that heals. */
+  /** How the owner closed the socket during the partition. Applied to the real socket after the partition. */
   #leave: "end" | "destroy" | null = null;
-  /** Set if the network closed the socket during the partition. The owner is told when that heals. */
+  /** Set if the real socket closed during the partition. The owner is told after the partition. */
   #closed: { readonly error: Error | null } | null = null;
   #unsent: Uint8Array[] = [];
   #unread: Uint8Array[] = [];
@@ -180,7 +180,7 @@ class Link implements Socket, SocketEvents {
     events?.onClose(error);
   }
 
-  /** Tells the owner that the connection is closed. The other side learns of it when the cut heals. */
+  /** Tells the owner that the connection is closed. The peer learns of it when the partition heals. */
   #closeLater(how: "end" | "destroy"): void {
     if (this.#leave !== null) return;
     this.#leave = how;

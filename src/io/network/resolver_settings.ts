@@ -9,7 +9,7 @@ export interface ResolverSettings {
   readonly ndots: number;
   /** How long to wait for one name server. */
   readonly timeoutMs: number;
-  /** How often each name server is asked. */
+  /** How many times each name server is asked. */
   readonly attempts: number;
 }
 

@@ -54,7 +54,7 @@ class SrvLookup {
     this.#settings = settings;
   }
 
-  /** The first full name with records wins. One that fails does not hide those after it. */
+  /** Tries `name` in each search domain. The first with records wins, even if an earlier lookup failed. */
   async search(name: string): Promise<readonly ServerAddress[]> {
     const fullNames = listFullNames(name, this.#settings);
     const answers: Promise<Answer>[] = [];
@@ -116,7 +116,7 @@ class SrvLookup {
     });
   }
 
-  /** A resolver adapts its timeouts and doubles them. So each query gets a new one, and our own timer. */
+  /** Each query gets a new resolver and our own timer, because a resolver adapts and doubles its timeouts. */
   #query(fullName: string, nameServer: string): Promise<Answer> {
     const { timeoutMs } = this.#settings;
     const resolver = new dns.promises.Resolver({ timeout: resendMs, tries: Math.ceil(timeoutMs / resendMs) });

@@ -15,10 +15,10 @@ let fromBytes = Infinity;
 let stepBytes = 0;
 /** The lowest resident memory since the last collection. */
 let leastBytes = 0;
-/** Traffic after which the memory is checked again. */
+/** Bytes of network traffic left until the memory use is checked again. */
 let trafficBytesLeft = Infinity;
 
-/** From now on, keeps the garbage and the unused buffers of this process within their share. */
+/** From now on, keeps this process's garbage and unused buffers within the memory budget. */
 export function limitGarbage({ memoryBytes, garbageBytesMax }: MemoryBudget): void {
   fromBytes = memoryBytes - garbageBytesMax;
   stepBytes = garbageBytesMax / 4;

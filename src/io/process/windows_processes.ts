@@ -66,7 +66,9 @@ export class WindowsJob {
   /** Only this process has the handle, so the job closes when this process ends. */
   readonly #handle = kernel().CreateJobObjectW(null, null);
 
-  /** A process cannot leave a job, so all calls return the same one. @throws {Error} Windows refuses. */
+  /**
+   * Returns this process's job, created on the first call. @throws {Error} If Windows refuses to create it.
+   */
   static join(): WindowsJob {
     return WindowsJob.#own ??= new WindowsJob();
   }

@@ -21,7 +21,7 @@ export function matchesHost(certificate: X509Certificate, host: string): boolean
 export const Usage = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" } as const;
 const anyUsage = "2.5.29.37.0";
 
-/** @returns True if a certificate allows a {@link Usage}. One that names none may be used for everything. */
+/** @returns True if a certificate allows a {@link Usage}. A certificate that lists no usages allows all. */
 export function allows({ keyUsage }: X509Certificate, usage: string): boolean {
   const usages: readonly string[] | undefined = keyUsage;
   return usages === undefined || usages.includes(usage) || usages.includes(anyUsage);

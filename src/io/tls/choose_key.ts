@@ -9,7 +9,7 @@ export interface ChosenKey {
   readonly own: string;
   /** The certificates that signed the key's certificate, as PEM. */
   readonly others: readonly string[];
-  /** When to choose again, in ms since 1970: another key may be the better one then. */
+  /** When to repeat the choice, in ms since 1970, because another key may then be better. */
   readonly untilMs: number;
 }
 
@@ -32,7 +32,7 @@ export function chooseKey(
     const { key, passphrase, chain } = stored;
     try {
       const privateKey = createPrivateKey({ key, passphrase });
-      // A renewed certificate may be for the same key.
+      // A key may have several certificates, because a renewal can keep the key.
       const certificates = chain.map((pem) => ({ own: pem, certificate: new X509Certificate(pem) }))
         .filter(({ certificate }) => certificate.checkPrivateKey(privateKey));
       if (certificates.length === 0) throw new Error("it has no certificate for its key");

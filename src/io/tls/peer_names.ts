@@ -79,7 +79,7 @@ export class PeerNames {
   ): string | undefined | Promise<string | undefined> {
     const { config, memberHosts } = this.#options;
     const shown = new X509Certificate(certificate);
-    // If each server has one certificate for both sides, the holder of this one is an ordinary client.
+    // If servers accept and dial with the same certificate, a client-only certificate is not a server's.
     if (config.dialStores === undefined && !allows(shown, Usage.serverAuth)) {
       return `its certificate, for ${
         formatNames(shown)

@@ -102,7 +102,7 @@ export class TlsGate {
       if (this.#pending.delete(handshake)) counts.pending--;
       clearTimeout(timer);
     };
-    /** A probe by one of Zoon's commands, which has shown no certificate. */
+    /** True for a probe by a `zoon` command that has no certificate. Its refusal is not logged. */
     let isQuiet = false;
     const refuse = (reason: string) => {
       if (this.#pending.has(handshake) && !isQuiet) {

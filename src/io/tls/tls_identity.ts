@@ -274,7 +274,7 @@ function parse<T>(path: string, key: string, verb: string, parser: (bytes: Uint8
   }
 }
 
-/** @returns The result of `use`. @throws {ConfigError} Names the file if something in it cannot be used. */
+/** @returns The result of `use`. @throws {ConfigError} If the file's content cannot be used. */
 function useFileOrThrow<T>(path: string, key: string, use: () => T): T {
   try {
     return use();

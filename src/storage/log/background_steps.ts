@@ -2,7 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 
 /** Longest wait for an fsync, ms. A slower fsync is waiting for the disk, not for a CPU core. */
 const waitMsMax = 2;
-/** Longest time for which steps do not wait for fsyncs, ms. */
+/** Longest time for which snapshot steps run back to back, without waiting for an fsync, in ms. */
 const burstMsMax = 5;
 
 /**
@@ -46,7 +46,7 @@ export class BackgroundSteps {
     });
   }
 
-  /** An fsync has ended, and its clients are answered. */
+  /** Called when an fsync has ended and the replies that waited for it are sent. */
   onDurable(): void {
     this.#endWait?.();
   }

@@ -10,7 +10,7 @@ import {
 } from "./txn_log_format.ts";
 import { ChunkQueue } from "../chunk_queue.ts";
 
-/** The bytes before and after a txn that does not fit into one chunk. */
+/** Scratch buffer for the header and trailer of an entry whose txn does not fit into one chunk. */
 const frame = new Uint8Array(logEntryOverhead + tagBytes);
 const frameView = new DataView(frame.buffer);
 const sum = new Adler32();
@@ -32,7 +32,7 @@ export class LogEntryBuffer {
   #lastZxid: Zxid = -1;
   readonly #queue = new ChunkQueue();
   readonly #source = new LastView();
-  /** Entries from this one on get the tag of txn_log_format.ts. */
+  /** Index of the first entry in a batch that gets a tag: see txn_log_format.ts. */
   readonly #firstTagged: number;
 
   /**

@@ -72,7 +72,7 @@ export class LogFile {
     if (end > this.#blocksEnd && end < padded && bytes <= smallWriteMax) {
       const ahead = zeros.subarray(0, padded - position);
       this.#blocksEnd = position + ahead.length;
-      // The disk may be nearly full. The entries do not need the zeros.
+      // Writing zeros ahead is optional, so ignore a failure: the disk may be nearly full.
       yield* attempt({ op: "write", file, chunks: [ahead], position });
     }
     yield { op: forceSync ? "writeAndFsync" : "write", file, chunks, position };

@@ -42,7 +42,7 @@ export interface LogFileReaderOptions {
   readonly hadZxid?: Zxid;
   /** Entries with a wrong checksum are read too: see {@link LogFileReader.hasBadChecksum}. */
   readonly readsBadChecksums?: boolean;
-  /** Called for damage. The reader then goes on with the next whole entry. Without it, damage is an error. */
+  /** Called for each damaged entry, which the reader then skips. If absent, damage is thrown as an error. */
   onDamage?(damage: CorruptLogError): void;
 }
 
@@ -237,7 +237,7 @@ export class LogFileReader {
     return this.#window.offset + length + logEntryOverhead <= (this.#file?.size() ?? 0);
   }
 
-  /** False if a crash explains why the entry is not whole. */
+  /** True if a bad entry is real damage; false if a crash during its write explains it. */
   #isDamage(problem: Problem, behind: EntriesBehind): boolean {
     if (behind.count > 0) {
       return behind.isLaterWrite || (this.#isLast && behind.lastZxid === this.#options.hadZxid);

@@ -15,7 +15,7 @@ export interface HistoryOptions extends DataFiles {
    * never.
    */
   readonly snapshotSizeFactor: number;
-  /** Bytes of padding after a log file's txns (`preAllocSize`). They do not count. */
+  /** Bytes of padding after a log file's txns (`preAllocSize`). They do not count towards the log's size. */
   readonly preallocBytes: number;
 }
 

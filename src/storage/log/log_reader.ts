@@ -28,7 +28,7 @@ export class LogReader extends LogFileReader {
   readonly #files: readonly DatedFile[];
   readonly #options: LogReaderOptions;
   #nextFile = 0;
-  /** The next zxid must follow this one; -1 allows any zxid. */
+  /** The zxid that the next txn must directly follow; -1 allows any txn. */
   #follows: Zxid;
   #newest: Zxid = -1;
   /** True once the warning about repeated txns was logged for the current file. */

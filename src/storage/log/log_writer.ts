@@ -101,7 +101,7 @@ export class LogWriter {
   #onBatchEnded: WorkDone | null = null;
   #lastAppended: Zxid = -1;
 
-  /** Since the last snapshot: bytes of finished files, and number of txns. */
+  /** Bytes of the log files that were closed since the last snapshot. */
   #rolledBytes = 0;
   #txnsSinceSnapshot = 0;
 
@@ -117,7 +117,7 @@ export class LogWriter {
     return this.#buffer.txns > 0 || this.isFsyncInFlight || this.#state === "failed";
   }
 
-  /** True while a batch is being written and fsynced. A call of {@link LogEffects} follows. */
+  /** True while a batch is being written and fsynced. {@link LogEffects} is told when the batch ends. */
   get isFsyncInFlight(): boolean {
     return this.#inFlight !== null;
   }
@@ -190,7 +190,7 @@ export class LogWriter {
     return error;
   }
 
-  /** @throws {DiskError} The failure leaves at most a log without txns. */
+  /** @throws {DiskError} If the log file cannot be created. At worst, an empty log is left behind. */
   *#beginFile(firstZxid: Zxid): DiskWork {
     const { directory, preallocBytes, logger } = this.#options;
     const path = joinPath(directory, logName(firstZxid));

@@ -41,7 +41,7 @@ export class RollPolicy {
     return txns > this.#txnsMax || logBytes > this.#bytesMax;
   }
 
-  /** @returns True if the log is halfway to one of the random limits. */
+  /** @returns True if the log is at least halfway to the txn count or size at which a snapshot is due. */
   isNear(txns: number, logBytes: number): boolean {
     return this.isDue(txns * 2, logBytes * 2);
   }

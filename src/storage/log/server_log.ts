@@ -33,7 +33,7 @@ export interface ServerLogEffects extends Pick<LogEffects, "onDurable" | "onRefu
  * it.
  */
 export interface LogStep {
-  /** Begins the work, and does not block. */
+  /** Starts the step's disk work, without blocking. */
   run?(done: (error: DiskError | null) => void): void;
   /**
    * Called later, unless the log is closed or fails first.
@@ -52,7 +52,7 @@ export interface ServerLogOptions extends DataFiles {
   readonly trace: Trace | undefined;
 }
 
-/** The txn log of a running server, with its errors. */
+/** The txn log of a running server. It also tracks write errors. */
 export class ServerLog implements LogEffects {
   /** All txns up to here are durable. */
   durableZxid: Zxid = -1;
@@ -63,7 +63,7 @@ export class ServerLog implements LogEffects {
   readonly #effects: ServerLogEffects;
   readonly #writer: LogWriter;
   readonly #pacer: FsyncPacer;
-  /** A step that has not ended, and everything queued after it. */
+  /** The oldest unfinished {@link LogStep}, and the txns and steps queued behind it. */
   #queue = new Deque<LogStep | LoggedEntry>();
   #queuedBytes = 0;
   #isStepRunning = false;
@@ -136,13 +136,13 @@ export class ServerLog implements LogEffects {
     this.durableZxid = zxid;
   }
 
-  /** Queues a step after everything that was appended. */
+  /** Queues disk work to run once all txns appended so far are durable. */
   add(step: LogStep): void {
     this.#queue.push(step);
     this.#options.clock.endOfTurn(() => this.#advance());
   }
 
-  /** Gives the writer the txns up to the next step, and begins that step once they are durable. */
+  /** Writes the queued txns that precede the next {@link LogStep}, and runs it once they are durable. */
   #advance(): void {
     if (this.#isStepRunning || this.hasFailed || this.#queue.length === 0) return;
     let next = this.#queue.peek();
@@ -213,7 +213,7 @@ export class ServerLog implements LogEffects {
     this.durableZxid = this.lastZxid = zxid;
   }
 
-  /** Fsyncs what was appended, and closes the files. Anything queued behind a step is dropped. */
+  /** Fsyncs the appended txns, and closes the files. Txns that wait for a {@link LogStep} are dropped. */
   *closeInSteps(): DiskWork {
     this.#queue = new Deque();
     this.#queuedBytes = 0;
@@ -233,7 +233,7 @@ export class ServerLog implements LogEffects {
     assert(lastZxid <= this.lastZxid, "only what was appended becomes durable");
     this.durableZxid = lastZxid;
     this.#refusedBy = null;
-    // The next fsync may start first, so that the disk works while the event loop does.
+    // Let the next fsync start first, so that the disk works while the event loop applies these txns.
     this.#pacer.onDurable();
     this.#effects.onDurable(lastZxid);
     this.#advance();

@@ -109,7 +109,7 @@ function* truncateAt(
   yield { op: "fsync", file };
 }
 
-/** @returns Where the last txn ends, whole or not; `from` if none follows. */
+/** @returns The offset at which the log's last txn ends, even a torn one; `from` if no txn follows `from`. */
 function findEndOfTxns(disk: DiskReader, { path, bytes: from }: TruncationPoint): number {
   using file = disk.open(path, "read");
   const size = file.size();

@@ -47,7 +47,7 @@ export interface EpochFile {
 const shape = /^((\d{1,10})(?:\n([0-9a-f]{1,14}))?)(?:\nsum=(\w+))?$/;
 const damaged: EpochFile = { epoch: null, loggedZxid: 0, isDamaged: true };
 
-/** @throws {DiskError} Unless the error indicates a damaged file. */
+/** @throws {DiskError} If the file cannot be read for a reason other than damage. */
 export function readEpoch(disk: DiskReader, directory: string, name: EpochName): EpochFile {
   return readNow(disk, readEpochInSteps(directory, name));
 }
@@ -66,7 +66,7 @@ function parseEpochFile(name: EpochName, text: string | null): EpochFile {
   if (text === null) return { ...damaged, isDamaged: false };
   const [, lines, epoch, zxid, sum] = shape.exec(text.replaceAll("\r", "").trim()) ?? [];
   if (lines === undefined || (sum !== undefined && sum !== computeChecksum(lines))) return damaged;
-  // No leader could choose a higher epoch than this one.
+  // The highest valid epoch. No leader could choose a higher one.
   if (name === "acceptedEpoch" && Number(epoch) > epochMax) return damaged;
   const loggedZxid = zxid !== undefined && sum !== undefined ? Number.parseInt(zxid, 16) : 0;
   return { epoch: Number(epoch), loggedZxid, isDamaged: false, ...(sum === undefined && { isPlain: true }) };

@@ -36,7 +36,7 @@ type Accepted =
   /** The file is missing or damaged, so `epoch` is a guess. */
   | { readonly name: "lost"; readonly epoch: number };
 
-/** Whether the server may record the end of the log in `currentEpoch` when it starts or stops. */
+/** Whether the server may record the log's last zxid in `currentEpoch` when it starts or stops. */
 type LogEnd =
   | "known"
   /** From a TRUNC or SNAP until the next write of `currentEpoch`: the files may lack txns of the tree. */
@@ -70,7 +70,7 @@ export class EpochRecord {
     this.#loggedZxid = loggedZxid;
   }
 
-  /** The epochs as they are once all steps of {@link plan} have succeeded. */
+  /** The epochs that the files will hold once all writes queued by {@link plan} have succeeded. */
   get planned(): Epochs {
     const { acceptedEpoch, currentEpoch }: Epochs = Object.assign({}, this.#epochs, ...this.#plans);
     return { acceptedEpoch: Math.max(acceptedEpoch, this.#unsavedEpoch), currentEpoch };
@@ -88,7 +88,7 @@ export class EpochRecord {
     return this.#accepted.name;
   }
 
-  /** `currentEpoch` says that this server has all txns up to this one. */
+  /** The zxid recorded in the file `currentEpoch`. This server has logged all txns up to it. */
   get loggedZxid(): Zxid {
     return this.#loggedZxid;
   }
@@ -98,7 +98,7 @@ export class EpochRecord {
     this.#epochs = epochs;
   }
 
-  /** Records an epoch that another server accepted. This one may have accepted it, then lost its file. */
+  /** Records an epoch that a peer accepted. This server may have accepted it too, before it lost its file. */
   recallAccepted(epoch: number): void {
     if (epoch <= Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch)) return;
     this.#accepted = { name: this.#accepted.name === "lost" ? "lost" : "recalled", epoch };
@@ -120,7 +120,7 @@ export class EpochRecord {
     for (const file of Object.values(this.#files)) yield* file.drainInSteps();
   }
 
-  /** Prepares the file for this accepted epoch, unless that is done. @throws {DiskError} */
+  /** Writes this accepted epoch to a temporary file, unless that is already done. @throws {DiskError} */
   *stageAccepted(epoch: number): DiskWork {
     yield* this.#files.acceptedEpoch.stageAndWait(formatEpochFile(epoch, 0));
   }

@@ -81,7 +81,7 @@ export class HistoryRecord {
   #written: StoredHistory = noHistory;
   /** The length of `.zoon.epochs`, if that is known. */
   #writtenBytes: number | undefined;
-  /** The entries that the copy has; null if it has to be written. */
+  /** The entries in the backup copy of `.zoon.epochs`; null if the copy has to be written. */
   #copied: History | null = noHistory.history;
   #highestZxidSeen: Zxid = 0;
 
@@ -205,7 +205,7 @@ export class HistoryRecord {
     this.#waitForTimer("paused");
   }
 
-  /** Notes what is committed, now or soon. Call it after each fsync of the log. */
+  /** Records the newest committed txn, now or after a delay. Call it after each fsync of the log. */
   onProgress(): void {
     if (this.#pace.name === "paused" || this.#pace.name === "closed") return;
     this.noteCommitted();
@@ -288,7 +288,7 @@ export class HistoryRecord {
       yield* this.#writeDurably({ ...noHistory, history: history ?? this.#stored.history });
       this.#stored = this.#written;
     } else if (this.#copied === null) {
-      // Otherwise, after a crash, a leader's snapshot without a history file would look like a lost history.
+      // Write the copy now: after a crash, a leader's snapshot without it would look like a lost history.
       yield* this.#copy();
     }
   }

@@ -70,7 +70,7 @@ export function collectEvidence(small: SmallFiles, dirs: DataDirs): Evidence[] {
   return [current, ...collectHistoryEvidence(small)];
 }
 
-/** Loads the data into `options.tree`, and judges it. @throws {DiskError} Unless it indicates damage. */
+/** Loads and checks the data. @throws {DiskError} If a read fails for a reason other than damage. */
 export function inspect(
   options: InspectOptions,
   small = readSmallFiles(options.disk, options.dirs),
@@ -143,7 +143,7 @@ export function summarizeData(
   };
 }
 
-/** @throws {DiskError} Unless the error indicates a damaged file. */
+/** @throws {DiskError} If a log cannot be read for a reason other than damage. */
 export function readLogEnd(disk: DiskReader, dirs: DataDirs, entryBytesMax?: number, hadZxid?: Zxid): LogEnd {
   const logs = listByZxid(disk, dirs.logs, "log");
   // A log is named for its first txn. Counter 0 marks the beginning of an epoch, and is not a txn.

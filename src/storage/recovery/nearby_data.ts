@@ -29,13 +29,13 @@ function findNearbyData(disk: DiskReader, dirs: DataDirs): string[] {
   const dataDir = parentOf(dirs.snapshots);
   const parent = parentOf(dataDir);
   const places = [
-    // dataDir=/data/version-2
+    // The setting is dataDir=/data/version-2, but should be /data.
     dataDir,
-    // dataDir=/data/zookeeper, with the data in /data
+    // The setting is dataDir=/data/zookeeper, but the data is in /data.
     joinPath(parent, versionDirectory),
-    // dataDir=/data, with the data in /data/zookeeper
+    // The setting is dataDir=/data, but the data is in /data/zookeeper.
     ...listIfReadable(disk, dataDir).map((name) => joinPath(joinPath(dataDir, name), versionDirectory)),
-    // dataDir=/srv/Zookeeper, with the data in /srv/zookeeper
+    // The setting is dataDir=/srv/Zookeeper, but the data is in /srv/zookeeper.
     ...listIfReadable(disk, parent).filter((name) => isSpelledAlike(joinPath(parent, name), dataDir))
       .map((name) => joinPath(joinPath(parent, name), versionDirectory)),
   ];
@@ -143,7 +143,7 @@ function hasData(disk: DiskReader, directory: string): boolean {
     (hasFilesOfKind(disk, directory, "snapshot") || hasFilesOfKind(disk, directory, "log"));
 }
 
-/** @returns Nothing if the directory cannot be read. */
+/** @returns The names in a directory; an empty list if it cannot be read. */
 function listIfReadable(disk: DiskReader, directory: string): string[] {
   return unlessDiskError(() => disk.list(directory)) ?? [];
 }

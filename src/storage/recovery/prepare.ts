@@ -101,7 +101,7 @@ function adoptFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: s
   const logPath = path.replace(/\.fixed$/, "");
   const zxid = parseZxidFromName(logPath.slice(parentOf(path).length + 1), "log");
   if (isMember || logPath === path || zxid === null || disk.exists(logPath)) return false;
-  // Replay begins after the newest snapshot, so a log older than those it needs does not count as missing.
+  // A log that ends before the newest snapshot is not needed for replay, so it does not count as missing.
   const newestSnapshot = listByZxid(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? -1;
   const isOlder = listByZxid(disk, dirs.logs, "log")
     .some((log) => log.zxid > zxid && log.zxid <= newestSnapshot + 1);

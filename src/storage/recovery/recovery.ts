@@ -23,7 +23,7 @@ export interface RecoveryOptions extends DataFiles {
   readonly fieldBytesMax: number;
   /** See `LogFileReaderOptions.hadZxid`. */
   readonly hadZxid?: Zxid;
-  /** Omits some znodes of the snapshot. No txn may change those. Default: all are loaded. */
+  /** Selects the snapshot's znodes to load; no replayed txn may change the others. Default: all. */
   readonly choice?: ZnodeChoice;
   /** Replays only the txns up to this one. Default: all. */
   readonly untilZxid?: Zxid;
@@ -73,7 +73,7 @@ export function recover(options: RecoveryOptions): void {
   if (problem !== null) report(options, problem);
 }
 
-/** @throws {RecoveryError} Unless {@link RecoveryOptions.onDamage} handles the error. */
+/** @throws {RecoveryError} If loading fails, and {@link RecoveryOptions.onDamage} does not handle it. */
 function report({ onDamage }: RecoveryOptions, damage: RecoveryError): void {
   if (onDamage === undefined) throw damage;
   onDamage(damage);

@@ -83,7 +83,7 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
 /** What {@link applyOperatorDecision} needs. */
 export interface DecisionOptions {
   readonly kind: Decision["kind"];
-  /** All old data that the operator listed. The operator accepts losing its txns, but no newer ones. */
+  /** The old data that the operator was shown. The operator accepts losing its txns, but no newer txns. */
   readonly seen: readonly OldData[];
   readonly wallMs: number;
   /** See `bootstrapFrom`. */

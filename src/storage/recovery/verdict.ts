@@ -57,7 +57,7 @@ export interface Findings {
   readonly loadedZxid: Zxid;
   /** The small files which prove that the server once had a certain txn. */
   readonly evidence: readonly Evidence[];
-  /** The end of the loaded snapshot. Each txn reaches the log before it reaches a snapshot. */
+  /** The newest txn in the loaded snapshot. The log must have had it, as txns are logged first. */
   readonly snapshotEnd?: Evidence;
   readonly marker: SyncMarker | null;
   /** Null for a standalone server, which needs no epochs. */
@@ -143,7 +143,7 @@ export interface HistoryVerdict {
   readonly isCopied: boolean;
 }
 
-/** @returns The history files as evidence, unless the data was replaced after the server stopped. */
+/** @returns The txns that the history files prove; none if the data was replaced after the server stopped. */
 export function collectHistoryEvidence(findings: HistoryFindings): Evidence[] {
   const { histories, current, accepted } = findings;
   const isApache = isFromApache(findings);

@@ -46,7 +46,7 @@ export function loadBackup(disk: DiskReader, path: string, tree: DataTree): Snap
  * @returns False if the tree is not exact: the loaded snapshot has parts of txns that were not replayed.
  */
 export function recordTreeDigest(tree: DataTree): boolean {
-  // An error txn changes nothing.
+  // A txn that records a failed request does not change the tree.
   applyTxn(tree, { type: OpCode.error, code: 0 }, 0n, tree.lastProcessedZxid, 0);
   return tree.lastProcessedZxid === 0 || tree.digestAudit.recorded !== null;
 }

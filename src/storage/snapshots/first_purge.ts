@@ -46,7 +46,7 @@ export function* computeFirstPurgeDelay(
   }
 }
 
-/** @returns The time in the file, in ms since 1970. If it has none, one is written. */
+/** @returns The stored end of the grace period, in ms since 1970. If none is stored, one is written. */
 function* findGracePeriodEnd(dirs: DataDirs, nowMs: number): DiskWork<number> {
   const path = joinPath(parentOf(dirs.snapshots), ".zoon.purge");
   // The file holds the version of its format, and the time.

@@ -15,7 +15,7 @@ const fsyncEveryBytes = 16 * 1024 * 1024;
 export interface ReceivedSnapshotOptions extends SnapshotSource, SnapshotTarget {
   readonly disk: AsyncDisk;
   readonly queue: DiskQueue;
-  /** The file is discarded if more bytes wait for the disk: see {@link ReceivedSnapshot.isDiscarded}. */
+  /** Limits the bytes that wait for the disk. Above the limit, the file is discarded. */
   readonly budget: Pick<MemoryBudget, "logQueueBytesMax">;
 }
 
@@ -31,12 +31,12 @@ export class ReceivedSnapshot {
   readonly zxid: Zxid;
   /** Committed txns after {@link zxid}. */
   readonly txns: LoggedEntry[] = [];
-  /** True if there will be no file. The tree must then be written after it has arrived. */
+  /** True if the file was given up. The tree must then be written to disk after all of it has arrived. */
   isDiscarded = false;
   readonly #options: ReceivedSnapshotOptions;
   readonly #file: SnapshotFile;
   readonly #sum = new Adler32();
-  /** Writes do not wait for these fsyncs. */
+  /** Background fsyncs of the file. Writes do not wait for them. */
   readonly #fsyncs: DiskQueue;
   #fsyncedBytes = 0;
   #isWriting = false;

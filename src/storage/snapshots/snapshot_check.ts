@@ -9,7 +9,7 @@ import { slash, type SnapshotInput } from "./snapshot_input.ts";
 
 /** What a snapshot file holds. */
 export interface SnapshotSummary {
-  /** The newest txn of which the file has at least a part. */
+  /** The newest txn whose changes are in the file, in whole or in part. */
   readonly zxid: Zxid;
   /**
    * True if the file has all txns up to {@link zxid} completely, so that it needs no txn log. Null if it has
@@ -92,7 +92,7 @@ export class SnapshotCheck {
   /** Reads the rest of the file. */
   finish(): SnapshotSummary {
     while (this.nextZnode());
-    // The string "/".
+    // Skip the end marker of the znodes: the string "/".
     this.#input.use(5);
     const end = this.#input.readEnd();
     const digest = end.digest?.version === digestVersion ? end.digest : null;

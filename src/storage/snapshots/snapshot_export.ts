@@ -70,7 +70,7 @@ export class SnapshotExport {
     return this.#source.isDone;
   }
 
-  /** Ends the export early. Does nothing after its end. */
+  /** Aborts the export. Does nothing if the export has already ended. */
   stop(): void {
     if (this.#hasEnded) return;
     this.#source.close();

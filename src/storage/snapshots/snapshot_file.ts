@@ -49,12 +49,12 @@ export class SnapshotFile {
     return this.#collected.length + this.#collected.takenBytes;
   }
 
-  /** Keeps the next bytes in memory, until {@link write}. */
+  /** Buffers bytes in memory until the next {@link write}. */
   collect(bytes: Uint8Array): void {
     this.#collected.push(this.#packer?.pack(bytes) ?? bytes);
   }
 
-  /** Writes what was collected. */
+  /** Writes the buffered bytes to the file. */
   *write(): DiskWork {
     const collected = this.#collected;
     this.#file ??= yield* fileCall({ op: "open", path: this.#partialPath, mode: "create" });
@@ -69,7 +69,7 @@ export class SnapshotFile {
     yield { op: "fsync", file: this.#file! };
   }
 
-  /** Writes what was collected, and makes it durable. */
+  /** Writes the buffered bytes, and fsyncs the file. */
   *flush(): DiskWork {
     yield* this.write();
     yield* this.fsync();

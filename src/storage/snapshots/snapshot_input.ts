@@ -51,7 +51,7 @@ export class SnapshotInput extends FileWindow {
     this.use(snapshotHeader.length);
   }
 
-  /** Reads on until `count` bytes are available. */
+  /** Reads from the file until `count` bytes are buffered. */
   need(count: number): void {
     if (!this.has(count)) throw new BadSnapshotError("it ends too early", true);
   }

@@ -8,7 +8,7 @@ import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 /** What a {@link SnapshotWriter} needs. */
 export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
   readonly disk: AsyncDisk;
-  /** Runs `work` when the txn log has had its turn. Default: at once. */
+  /** Runs `work` at a time when it does not delay the txn log's fsyncs. Default: at once. */
   schedule?(work: () => void): void;
   /** Calls `done` when the log has all txns of the tree, durably. Default: at once. */
   whenLogged?(done: (error: DiskError | null) => void): void;
@@ -69,7 +69,7 @@ export class SnapshotWriter {
     this.#run(this.#file.write(), this.#makeChunk);
   }
 
-  /** Stops and removes the unfinished file. `onEnd` is not called. */
+  /** Stops writing, and removes the unfinished file. `onEnd` is not called. */
   abort(): void {
     if (this.#ended) return;
     this.#ended = true;
