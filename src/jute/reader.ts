@@ -126,7 +126,7 @@ export class JuteReader {
     if (count === -1) return -1;
     if (count < 0) return 0;
     if (count > limits.vectorCountMax || count > this.remaining) {
-      throw new JuteError(`unreasonable vector of ${count}`);
+      throw new JuteError(`unreasonable vector length ${count}`);
     }
     return count;
   }

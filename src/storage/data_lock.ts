@@ -91,7 +91,7 @@ export function lockDataDir(
       const which = isHere ? `process ${identity.split(" ")[0]}` : "perhaps in another container";
       throw new DataDirectoryError(
         `The data directory ${dataDir} belongs to a running server (${which}). ` +
-          "Stop that one first, or give this one a directory of its own",
+          "Stop that server first, or give this server its own directory",
       );
     }
     writeText(disk, path, text);

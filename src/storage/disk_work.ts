@@ -113,7 +113,7 @@ export function readNow<Result>(disk: DiskReader, work: ReadWork<Result>): Resul
 function runBlocking<Result>(work: DiskWork<Result>, make: (call: FileCall) => unknown): Result {
   let outcome = null as Parameters<WorkDone<Result>> | null;
   runLater({ start: (call, done) => reportCall(() => make(call), done) }, work, (...end) => outcome = end);
-  assert(outcome !== null, "blocking work waits for nothing but its calls");
+  assert(outcome !== null, "synchronous disk work waits only for file calls");
   const [error, result] = outcome;
   if (error !== null) throw error;
   return result!;

@@ -97,7 +97,7 @@ test("one backup in two epochs is one history, and a forgotten server says what 
   await ensemble.start(3);
   for (const id of [1, 2, 3]) await expectZnodes(id, "a", "b");
   expect(ensemble.member(3).log()).toMatch(
-    /are discarded, as an operator has decided.*0x1\w{8}.*version-2\.replaced-/,
+    /are discarded by an operator's decision.*0x1\w{8}.*version-2\.replaced-/,
   );
 });
 

@@ -109,7 +109,7 @@ export function reachVerdict(findings: Findings): DataVerdict {
     : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, findNewestRecordedZxid(end, marker, evidence));
   const zxid = Math.min(had, Math.max(loadedZxid, end.zxid));
   const { isCurrentKnown: isKnown, ...lastEpochs } = determineEpochs(findings, had);
-  assert(epochOf(had) <= lastEpochs.currentEpoch, "a server has begun the epoch of each txn that it had");
+  assert(epochOf(had) <= lastEpochs.currentEpoch, "no txn is from an epoch later than currentEpoch");
   // The server may have followed a leader of a later epoch, and lost those txns.
   const isExact = had === ending && isKnown && epochOf(had) === lastEpochs.currentEpoch;
   return { state: "damaged", problems, zxid, had, isExact, ...lastEpochs };
