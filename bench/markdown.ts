@@ -1,5 +1,5 @@
 /** Writes tables of figures in Markdown. */
-import { markdownTable } from "../cli/bench/report/formats.ts";
+import { formatMarkdownTable } from "../cli/bench/report/formats.ts";
 import type { Spread } from "../cli/bench/statistics.ts";
 
 /** A table; the first column is text, the others are numbers. */
@@ -8,9 +8,10 @@ export function tableText(
   rows: readonly (readonly (string | number | null)[])[],
 ): string {
   const cells = rows.map((row) => row.map((cell) => typeof cell === "string" ? cell : numberText(cell)));
-  return markdownTable(head.map((title, at) => at === 0 ? { title } : { title, right: true }), cells).join(
-    "\n",
-  );
+  return formatMarkdownTable(head.map((title, at) => at === 0 ? { title } : { title, right: true }), cells)
+    .join(
+      "\n",
+    );
 }
 
 /** @returns A number with two significant digits. A second run would not repeat a third. */

@@ -1,5 +1,5 @@
 /** How long one client's small reads wait while other clients ask for much. */
-import { askWord } from "../cli/lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord } from "../cli/lib/kit/connect/four_letter_word.ts";
 import { forEachPipelined } from "../cli/lib/subtrees/subtree.ts";
 import type { ServerAddress as Address } from "../src/client/connection_string.ts";
 import { createFlags, opcode } from "../test/wire/codes.ts";
@@ -97,7 +97,7 @@ const disturbances: readonly Disturbance[] = [
         );
       }
       return async () => {
-        for (const word of ["wchp", "wchc", "dump", "cons"]) await askWord(server, word, 60_000);
+        for (const word of ["wchp", "wchc", "dump", "cons"]) await sendFourLetterWord(server, word, 60_000);
       };
     },
   },

@@ -3,7 +3,7 @@
  * `npm run bench:sick`: what clients notice of a sick server, compared with Apache.
  */
 import { Option } from "@commander-js/extra-typings";
-import { markdownTable } from "../cli/bench/report/formats.ts";
+import { formatMarkdownTable } from "../cli/bench/report/formats.ts";
 import { alike, createEnsemble, sampleCfg, startLedBy } from "../test/kit/ensemble.ts";
 import { othersThan } from "../test/kit/leader_faults.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -62,7 +62,7 @@ await runBench("bench:sick", options, async (rig) => {
     rows.push(row);
   }
   const titles = ["failure", ...sides.map((side) => `clients of ${side === "zoon" ? "Zoon" : "Apache"}`)];
-  const table = markdownTable(titles.map((title) => ({ title })), rows).join("\n");
+  const table = formatMarkdownTable(titles.map((title) => ({ title })), rows).join("\n");
   const surroundings = rig.surroundings(options.side === "zoon" ? undefined : "3.9");
   return { pages: { "measurements.md": `${table}\n\n${surroundings}` }, figures: rows };
 });

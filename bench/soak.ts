@@ -32,8 +32,8 @@ process.env.BUN_OPTIONS = `--preload ${join(dir, "heap_probe.ts")}`;
 
 const terms = { days: 365, renew: false };
 const certificates = await CertificateFiles.open(dir, terms);
-await certificates.ensure({ name: "server", hosts: ["localhost", "127.0.0.1"] }, terms);
-await certificates.ensure({ name: "client" }, terms);
+await certificates.ensureCertificate({ name: "server", hosts: ["localhost", "127.0.0.1"] }, terms);
+await certificates.ensureCertificate({ name: "client" }, terms);
 const [ca, server, client] = ["ca", "server", "client"].map((name) => join(dir, `${name}.pem`));
 const [caText, clientText] = [ca, client].map((file) => readFileSync(file, "utf8"));
 const clientOptions = { tls: { ca: caText, cert: clientText, key: clientText }, onAttemptFailed() {} };

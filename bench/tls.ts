@@ -32,8 +32,8 @@ await runBench("bench:tls", options, async (rig) => {
   const directory = rig.directory("certificates");
   const terms = { days: 1, renew: false };
   const files = await CertificateFiles.open(directory, terms);
-  await files.ensure({ name: "server", hosts: ["localhost", "127.0.0.1"] }, terms);
-  await files.ensure({ name: "client" }, terms);
+  await files.ensureCertificate({ name: "server", hosts: ["localhost", "127.0.0.1"] }, terms);
+  await files.ensureCertificate({ name: "client" }, terms);
   const pathOf = (name: string) => join(directory, `${name}.pem`);
   const tls = `--ca ${pathOf("ca")} --cert ${pathOf("client")}`;
   const cfg = {

@@ -56,7 +56,7 @@ const shown: Readonly<Record<string, Definitions>> = {
 const hidden: Definitions = {
   "help guide": async () => (await import("./setup/guide/command.ts")).defineGuideCommand(),
   complete: async () => {
-    const { expectInShell } = await import("./shell/command.ts");
+    const { findExpectedShellWord: expectInShell } = await import("./shell/command.ts");
     return (await import("./setup/completion/command.ts")).defineCompleteCommand(expectInShell);
   },
   "server-worker": async () => (await import("./server/worker/command.ts")).defineServerWorkerCommand(),

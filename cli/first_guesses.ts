@@ -1,5 +1,5 @@
 /** Advice for a first word that is not a command of `zoon`, but that a new user would try. */
-import { shellWord } from "./lib/kit/text/shell_word.ts";
+import { quoteForShell } from "./lib/kit/text/shell_word.ts";
 import { nodeActions } from "./lib/servers/node_actions.ts";
 import { commandTable } from "./shell/command_table.ts";
 import { findCommand } from "./shell/find_command.ts";
@@ -31,14 +31,14 @@ export function adviseOnUnknownCommand(words: readonly string[]): string | null 
   const guess = guesses.find(([names]) => names.test(name));
   if (guess !== undefined) return `${name} is not a command; ${guess[1]}`;
   if (Object.hasOwn(nodeActions, name)) {
-    return `${name} is a command of the ensemble: zoon ensemble ${words.map(shellWord).join(" ")}`;
+    return `${name} is a command of the ensemble: zoon ensemble ${words.map(quoteForShell).join(" ")}`;
   }
-  if (name.endsWith(".cfg")) return `to start a server with this file: zoon server ${shellWord(name)}`;
-  if (name.endsWith(".zk")) return `to run a script: zoon shell -f ${shellWord(name)}`;
-  return shellAdvice(words);
+  if (name.endsWith(".cfg")) return `to start a server with this file: zoon server ${quoteForShell(name)}`;
+  if (name.endsWith(".zk")) return `to run a script: zoon shell -f ${quoteForShell(name)}`;
+  return adviseOnShellCommand(words);
 }
 
-function shellAdvice(words: readonly string[]): string | null {
+function adviseOnShellCommand(words: readonly string[]): string | null {
   const command = findCommand(commandTable, words[0]);
   if (command === null) return null;
   if (command.name === "version") return "for the version, run: zoon --version";
@@ -48,7 +48,7 @@ function shellAdvice(words: readonly string[]): string | null {
   // Leave out secret arguments, since this advice may end up in a log.
   const rest = command.secret === true
     ? [words[0], "…"]
-    : (at < 0 ? words : words.toSpliced(at, 2)).map(shellWord);
-  const server = at < 0 ? [] : ["-s", shellWord(words[at + 1])];
+    : (at < 0 ? words : words.toSpliced(at, 2)).map(quoteForShell);
+  const server = at < 0 ? [] : ["-s", quoteForShell(words[at + 1])];
   return `${words[0]} is a command of the shell: ${["zoon shell", ...server, ...rest].join(" ")}`;
 }

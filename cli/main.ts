@@ -19,7 +19,7 @@ async function readWords(calledAs: string, given: readonly string[]): Promise<st
   if (!sourcesEnvFiles(calledAs)) return translateScriptCall(calledAs, given);
   return translateScriptCall(
     calledAs,
-    (await import("./setup/zk_scripts/link.ts")).enterByLink(calledAs, given),
+    (await import("./setup/zk_scripts/link.ts")).translateLinkInvocation(calledAs, given),
   );
 }
 

@@ -43,17 +43,17 @@ class Lane {
     source.on("data", (chunk: Uint8Array) => {
       const bytes = this.#rewriter === null ? chunk : this.#rewriter.take(chunk);
       if (bytes.length === 0) return;
-      if (!this.#blocked && this.#delayMs === 0 && this.#held.length === 0) return this.#pass(bytes);
+      if (!this.#blocked && this.#delayMs === 0 && this.#held.length === 0) return this.#forward(bytes);
       this.#held.push({ bytes: new Uint8Array(bytes), dueMs: performance.now() + this.#delayMs });
-      this.#passDue();
+      this.#forwardDueChunks();
     });
     sink.on("drain", () => {
       this.#full = false;
-      this.#flow();
+      this.#pauseOrResumeSource();
     });
     const end = () => {
       this.#ended = true;
-      this.#passDue();
+      this.#forwardDueChunks();
     };
     source.on("error", end);
     source.on("end", end);
@@ -63,45 +63,45 @@ class Lane {
   set blocked(blocked: boolean) {
     if (this.#blocked === blocked) return;
     this.#blocked = blocked;
-    this.#passDue();
-    this.#flow();
+    this.#forwardDueChunks();
+    this.#pauseOrResumeSource();
   }
 
   /** Both ends are connected: bytes may flow. */
   open(): void {
     this.#open = true;
-    this.#flow();
+    this.#pauseOrResumeSource();
   }
 
   set delayMs(delayMs: number) {
     this.#delayMs = delayMs;
   }
 
-  #pass(bytes: Uint8Array): void {
+  #forward(bytes: Uint8Array): void {
     if (this.#sink.destroyed) return;
     if (!this.#sink.write(bytes)) {
       this.#full = true;
-      this.#flow();
+      this.#pauseOrResumeSource();
     }
   }
 
-  #flow(): void {
+  #pauseOrResumeSource(): void {
     if (this.#source.destroyed) return;
     if (!this.#open || this.#blocked || this.#full) this.#source.pause();
     else this.#source.resume();
   }
 
   /** Passes on the chunks that are due, and after the last one the end of the connection. */
-  #passDue(): void {
+  #forwardDueChunks(): void {
     clearTimeout(this.#timer);
     if (this.#blocked) return;
     while (this.#held.length > 0) {
       const waitMs = this.#held[0].dueMs - performance.now();
       if (waitMs > 0) {
-        this.#timer = setTimeout(() => this.#passDue(), waitMs);
+        this.#timer = setTimeout(() => this.#forwardDueChunks(), waitMs);
         return;
       }
-      this.#pass(this.#held.shift()!.bytes);
+      this.#forward(this.#held.shift()!.bytes);
     }
     if (this.#ended && !this.#sink.destroyed) this.#sink.end(() => this.#sink.destroy());
   }

@@ -68,12 +68,12 @@ async function start({ command, servers, config }: SupervisorOptions): Promise<S
   const plans = Array.from({ length: servers }, () => ({ make }));
   ensemble = await LocalEnsemble.create(plans, { dir, cfg: { ...defaults, ...config }, hasProxies: true });
   for (const server of ensemble.members) server.start();
-  await Promise.all(ensemble.members.map(ready));
+  await Promise.all(ensemble.members.map(waitUntilReady));
   return { servers: ensemble.members.map(({ id, logFile, address }) => ({ id, log: logFile, address })) };
 }
 
 /** @throws {Error} If the server exits before it serves. */
-async function ready(server: LocalServer): Promise<void> {
+async function waitUntilReady(server: LocalServer): Promise<void> {
   if (await server.ready) return;
   const lastLines = server.log().trimEnd().split("\n").slice(-5);
   throw new Error([`server ${server.id} did not start:`, ...lastLines].join("\n"));
@@ -94,7 +94,7 @@ async function executeOrder({ action, server: id, delayMs = 0 }: SupervisorOrder
       if (
         listReachableServers().includes(server) && listReachableServers().length > ensemble.members.length / 2
       ) {
-        await ready(server);
+        await waitUntilReady(server);
       }
       return {};
     case "pause":

@@ -1,8 +1,8 @@
 import { nothingListensThere } from "../lib/kit/connect/connection_problem.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
 import { writeAll, writeErr } from "../lib/kit/output.ts";
-import { selfName } from "../lib/kit/self.ts";
-import { durationText } from "../lib/kit/text/quantities.ts";
+import { getProgramName } from "../lib/kit/self.ts";
+import { formatDuration } from "../lib/kit/text/quantities.ts";
 import { BenchTree } from "./bench_tree.ts";
 import type { Interruption } from "./interruption.ts";
 import { causesFsyncs } from "./load/operations.ts";
@@ -137,7 +137,7 @@ export class Bench {
       this.#pids = await findLocalProcesses(servers.filter((_, at) => this.facts[at].problem === undefined));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
-      const advice = `\n"${selfName()} bench --servers 3" measures a temporary ensemble`;
+      const advice = `\n"${getProgramName()} bench --servers 3" measures a temporary ensemble`;
       if (!this.stopped) {
         throw error.message.includes(nothingListensThere) ? failure(error.message + advice) : error;
       }
@@ -169,7 +169,7 @@ function describeShape({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): st
 async function mentionOtherTrees(tree: BenchTree): Promise<string[]> {
   const others = (await tree.listSiblings()).filter(({ path }) => !BenchTree.ownPaths.has(path));
   for (const { path, createdMs } of others) {
-    const age = durationText(Math.max(0, Date.now() - createdMs));
+    const age = formatDuration(Math.max(0, Date.now() - createdMs));
     writeErr(
       `zoon: another run created ${path} ${age} ago. If that run has ended: ${
         tree.formatRemovalCommand(path)

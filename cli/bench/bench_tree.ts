@@ -7,14 +7,14 @@ import { seededRandom } from "../../src/base/random.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";
-import { selfName } from "../lib/kit/self.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { getProgramName } from "../lib/kit/self.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { keyPath, listDirectories, needsKeys } from "./load/layout.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
-import { checkDataSize, writesInFlight } from "../lib/kit/connect/large_requests.ts";
+import { checkDataSize, chooseMaxWritesInFlight } from "../lib/kit/connect/large_requests.ts";
 
 /** Maximum attempts to delete the parent znode. Requests of broken connections may still add children. */
 const removalsMax = 5;
@@ -73,7 +73,7 @@ export class BenchTree {
 
   /** @returns The command that deletes the parent of a run. */
   formatRemovalCommand(path: string): string {
-    return `${selfName()} shell -s ${shellWord(this.hosts)} deleteall ${path}`;
+    return `${getProgramName()} shell -s ${quoteForShell(this.hosts)} deleteall ${path}`;
   }
 
   /** Creates the znodes of the load. @throws {CliError} If creating fails or the signal aborts. */
@@ -97,7 +97,7 @@ export class BenchTree {
     try {
       await checkDataSize(client, null, dataBytes);
       await forEachPipelined(directories, walkRequestsMax, signal, create);
-      const atOnce = writesInFlight(valueBytesMax, walkRequestsMax);
+      const atOnce = chooseMaxWritesInFlight(valueBytesMax, walkRequestsMax);
       await forEachPipelined(keys, atOnce, signal, (key) => create(keyPath(this.path, depth, key), value()));
     } catch (error) {
       const { message } = error as Error;

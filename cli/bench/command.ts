@@ -1,6 +1,6 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
-import { durationMs } from "../lib/kit/flags.ts";
+import { parseDurationFlag } from "../lib/kit/flags.ts";
 import { CommandWithHints } from "./first_guesses.ts";
 import { checkRates } from "./flags.ts";
 import {
@@ -56,7 +56,9 @@ function defineCheck() {
         .default("s" as const),
     )
     .addOption(
-      new Option("--duration <time>", "how long to measure, after 1 s of warm-up").argParser(durationMs)
+      new Option("--duration <time>", "how long to measure, after 1 s of warm-up").argParser(
+        parseDurationFlag,
+      )
         .default(30_000, "30s"),
     )
     .addOption(jsonOption())

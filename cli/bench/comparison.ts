@@ -9,8 +9,8 @@ import {
 } from "./estimates.ts";
 import { nameRequests } from "./goal.ts";
 import { causesFsyncs } from "./load/operations.ts";
-import { withVerb } from "./report/names.ts";
-import { ratioText } from "./report/numbers.ts";
+import { appendVerb } from "./report/names.ts";
+import { formatRatio } from "./report/numbers.ts";
 import type { SavedResult, SavedRun } from "./saved_run.ts";
 import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./statistics.ts";
 
@@ -171,7 +171,7 @@ function comparePair(
     const series = [a, b].map((side) => side.flatMap((result) => readSeries(result, figure, operation)));
     const { low, high, ...rest } = hasParts
       ? estimateFromRuns(ratio, series, {
-        unfairness: findUnfairness(a, b),
+        unfairness: computeCpuBias(a, b),
         middleOf: isLatency ? medianOf : meanOf,
         count,
         runMs: roundMs * a.length,
@@ -194,7 +194,7 @@ function comparePair(
     return [{ ...rest, ratio, ...bounds, figure, operation }];
   });
   if (estimates.length === 0) return null;
-  const shown = chooseHeadlineEstimate(selectJudged(estimates));
+  const shown = chooseHeadlineEstimate(selectDecisiveEstimates(estimates));
   const requests = nameRequests(shown.operation === "all" ? names : [shown.operation]);
   const describe = isDifferent(shown) ? describeDifference : describeTie;
   const text = describe(shown, sides.map(({ name }) => name), requests);
@@ -213,7 +213,7 @@ function comparePair(
  * - Faster writes also leave more connections to wait for reads. So in a closed loop the latency of a read
  *   does not count if that of the writes has changed the other way.
  */
-function selectJudged(estimates: readonly FigureEstimate[]): FigureEstimate[] {
+function selectDecisiveEstimates(estimates: readonly FigureEstimate[]): FigureEstimate[] {
   const [main, ...others] = estimates.slice(estimates[0].figure === "p50Ms" && estimates.length > 1 ? 1 : 0);
   if (hasTrend(main) && !isDifferent(main)) return [main];
   if (main.figure !== "opsPerSecond") return [main, ...others];
@@ -235,15 +235,15 @@ function describeDifference(
   const [more, less] = ratio > 1 ? [b, a] : [a, b];
   const [factor, from, to] = ratio > 1 ? [ratio, low, high] : [1 / ratio, 1 / high, 1 / low];
   // A narrow interval needs a second decimal.
-  const format = (value: number) => ratioText(value, factor < 2 && to / from < 1.15 ? 1 : factor);
+  const format = (value: number) => formatRatio(value, factor < 2 && to / from < 1.15 ? 1 : factor);
   const range = to / from > usefulRangeMax ? `at least ${format(from)}` : `${format(from)} to ${format(to)}`;
   const times = `${format(factor)} times (${range})`;
   return {
-    opsPerSecond: `${withVerb(more, "do", "does")} ${times} as many ${requests} as ${less}.`,
+    opsPerSecond: `${appendVerb(more, "do", "does")} ${times} as many ${requests} as ${less}.`,
     p50Ms: `${
-      withVerb(more, "are", "is")
+      appendVerb(more, "are", "is")
     } ${times} slower than ${less}, by the median latency of ${requests}.`,
-    highestRate: `${withVerb(more, "meet")} the goal at ${times} the rate of ${less}.`,
+    highestRate: `${appendVerb(more, "meet")} the goal at ${times} the rate of ${less}.`,
     pauseMs: `With ${more}, the slowest request takes ${times} as long as with ${less}.`,
   }[figure];
 }
@@ -251,12 +251,12 @@ function describeDifference(
 function describeTie(estimate: FigureEstimate, [a, b]: string[], requests: string): string {
   const { low, high, figure, trend } = estimate;
   if (hasTrend(estimate)) {
-    const [cold, other] = (trend.slope > 0) === isTime(figure) ? [a, b] : [b, a];
+    const [cold, other] = (trend.slope > 0) === isDurationFigure(figure) ? [a, b] : [b, a];
     return `No verdict: ${cold} kept gaining on ${other} during the run, as a cold server does. ${warmUpAdvice}`;
   }
   if (high === Infinity) return `One round cannot tell ${b} from ${a}.`;
-  const [slower, faster] = isTime(figure) ? [high, 1 / low] : [1 / low, high];
-  const range = `${ratioText(slower)} times slower and ${ratioText(faster)} times faster`;
+  const [slower, faster] = isDurationFigure(figure) ? [high, 1 / low] : [1 / low, high];
+  const range = `${formatRatio(slower)} times slower and ${formatRatio(faster)} times faster`;
   const basis = {
     opsPerSecond: "",
     p50Ms: ` by the median latency of ${requests}`,
@@ -277,7 +277,7 @@ function readSeries(result: SavedResult, figure: Method["figure"], operation = "
 
 /** @returns The lower and upper bound of B's slowdown. */
 function boundSlowdown({ low, high, figure }: FigureEstimate): number[] {
-  return (isTime(figure) ? [low, high] : [high, low]).map((ratio) => toSlowdown(ratio, figure));
+  return (isDurationFigure(figure) ? [low, high] : [high, low]).map((ratio) => toSlowdown(ratio, figure));
 }
 
 /**
@@ -297,7 +297,7 @@ function chooseHeadlineEstimate(estimates: readonly FigureEstimate[]): FigureEst
  * @returns If other work on the machine limited a side: the ratio of the CPU that was left to each side.
  *   Else 1.
  */
-function findUnfairness(...sides: (readonly SavedResult[])[]): number {
+function computeCpuBias(...sides: (readonly SavedResult[])[]): number {
   if (!sides.flat().some(({ cpu }) => cpu?.othersWereLimit)) return 1;
   // Runs saved by earlier releases have no CPU figures.
   const left = ({ cpu }: SavedResult) => cpu ? Math.max(0.05, 1 - cpu.others / cpu.cores) : 1;
@@ -306,17 +306,17 @@ function findUnfairness(...sides: (readonly SavedResult[])[]): number {
 }
 
 /** @returns True if a lower value of the figure is better. */
-function isTime(figure: Method["figure"]): boolean {
+function isDurationFigure(figure: Method["figure"]): boolean {
   return figure.endsWith("Ms");
 }
 
 function toSlowdown(ratio: number, figure: Method["figure"]): number {
-  return isTime(figure) ? ratio - 1 : 1 - ratio;
+  return isDurationFigure(figure) ? ratio - 1 : 1 - ratio;
 }
 
 /** @returns Whether B is slower than A by more than `share`; null if the interval is too wide to tell. */
 export function isSlowerBy({ estimates }: Verdict, share: number): boolean | null {
-  const judged = selectJudged(estimates);
+  const judged = selectDecisiveEstimates(estimates);
   if (judged.some((each) => boundSlowdown(each)[0] > share)) return true;
   // A rare operation has a wide confidence interval, which alone must not prevent a PASS.
   const slowdowns = [
@@ -330,31 +330,32 @@ export function isSlowerBy({ estimates }: Verdict, share: number): boolean | nul
  * @returns True if the noise is small, and B is so near the limit that no longer run can tell on which side
  *   it is.
  */
-export function isAtLimit({ ratio, low, high, allowance, figure }: Verdict, share: number): boolean {
-  const limit = isTime(figure) ? 1 + share : 1 - share;
+export function isTooCloseToLimit({ ratio, low, high, allowance, figure }: Verdict, share: number): boolean {
+  const limit = isDurationFigure(figure) ? 1 + share : 1 - share;
   return Math.abs(Math.log(ratio / limit)) < allowance && Math.log(high / low) < 4 * allowance;
 }
 
 /** @returns True if more rounds would add nothing to the answer. */
 function isSettled(verdict: Verdict, slowerMax?: number): boolean {
-  const { ratio, low, high } = verdict.isDifferent ? verdict : selectJudged(verdict.estimates)[0];
+  const { ratio, low, high } = verdict.isDifferent ? verdict : selectDecisiveEstimates(verdict.estimates)[0];
   // The interval is within 12 % of the ratio, or is narrow compared with a large difference.
   const isPrecise = Math.log(high / low) / 2 <= Math.max(0.12, Math.abs(Math.log(ratio)) / 4);
   return isPrecise && !mayBeCatchingUp(verdict) &&
-    (slowerMax === undefined || isSlowerBy(verdict, slowerMax) !== null || isAtLimit(verdict, slowerMax));
+    (slowerMax === undefined || isSlowerBy(verdict, slowerMax) !== null ||
+      isTooCloseToLimit(verdict, slowerMax));
 }
 
 /** @returns A variant's speed in each third of its run; empty if the figure has no time series. */
-function measureThirds({ total }: Side, figure: Method["figure"]): number[] {
+function measureSpeedByThirds({ total }: Side, figure: Method["figure"]): number[] {
   if (figure === "highestRate" || figure === "pauseMs") return [];
   return splitEvenly(readSeries(total, figure), 3).map((part) =>
-    isTime(figure) ? 1 / medianOf(part) : meanOf(part)
+    isDurationFigure(figure) ? 1 / medianOf(part) : meanOf(part)
   );
 }
 
 /** @returns True if a variant kept getting faster until the end of its run, as a fresh JVM does. */
 export function isSpeedingUp(side: Side, figure: Method["figure"]): boolean {
-  const [first, second, third] = measureThirds(side, figure);
+  const [first, second, third] = measureSpeedByThirds(side, figure);
   return second > 1.05 * first && third > 1.05 * second;
 }
 
@@ -373,7 +374,7 @@ export function chooseNextStep(
   const hasFailed = sides.some(({ total }) => total.all.failed > 0 || total.problem !== null);
   const wasCold = ([first, , third]: number[]) => third > 1.1 * first;
   // Three rounds are too few to test for a trend, but a steep start is plain to see.
-  if (done === 3 && !hasFailed && sides.some((side) => wasCold(measureThirds(side, figure)))) {
+  if (done === 3 && !hasFailed && sides.some((side) => wasCold(measureSpeedByThirds(side, figure)))) {
     return "warm up";
   }
   if (done < roundsMin) return "measure";

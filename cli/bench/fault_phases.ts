@@ -12,7 +12,7 @@ export interface FaultSpan {
   readonly toMs: number;
 }
 
-export type PhaseFigures = ReturnType<FaultPhases["figures"]>[number];
+export type PhaseFigures = ReturnType<FaultPhases["summarize"]>[number];
 
 export class FaultPhases {
   readonly #phases: { isAffected: boolean; fromMs: number; toMs: number; tally: Tally }[] = [];
@@ -34,10 +34,10 @@ export class FaultPhases {
       this.#phases.push(phase = { isAffected, fromMs, toMs: fromMs, tally: new Tally() });
     }
     phase.toMs = Math.min(atMs, this.#durationMs);
-    phase.tally.add(tally.share());
+    phase.tally.add(tally.serialize());
   }
 
-  figures() {
+  summarize() {
     const last = this.#phases.length - 1;
     return this.#phases.map(({ isAffected, fromMs, toMs, tally }, at) => ({
       phase: isAffected ? "during" : at === 0 ? "before" : at === last ? "after" : "between",

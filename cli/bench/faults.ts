@@ -4,9 +4,9 @@ import { once } from "node:events";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { failure, wrongUsage } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
-import { selfName } from "../lib/kit/self.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
-import { within } from "../lib/kit/within.ts";
+import { getProgramName } from "../lib/kit/self.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
+import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { NodeAction } from "../lib/servers/node_actions.ts";
 import { isLeading, isServing, type NodeView } from "../lib/servers/node_view.ts";
@@ -119,7 +119,9 @@ export class Faults {
   }
 
   #formatUndoCommand(action: keyof typeof remedies, node: number): string {
-    return `${selfName()} ensemble ${remedies[action]} ${node} --data-dir ${shellWord(this.#dataDir!)}`;
+    return `${getProgramName()} ensemble ${remedies[action]} ${node} --data-dir ${
+      quoteForShell(this.#dataDir!)
+    }`;
   }
 
   /**
@@ -182,7 +184,7 @@ export class Faults {
     });
     if (round === undefined) return undefined;
     await this.#awaitRejoin(bench);
-    const faults = this.#report(round, phases.figures(), await findMissingWrites(bench, round.outcome));
+    const faults = this.#report(round, phases.summarize(), await findMissingWrites(bench, round.outcome));
     // Use new znodes in the next round. Otherwise this round's writes could mask writes lost in the next.
     bench.retireTree(load);
     return { ...round, result: { ...round.result, ...measureOutage(faults.events), faults } };
@@ -217,7 +219,8 @@ export class Faults {
     { text, action, subject, atMs, lengthMs, delayMs }: Fault,
     durationMs: number,
   ): Promise<void> {
-    const isOverBy = (ms: number) => within(this.#isOver.promise, Math.max(0, ms + 1 - this.#nowMs));
+    const isOverBy = (ms: number) =>
+      awaitWithTimeout(this.#isOver.promise, Math.max(0, ms + 1 - this.#nowMs));
     if (await isOverBy(atMs)) return;
     const unknown = { node: null, state: null, endedAtMs: null, problem: null };
     const event: FaultEvent = { fault: text, action, atMs: this.#nowMs, ...unknown };
@@ -247,7 +250,7 @@ export class Faults {
     child.unref();
     const exited = once(child, "exit").then(([code, signal]) => signal ?? code);
     await Promise.race([exited, this.#isOver.promise]);
-    const code = await within(exited, commandWaitMs);
+    const code = await awaitWithTimeout(exited, commandWaitMs);
     if (code === undefined) return;
     event.endedAtMs = this.#nowMs;
     const ending = typeof code === "number" ? `exit code ${code}` : code;

@@ -3,8 +3,8 @@
  * these lists.
  */
 import type { Tally } from "./load/tally.ts";
-import { countText, milliseconds, rateText } from "./report/numbers.ts";
-import { medianOf, rounded } from "./statistics.ts";
+import { formatInteger, formatMilliseconds, formatRate } from "./report/numbers.ts";
+import { medianOf, roundToThousandths } from "./statistics.ts";
 
 export interface Figure<Name extends string = string> {
   /** The figure's field name in JSON. */
@@ -25,7 +25,15 @@ function defineLatency<Name extends string>(
   measure: (tally: Tally) => number | null,
   expendable?: number,
 ) {
-  return { name, label, csv: `${label}_ms`, title: `${label} ms`, format: milliseconds, measure, expendable };
+  return {
+    name,
+    label,
+    csv: `${label}_ms`,
+    title: `${label} ms`,
+    format: formatMilliseconds,
+    measure,
+    expendable,
+  };
 }
 
 /** The label is the name of a latency in `--goal` and in charts. */
@@ -41,7 +49,7 @@ export const rateFigure: Figure<"opsPerSecond"> = {
   name: "opsPerSecond",
   csv: "ops_per_s",
   title: "ops/s",
-  format: rateText,
+  format: formatRate,
 };
 
 /** Figures for a group of requests: one operation, one phase of a fault, or all requests. */
@@ -50,13 +58,13 @@ export const requestFigures = [rateFigure, ...latencyFigures];
 /** Figures of a whole round. A round has only those that apply to it. */
 export const roundFigures = [
   // The highest rate that a search found; 0 if no rate met the goal.
-  { name: "highestRate", csv: "highest_rate", title: "highest rate", format: countText },
+  { name: "highestRate", csv: "highest_rate", title: "highest rate", format: formatInteger },
   // From the first fault on: the longest time in which no client had a successful write.
-  { name: "writesStoppedMs", csv: "writes_stopped_ms", title: "writes stopped ms", format: countText },
+  { name: "writesStoppedMs", csv: "writes_stopped_ms", title: "writes stopped ms", format: formatInteger },
   // Like `writesStoppedMs`, for a load without writes.
-  { name: "readsStoppedMs", csv: "reads_stopped_ms", title: "reads stopped ms", format: countText },
+  { name: "readsStoppedMs", csv: "reads_stopped_ms", title: "reads stopped ms", format: formatInteger },
   // From the first fault on: the longest wait of one request.
-  { name: "pauseMs", csv: "slowest_request_ms", title: "slowest request ms", format: countText },
+  { name: "pauseMs", csv: "slowest_request_ms", title: "slowest request ms", format: formatInteger },
   {
     name: "watchEventsPerHandOver",
     csv: "watch_events_per_hand_over",
@@ -64,7 +72,7 @@ export const roundFigures = [
     format: (events: number) => events.toFixed(1),
   },
   // The median of the servers' mean fsync times. Reported only for a load with writes.
-  { name: "fsyncMs", csv: "fsync_ms", title: "fsync ms", format: milliseconds },
+  { name: "fsyncMs", csv: "fsync_ms", title: "fsync ms", format: formatMilliseconds },
 ] as const satisfies readonly Figure[];
 
 export type RequestFigures =
@@ -85,8 +93,8 @@ export function mapFigures<Each extends Figure, Value>(
 export function measureRequests(tally: Tally, measuredMs: number) {
   return {
     count: tally.done,
-    opsPerSecond: measuredMs > 0 ? rounded(tally.done * 1000 / measuredMs) : 0,
-    meanMs: tally.meanMs && rounded(tally.meanMs),
+    opsPerSecond: measuredMs > 0 ? roundToThousandths(tally.done * 1000 / measuredMs) : 0,
+    meanMs: tally.meanMs && roundToThousandths(tally.meanMs),
     ...mapFigures(latencyFigures, ({ measure }) => measure(tally)),
   };
 }
@@ -97,9 +105,9 @@ export function findRoundFigures(rounds: readonly RoundFigures[]) {
 }
 
 /** @returns For each per-round figure, its median over these rounds. */
-export function takeMedians(rounds: readonly RoundFigures[]): RoundFigures {
+export function computeMedians(rounds: readonly RoundFigures[]): RoundFigures {
   return mapFigures(
     findRoundFigures(rounds),
-    ({ name }) => rounded(medianOf(rounds.flatMap((round) => round[name] ?? []))),
+    ({ name }) => roundToThousandths(medianOf(rounds.flatMap((round) => round[name] ?? []))),
   );
 }

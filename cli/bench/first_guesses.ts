@@ -1,8 +1,8 @@
 /** Recognizes common mistakes in the arguments of `zoon bench`, and suggests the correct command line. */
 import { Command } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
-import { selfName } from "../lib/kit/self.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { getProgramName } from "../lib/kit/self.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 
 const printers = ["--json", "--csv", "--markdown"];
 
@@ -16,20 +16,24 @@ export class CommandWithHints extends Command {
     const parsed = super.parseOptions(words);
     const names = [...this.commands.map((command) => command.name()), "help"];
     if (!names.includes(parsed.operands[0])) {
-      const hint = this.#hint(words, parsed.operands.slice(this.registeredArguments.length), names);
+      const hint = this.#suggestCorrection(
+        words,
+        parsed.operands.slice(this.registeredArguments.length),
+        names,
+      );
       if (hint !== undefined) this.error(`error: ${hint}`);
     }
     return parsed;
   }
 
-  #hint(
+  #suggestCorrection(
     words: readonly string[],
     excess: readonly string[],
     commands: readonly string[],
   ): string | undefined {
-    const bench = `${selfName()} bench`;
+    const bench = `${getProgramName()} bench`;
     const line = (some: readonly string[]) =>
-      [bench, ...this.name() === "bench" ? [] : [this.name()], ...some.map(shellWord)].join(" ");
+      [bench, ...this.name() === "bench" ? [] : [this.name()], ...some.map(quoteForShell)].join(" ");
     const { against, server } = this.opts() as { against?: string; server?: string };
     const [saved, ...more] = [server, against, ...excess].filter(isReport);
     const at = words.findIndex((word, at) =>
@@ -38,12 +42,12 @@ export class CommandWithHints extends Command {
     );
     if (at >= 0) {
       return `${words[at - 1]} prints to standard output. Use: ${line(words.toSpliced(at, 1))} > ${
-        shellWord(words[at])
+        quoteForShell(words[at])
       }`;
     }
     if (this.name() === "compare") return undefined;
     if (saved !== undefined) {
-      const compare = `${bench} compare ${shellWord(saved)} ${shellWord(more[0] ?? "after.json")}`;
+      const compare = `${bench} compare ${quoteForShell(saved)} ${quoteForShell(more[0] ?? "after.json")}`;
       if (more.length > 0) return `saved runs are compared with: ${compare}`;
       return `${saved} is a saved run, not a server. Save a second one, and compare them: ${bench} --json > after.json && ${compare}`;
     }

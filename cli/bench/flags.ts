@@ -4,7 +4,7 @@
  */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
-import { durationMs, milliseconds, wholeNumberParser } from "../lib/kit/flags.ts";
+import { createMillisecondsParser, parseDurationFlag, wholeNumberParser } from "../lib/kit/flags.ts";
 import { votersMax } from "../lib/servers/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
 
@@ -70,7 +70,7 @@ export function serverCount(text: string): number {
 /** Reads `0` or `2ms`. The servers' timers count whole milliseconds. */
 export function fsyncDelay(text: string): number {
   if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("Expected a whole number of milliseconds.");
-  return /^0(m?s)?$/.test(text) ? 0 : milliseconds(fsyncDelayMs.max)(text);
+  return /^0(m?s)?$/.test(text) ? 0 : createMillisecondsParser(fsyncDelayMs.max)(text);
 }
 
 /** Reads `forceSync=yes,no`. */
@@ -165,8 +165,15 @@ export function fault(text: string, earlier: readonly Fault[] = []): readonly Fa
     );
   }
   const [action, delay] = what.split(/=(.*)/);
-  const delayMs = delay === undefined ? undefined : milliseconds(fsyncDelayMs.max)(delay);
-  const lengthMs = length === undefined ? Infinity : durationMs(length);
-  const read = { text, action: action as Fault["action"], delayMs, subject, atMs: durationMs(at), lengthMs };
+  const delayMs = delay === undefined ? undefined : createMillisecondsParser(fsyncDelayMs.max)(delay);
+  const lengthMs = length === undefined ? Infinity : parseDurationFlag(length);
+  const read = {
+    text,
+    action: action as Fault["action"],
+    delayMs,
+    subject,
+    atMs: parseDurationFlag(at),
+    lengthMs,
+  };
   return [...earlier, read].sort((a, b) => a.atMs - b.atMs);
 }

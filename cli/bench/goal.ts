@@ -3,9 +3,9 @@ import type { PhaseFigures } from "./fault_phases.ts";
 import { type Condition, rateMax } from "./flags.ts";
 import { isLock, isWrite, type OperationName } from "./load/operations.ts";
 import type { Outcome } from "./outcome.ts";
-import { countText, milliseconds } from "./report/numbers.ts";
+import { formatInteger, formatMilliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
-import { maxOf, rounded, sumOf } from "./statistics.ts";
+import { maxOf, roundToThousandths, sumOf } from "./statistics.ts";
 import { formatCount } from "../lib/kit/text/quantities.ts";
 
 /**
@@ -25,7 +25,7 @@ export interface Judgement {
 }
 
 /** @returns True if the condition is about this operation. */
-export function covers({ subject }: Condition, operation: OperationName): boolean {
+export function appliesToOperation({ subject }: Condition, operation: OperationName): boolean {
   return subject === "all" || subject === operation || subject === (isWrite(operation) ? "write" : "read");
 }
 
@@ -40,7 +40,7 @@ export function judge(
   { conditions, rateMin = keptShare }: Goal,
   faults: readonly { readonly phases: readonly PhaseFigures[] }[] = [],
 ): Judgement {
-  const all = outcome.tally();
+  const all = outcome.mergeTallies();
   const during = faults.flatMap(({ phases }) => phases).filter(({ phase }) => phase === "during");
   const excused = sumOf(during.map(({ errors }) => errors.CONNECTIONLOSS ?? 0));
   const failed = all.failed - excused;
@@ -54,11 +54,13 @@ export function judge(
   const [kept, lost] = faults.length > 0
     ? ["session", outcome.sum((end) => end.lostSessions)]
     : ["connection", outcome.sum((end) => end.lostConnections)];
-  const apart = excused === 0 ? "" : `, apart from ${countText(excused)} on connections that the fault broke`;
+  const apart = excused === 0
+    ? ""
+    : `, apart from ${formatInteger(excused)} on connections that the fault broke`;
   const lines = [
     {
       passed: rate >= least,
-      text: `Throughput is ${countText(rate)}/s, and must be at least ${countText(least)}/s`,
+      text: `Throughput is ${formatInteger(rate)}/s, and must be at least ${formatInteger(least)}/s`,
     },
     ...conditions.map((condition) => judgeLatency(outcome, condition)),
     {
@@ -79,7 +81,7 @@ export function judge(
 
 function judgeLatency(outcome: Outcome, condition: Condition) {
   const { subject, figure, limitMs, mayEqual } = condition;
-  const tally = outcome.tally((operation) => covers(condition, operation));
+  const tally = outcome.mergeTallies((operation) => appliesToOperation(condition, operation));
   const [name, ms] = typeof figure === "number"
     ? [`${figure}th percentile`, tally.quantileMs(figure / 100)]
     : ({
@@ -88,11 +90,13 @@ function judgeLatency(outcome: Outcome, condition: Condition) {
       deviation: ["standard deviation", tally.deviationMs],
     } as const)[figure];
   const isWithin = (value: number) => mayEqual ? value <= limitMs : value < limitMs;
-  const brief = milliseconds(ms);
+  const brief = formatMilliseconds(ms);
   const passed = ms !== null && isWithin(ms);
   // Rounding must not move a value to the other side of its limit.
-  const value = ms === null ? "not known" : `${isWithin(Number(brief)) === passed ? brief : rounded(ms)} ms`;
-  const limit = `and must be ${mayEqual ? "at most" : "below"} ${rounded(limitMs)} ms`;
+  const value = ms === null
+    ? "not known"
+    : `${isWithin(Number(brief)) === passed ? brief : roundToThousandths(ms)} ms`;
+  const limit = `and must be ${mayEqual ? "at most" : "below"} ${roundToThousandths(limitMs)} ms`;
   const of = subject === "all" ? "" : ` of ${nameRequests([subject])}`;
   return { passed, text: `The ${name}${of} is ${value}, ${limit}` };
 }

@@ -1,10 +1,10 @@
 import { writeErr } from "../lib/kit/output.ts";
-import { stopSignals } from "../lib/kit/process/stop_signals.ts";
+import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
 import { exitCodes } from "./decision.ts";
 
 /** The first SIGINT, SIGTERM or SIGHUP aborts the run, which then cleans up. The second ends the process. */
 export class Interruption implements Disposable {
-  readonly #signals = stopSignals();
+  readonly #signals = listStopSignals();
   readonly #controller = new AbortController();
   /** Printed if the process ends before it could clean up. */
   readonly #leftovers: (() => readonly string[])[] = [];

@@ -4,7 +4,7 @@ import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
 import { readProcessStat, readSystemFile } from "../../src/io/process/system_file.ts";
 import { findPortOwner } from "../lib/kit/process/port_owner.ts";
-import { versionText } from "../lib/kit/version.ts";
+import { formatVersion } from "../lib/kit/version.ts";
 import { sumOf } from "./statistics.ts";
 
 export function describeThisMachine() {
@@ -17,7 +17,7 @@ export function describeThisMachine() {
     /** Load average of the last minute. */
     load: Number(loadavg()[0].toFixed(2)),
     runtime: `Bun ${Bun.version}`,
-    generator: versionText(),
+    generator: formatVersion(),
   };
 }
 

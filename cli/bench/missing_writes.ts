@@ -4,7 +4,7 @@ import { formatServer } from "../../src/client/connection_string.ts";
 import { connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import type { Bench } from "./bench.ts";
-import { createDirectory, keyPath } from "./load/layout.ts";
+import { createdDirectoryPath, keyPath } from "./load/layout.ts";
 import { CounterKind } from "./load/ledger.ts";
 import { findDiskWaitMs } from "./load/plan.ts";
 import type { Outcome } from "./outcome.ts";
@@ -76,7 +76,7 @@ async function countMissingWrites(
       const [kind, index] = [counter % 4, Math.floor(counter / 4)];
       const path = kind === CounterKind.sets
         ? keyPath(root, depth, index)
-        : createDirectory(root, kind === CounterKind.ephemerals ? "e" : "c", index);
+        : createdDirectoryPath(root, kind === CounterKind.ephemerals ? "e" : "c", index);
       const stat = await client.exists(path);
       missing += Math.max(0, count - (stat === null ? 0 : countStoredWrites(kind, stat)));
     },

@@ -1,6 +1,6 @@
 /** The flags of `zoon bench`. `flags.ts` reads their values. */
 import { Option } from "@commander-js/extra-typings";
-import { collect, durationMs, wholeNumberParser } from "../lib/kit/flags.ts";
+import { collect, parseDurationFlag, wholeNumberParser } from "../lib/kit/flags.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
 import { basePortMax, observersMax } from "../lib/servers/ensemble_limits.ts";
@@ -120,16 +120,20 @@ export function defineFlags() {
     .option(
       "--duration <time>",
       "how long to measure (default: 10s; 3s for a round of --against or a step of --goal)",
-      durationMs,
+      parseDurationFlag,
     )
     .addOption(
       new Option("--ops <n>", "measure this number of requests instead").argParser(count(1e12)).conflicts(
         "duration",
       ),
     )
-    .option("--warmup <time>", "load before the measurement (default: 1s; 500ms in a search)", durationMs)
+    .option(
+      "--warmup <time>",
+      "load before the measurement (default: 1s; 500ms in a search)",
+      parseDurationFlag,
+    )
     .option("--workers <n>", "processes that generate the load (default: 1)", wholeNumberParser(1, 64))
-    .option("--session-timeout <time>", "session timeout to request (default: 10s)", durationMs)
+    .option("--session-timeout <time>", "session timeout to request (default: 10s)", parseDurationFlag)
     .option("--seed <n>", "seed of the random choices (default: random)", wholeNumberParser(0, 2 ** 32 - 1))
     .optionsGroup("Output:")
     .addOption(jsonOption())

@@ -48,7 +48,9 @@ export class Outcome {
         for (const name of ["p50Ms", "p99Ms", "maxMs"] as const) sum.timeline[name].push(timeline[name][at]);
       }
       for (const [name, ms] of mediansMs) sum.mediansMs.set(name, [...sum.mediansMs.get(name) ?? [], ...ms]);
-      if (ends.length > 0) sum.ends = ends.map((end, at) => sum.ends[at] ? joinEnds(sum.ends[at], end) : end);
+      if (ends.length > 0) {
+        sum.ends = ends.map((end, at) => sum.ends[at] ? mergeWorkerReports(sum.ends[at], end) : end);
+      }
       sum.isStopped ||= isStopped;
     }
     for (const name of sum.mediansMs.keys()) {
@@ -94,7 +96,7 @@ export class Outcome {
     return operationNames.filter((name) => this.#operations.has(name));
   }
 
-  tally(of: (operation: OperationName) => boolean = () => true): Tally {
+  mergeTallies(of: (operation: OperationName) => boolean = () => true): Tally {
     return Tally.of(this.operations.filter(of).map((name) => this.#operations.get(name)!));
   }
 
@@ -151,7 +153,7 @@ export class Outcome {
 }
 
 /** @returns The final report of a worker for two rounds, with the time between them cut out. */
-function joinEnds(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
+function mergeWorkerReports(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
   const shift = (ms: number) => ms - next.beganMs + one.beganMs + one.measuredMs;
   const measuredMs = one.measuredMs + next.measuredMs;
   return {

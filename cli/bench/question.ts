@@ -4,7 +4,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import type { BenchFlags } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
 import { type Fault, fault, type List } from "./flags.ts";
-import { chooseInFlight, covers, type Goal } from "./goal.ts";
+import { appliesToOperation, chooseInFlight, type Goal } from "./goal.ts";
 import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { tickMs } from "./load/tick.ts";
@@ -216,7 +216,7 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags
     throw wrongUsage(`--workers ${workers} must not be more than --connections ${connections}`);
   }
   if (durationMs === 0) throw wrongUsage("--duration 0 measures nothing");
-  const idle = goal?.find((condition) => !mix.some((part) => covers(condition, part.operation)));
+  const idle = goal?.find((condition) => !mix.some((part) => appliesToOperation(condition, part.operation)));
   if (idle !== undefined) throw wrongUsage(`--goal ${idle.text}: the --mix has no ${idle.subject}`);
   const late = fault?.find(({ atMs }) => atMs >= durationMs);
   if (late !== undefined) {

@@ -4,8 +4,8 @@ import { isLock } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import type { Tally } from "./load/tally.ts";
 import type { Outcome } from "./outcome.ts";
-import { countText, secondsText } from "./report/numbers.ts";
-import { rounded, sumOf } from "./statistics.ts";
+import { formatInteger, formatSeconds } from "./report/numbers.ts";
+import { roundToThousandths, sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
 import { formatCount } from "../lib/kit/text/quantities.ts";
 
@@ -40,14 +40,14 @@ export type Result = ReturnType<typeof buildResult> & RoundFigures;
 
 /** @param facts Facts of each server, in the order of the plan. */
 export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
-  const all = outcome.tally();
+  const all = outcome.mergeTallies();
   const generatorCpu = outcome.findMax(({ cpuShare }) => cpuShare);
   const writeSilence = outcome.longestWriteSilence();
-  const counts = all.latenciesUs.countsBetween([0, ...edges.slice(0, -1)]);
+  const counts = all.latenciesUs.countValuesBetween([0, ...edges.slice(0, -1)]);
   const figures = {
-    measuredMs: rounded(outcome.measuredMs),
+    measuredMs: roundToThousandths(outcome.measuredMs),
     operations: outcome.operations.map((operation) => {
-      const tally = outcome.tally((each) => each === operation);
+      const tally = outcome.mergeTallies((each) => each === operation);
       return {
         operation,
         ...measureRequests(tally, outcome.measuredMs),
@@ -60,14 +60,18 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
     timeline: outcome.timeline,
     histogram: edges.flatMap((us, at) => counts[at] === 0 ? [] : { upToMs: us / 1000, count: counts[at] }),
     servers: facts.map(({ server }, at) => ({ server, count: outcome.sum(({ served }) => served[at]) })),
-    generator: { cpu: rounded(generatorCpu), saturated: generatorCpu >= saturatedShare },
+    generator: { cpu: roundToThousandths(generatorCpu), saturated: generatorCpu >= saturatedShare },
     cpu: computeCpuUse(outcome, all),
     lostConnections: outcome.sum((end) => end.lostConnections),
     lostSessions: outcome.sum((end) => end.lostSessions),
     ...isLock(outcome.load.mix[0].operation) &&
-      { watchEventsPerHandOver: rounded(outcome.sum((end) => end.watchEvents) / Math.max(1, all.done)) },
-    longestSilenceMs: rounded(outcome.longestSilence().ms),
-    longestWriteSilenceMs: writeSilence === null ? null : rounded(writeSilence.ms),
+      {
+        watchEventsPerHandOver: roundToThousandths(
+          outcome.sum((end) => end.watchEvents) / Math.max(1, all.done),
+        ),
+      },
+    longestSilenceMs: roundToThousandths(outcome.longestSilence().ms),
+    longestWriteSilenceMs: writeSilence === null ? null : roundToThousandths(writeSilence.ms),
     /**
      * Distinguishes these latencies from those of earlier releases, which under `--rate` included the bench's
      * timer.
@@ -100,13 +104,15 @@ function computeCpuUse(outcome: Outcome, all: Tally) {
   const saturated = busy >= busyShare * cores;
   return {
     cores,
-    generator: rounded(generator),
-    servers: servers === null ? null : rounded(servers),
-    others: rounded(others),
+    generator: roundToThousandths(generator),
+    servers: servers === null ? null : roundToThousandths(servers),
+    others: roundToThousandths(others),
     saturated,
     othersWereLimit: saturated && servers !== null && others >= othersShare * cores,
-    serverUsPerRequest: servers && all.done > 0 ? rounded(servers * 1e6 / outcome.computeRate(all)) : null,
-    serverKernelShare: servers ? rounded(serversKernel / servers) : null,
+    serverUsPerRequest: servers && all.done > 0
+      ? roundToThousandths(servers * 1e6 / outcome.computeRate(all))
+      : null,
+    serverKernelShare: servers ? roundToThousandths(serversKernel / servers) : null,
   };
 }
 
@@ -114,20 +120,20 @@ function computeCpuUse(outcome: Outcome, all: Tally) {
  * @returns The time without a success that the run itself does not explain. An open loop pauses between
  *   requests, and `--fsync-delay` holds them up.
  */
-function silenceMinMs(load: LoadPlan): number {
+function computeOutageThresholdMs(load: LoadPlan): number {
   return remarkableMs + findDiskWaitMs(load) + (load.rate === null ? 0 : 1000 * load.workers / load.rate);
 }
 
 /** @returns Why the figures do not reflect working servers; null if they do. */
 function findProblem(outcome: Outcome, all: Tally): string | null {
-  if (outcome.isStopped) return `it was stopped after ${secondsText(outcome.measuredMs)}`;
+  if (outcome.isStopped) return `it was stopped after ${formatSeconds(outcome.measuredMs)}`;
   const early = outcome.ends.find(({ problem }) => problem !== null)?.problem;
   if (early) return early;
   if (outcome.measuredMs === 0) return null;
   if (all.done === 0) return "no request succeeded";
   const silenceMs = Math.min(...outcome.ends.map(({ lastSilenceMs }) => lastSilenceMs));
-  if (silenceMs >= silenceMinMs(outcome.load)) {
-    return `no request succeeded in its last ${secondsText(silenceMs)}`;
+  if (silenceMs >= computeOutageThresholdMs(outcome.load)) {
+    return `no request succeeded in its last ${formatSeconds(silenceMs)}`;
   }
   const { NOTANSWERED: unanswered } = all.errors;
   return unanswered === undefined ? null : `${formatCount(unanswered, "request")} got no reply`;
@@ -138,9 +144,9 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   const { rate, inFlight } = outcome.load;
   const { fromMs, ms } = outcome.longestSilence();
   // A stalled load generator receives no replies either.
-  if (ms >= silenceMinMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
-    const from = secondsText(Math.max(0, fromMs - outcome.ends[0].beganMs));
-    remarks.push(`No request succeeded for ${secondsText(ms)}, from ${from} on.`);
+  if (ms >= computeOutageThresholdMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
+    const from = formatSeconds(Math.max(0, fromMs - outcome.ends[0].beganMs));
+    remarks.push(`No request succeeded for ${formatSeconds(ms)}, from ${from} on.`);
   }
   const refusals = Object.keys(all.errors).filter((name) => !withoutReply.has(name));
   if (refusals.length > 0) {
@@ -156,9 +162,11 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
     const hint = all.errors.NOTSENT === undefined || ms >= remarkableMs
       ? ""
       : ` Each connection could have only ${
-        countText(inFlight)
+        formatInteger(inFlight)
       } in flight: a higher --in-flight may reach more.`;
-    remarks.push(`The load asked for ${countText(rate)}/s, and ${countText(reached)}/s succeeded.${hint}`);
+    remarks.push(
+      `The load asked for ${formatInteger(rate)}/s, and ${formatInteger(reached)}/s succeeded.${hint}`,
+    );
   }
   const [lost, expired] = [outcome.sum((end) => end.lostConnections), outcome.sum((end) => end.lostSessions)];
   if (lost > 0) remarks.push(`${formatCount(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`);
@@ -172,7 +180,7 @@ function listDisturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof compute
   const stallMs = outcome.findMax((end) => end.stallMs);
   if (stallMs >= remarkableMs) {
     remarks.push(
-      `The load generator itself stalled for ${secondsText(stallMs)}. The latencies include that.`,
+      `The load generator itself stalled for ${formatSeconds(stallMs)}. The latencies include that.`,
     );
   }
   if (cpu?.othersWereLimit) {

@@ -77,8 +77,8 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
 function linkWorkers(loads: RemoteLoad[]): RemoteLoad[] {
   const [first, ...others] = loads;
   first.onCue = (cue) => {
-    for (const other of others) other.hear(cue);
+    for (const other of others) other.onPeerCue(cue);
   };
-  for (const other of others) other.onCue = (cue) => first.hear(cue);
+  for (const other of others) other.onCue = (cue) => first.onPeerCue(cue);
   return loads;
 }

@@ -24,8 +24,8 @@ import { planRound, type Question, readQuestion, type Variant } from "./question
 import { formatCsv } from "./report/formats.ts";
 import { LiveLine } from "./report/live_line.ts";
 import { nameListValues } from "./report/names.ts";
-import { countText, milliseconds } from "./report/numbers.ts";
-import { checkPage, writeReport } from "./report/output.ts";
+import { formatInteger, formatMilliseconds } from "./report/numbers.ts";
+import { checkHtmlFileWritable, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import type { Presentation } from "./report/presentation.ts";
 import { buildReport, buildSides, type Measured, type Report } from "./report/report.ts";
@@ -46,7 +46,7 @@ export interface Preset {
  */
 export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
   const question = preset?.question ?? readQuestion(flags);
-  checkPage(flags);
+  checkHtmlFileWritable(flags);
   // With CSV output, remarks go to standard error anyway.
   if (!flags.csv) { for (const remark of question.remarks) writeErr(`zoon: ${remark}\n`); }
   using interruption = new Interruption();
@@ -246,7 +246,7 @@ class Run {
       if (beganMs + stepMs > endMs) return undefined;
       const inFlight = flags.inFlight ? load.inFlight : chooseInFlight(goal, rate, load.connections);
       const step = await bench.runLoad({ ...load, rate, inFlight }, {
-        label: [...label, `${countText(rate)}/s`].join(", "),
+        label: [...label, `${formatInteger(rate)}/s`].join(", "),
         ticks: ticks && label.length === 0 ? { round: steps.length + 1 } : ticks,
       });
       if (step !== undefined) steps.push(step);
@@ -254,14 +254,14 @@ class Run {
       stepMs = performance.now() - beganMs;
       const { passed } = judge(step.outcome, goal);
       const { opsPerSecond, p50Ms, p99Ms } = step.result.all;
-      const [p50, p99] = [p50Ms, p99Ms].map((ms) => milliseconds(ms).padStart(5));
-      const figures = `${countText(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms`;
+      const [p50, p99] = [p50Ms, p99Ms].map((ms) => formatMilliseconds(ms).padStart(5));
+      const figures = `${formatInteger(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms`;
       if (label.length === 0) this.#printLine(`${figures}  ${passed ? "met" : "missed"}`);
       return { passed, reached: opsPerSecond };
     });
     const best = steps.findLast(({ outcome }) => outcome.load.rate === found.rate) ?? steps.at(-1);
     const result = best && { ...best.result, highestRate: found.rate ?? 0, stopped: bench.stopped };
-    const ending = found.rate ? `${countText(found.rate)}/s` : "no rate meets the goal";
+    const ending = found.rate ? `${formatInteger(found.rate)}/s` : "no rate meets the goal";
     if (label.length > 0 && !bench.stopped) this.#printLine(`${label.join(", ")}: ${ending}`);
     return result && { outcome: best.outcome, result, search: { found, steps } };
   }

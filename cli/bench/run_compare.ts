@@ -2,7 +2,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import { compare, type Method } from "./comparison.ts";
 import { exitCodes } from "./decision.ts";
 import { namePair } from "./report/names.ts";
-import { checkPage, type OutputFlags, writeReport } from "./report/output.ts";
+import { checkHtmlFileWritable, type OutputFlags, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import { averageRounds, findDifferences, readSavedRun } from "./saved_run.ts";
 
@@ -11,7 +11,7 @@ export function runCompare(
   files: readonly [string, string],
   flags: OutputFlags & { readonly failIfSlower?: number },
 ): number {
-  checkPage(flags);
+  checkHtmlFileWritable(flags);
   const runs = files.map(readSavedRun);
   const differences = findDifferences(runs[0], runs[1]).join("; ");
   if (differences !== "") {

@@ -4,7 +4,7 @@ import { decodeText } from "../../src/base/text.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { showText } from "../lib/kit/text/show.ts";
-import { latencyFigures, mapFigures, roundFigures, takeMedians } from "./figures.ts";
+import { computeMedians, latencyFigures, mapFigures, roundFigures } from "./figures.ts";
 import { countErrors } from "./report/numbers.ts";
 import { geometricMeanOf, maxOf, sumOf } from "./statistics.ts";
 
@@ -176,7 +176,7 @@ export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
     })),
     all: { ...average(rounds.map(({ all }) => all)), failed: sumOf(rounds.map(({ all }) => all.failed)) },
     ratesPerSecond: rounds.flatMap(({ ratesPerSecond }) => ratesPerSecond),
-    ...takeMedians(rounds),
+    ...computeMedians(rounds),
     problem: null,
   };
 }

@@ -42,7 +42,7 @@ export function maxOf(values: readonly number[]): number {
 }
 
 /** @returns The value rounded to three decimals, as in the JSON output. */
-export function rounded(value: number): number {
+export function roundToThousandths(value: number): number {
   return Number(value.toFixed(3));
 }
 

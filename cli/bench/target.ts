@@ -1,8 +1,8 @@
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { distinctServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
+import { deduplicateServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
 import { examineServer } from "../lib/servers/server_evidence.ts";
 import { ratesBetween } from "../lib/servers/server_rates.ts";
-import { medianOf, rounded } from "./statistics.ts";
+import { medianOf, roundToThousandths } from "./statistics.ts";
 
 /** The ensemble under test. */
 export interface Target {
@@ -20,7 +20,7 @@ export interface Target {
 export async function resolveTarget(text: string): Promise<Target> {
   const { servers, chroot } = readConnectionString(text);
   const hosts = servers.map(formatServer).join(",") + chroot;
-  return { hosts, servers: await distinctServers(servers), chroot };
+  return { hosts, servers: await deduplicateServers(servers), chroot };
 }
 
 /** What a server reports about itself. Replies to disallowed four-letter words are omitted. */
@@ -67,6 +67,6 @@ export async function watchFsyncs(servers: readonly ServerAddress[]) {
   const before = await ask();
   return async (): Promise<number | undefined> => {
     const means = (await ask()).flatMap((now, at) => ratesBetween(before[at], now, 0).fsyncMs ?? []);
-    return means.length === 0 ? undefined : rounded(medianOf(means));
+    return means.length === 0 ? undefined : roundToThousandths(medianOf(means));
   };
 }

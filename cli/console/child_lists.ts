@@ -39,7 +39,7 @@ export class ChildLists {
   }
 
   /** @returns Sorted names. @throws {ZkError} */
-  async names(path: string): Promise<readonly string[]> {
+  async listChildren(path: string): Promise<readonly string[]> {
     const list = this.#lists.get(path);
     if (list !== undefined && !list.isStale) {
       this.#lists.delete(path);
@@ -55,7 +55,7 @@ export class ChildLists {
   }
 
   async #load(path: string, wasFollowed: boolean): Promise<readonly string[]> {
-    const isFollowed = wasFollowed || await this.#isLong(path) && await this.#addWatch(path);
+    const isFollowed = wasFollowed || await this.#hasManyChildren(path) && await this.#addWatch(path);
     if (isFollowed) return this.#store(path, (await this.#client.getChildren(path)).children, true);
     let isStale = false;
     const watch = () => {
@@ -69,7 +69,7 @@ export class ChildLists {
     return this.#store(path, children, false, isStale);
   }
 
-  async #isLong(path: string): Promise<boolean> {
+  async #hasManyChildren(path: string): Promise<boolean> {
     const stat = await this.#client.exists(path);
     return stat !== null && stat.numChildren >= manyChildren;
   }
@@ -77,7 +77,7 @@ export class ChildLists {
   /** @returns False if the server is older than 3.6 and has no such watch. */
   async #addWatch(path: string): Promise<boolean> {
     try {
-      await this.#client.addWatch(path, "persistentRecursive", (event) => this.#follow(path, event));
+      await this.#client.addWatch(path, "persistentRecursive", (event) => this.#applyWatchEvent(path, event));
       return true;
     } catch (error) {
       if (error instanceof UnimplementedError) return false;
@@ -96,7 +96,7 @@ export class ChildLists {
     return names;
   }
 
-  #follow(path: string, event: WatchEvent): void {
+  #applyWatchEvent(path: string, event: WatchEvent): void {
     const list = this.#lists.get(path);
     if (list === undefined) return;
     if (event.type === "NodeDataChanged") return;

@@ -1,5 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
-import { clientCommand, serversHelp } from "../lib/kit/connect/client_flags.ts";
+import { createClientCommand, serversHelp } from "../lib/kit/connect/client_flags.ts";
 import { collect, wholeNumberParser } from "../lib/kit/flags.ts";
 import { runningDataDirHelp } from "../lib/servers/node_actions.ts";
 
@@ -24,7 +24,7 @@ Examples:
 
 /** `zoon console`: a page in the browser to look at an ensemble. */
 export function defineConsoleCommand() {
-  return clientCommand("console")
+  return createClientCommand("console")
     .description("Show znodes, servers and locks in the browser.")
     .option("--port <port>", "port of the page; 0 for a free one", wholeNumberParser(0, 65535), 0)
     .option("--host <address>", "address to listen on", "127.0.0.1")

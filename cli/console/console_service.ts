@@ -3,7 +3,7 @@ import { z } from "zod";
 import { type ClientOptions, NoAuthError, ZkError } from "../../mod.ts";
 import { type ConnectionTarget, withChroot } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
-import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
+import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import { CliError } from "../lib/kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
@@ -13,8 +13,8 @@ import { readPastRights } from "./past_rights.ts";
 import { findRecipes } from "./find_recipes.ts";
 import type { PageEvents, SearchLine, WatchersReply } from "./messages.ts";
 import { safeHeaders } from "./page.ts";
-import { eventText, type PageStreams } from "./page_streams.ts";
-import { refusalText } from "./refusal_text.ts";
+import { formatEvent, type PageStreams } from "./page_streams.ts";
+import { describeRefusalForPage } from "./refusal_text.ts";
 import { search } from "./search.ts";
 import { readSession, readWatchers } from "./sessions.ts";
 import { listPathsWithPrefix } from "./path_completion.ts";
@@ -48,7 +48,7 @@ export interface ConsoleServiceOptions {
   readonly ensemble: EnsembleWatch;
   /** State of all servers, for a new page. */
   readonly ensembleView: () => EnsembleView;
-  readonly ask: typeof askWord;
+  readonly ask: typeof sendFourLetterWord;
   readonly streams: PageStreams;
   /** Directory of the local ensemble; null if there is none. */
   readonly ensembleDir: string | null;
@@ -78,14 +78,14 @@ export class ConsoleService {
     try {
       return await this.#route(request, `${request.method} ${url.pathname}`, url.searchParams);
     } catch (error) {
-      if (error instanceof RequestError) return problemResponse(error.status, error.message);
+      if (error instanceof RequestError) return buildErrorResponse(error.status, error.message);
       if (error instanceof z.ZodError) {
-        return problemResponse(400, `Not understood: ${z.prettifyError(error)}`);
+        return buildErrorResponse(400, `Not understood: ${z.prettifyError(error)}`);
       }
       if (error instanceof ZkError) {
-        return problemResponse(error instanceof NoAuthError ? 403 : 409, await this.#describeError(error));
+        return buildErrorResponse(error instanceof NoAuthError ? 403 : 409, await this.#describeError(error));
       }
-      if (error instanceof CliError) return problemResponse(409, error.message);
+      if (error instanceof CliError) return buildErrorResponse(409, error.message);
       throw error;
     }
   }
@@ -97,28 +97,39 @@ export class ConsoleService {
         return this.#openStream();
       case "POST /api/rows": {
         const wanted = rowsRequest.parse(await readJsonBody(request));
-        const { client, lists } = session.use();
+        const { client, lists } = session.getOrOpen();
         return jsonResponse(await readRows(client, lists, wanted));
       }
       case "GET /api/paths":
         return jsonResponse(
-          await listPathsWithPrefix(session.use().lists, z.string().max(10_000).parse(query.get("text"))),
+          await listPathsWithPrefix(
+            session.getOrOpen().lists,
+            z.string().max(10_000).parse(query.get("text")),
+          ),
         );
       case "GET /api/znode":
         return await this.#serveZnode(path.parse(query.get("path")));
       case "GET /api/history":
         return jsonResponse(
-          await readHistory(session.use().client, await this.#locateLogs(), path.parse(query.get("path"))),
+          await readHistory(
+            session.getOrOpen().client,
+            await this.#locateLogs(),
+            path.parse(query.get("path")),
+          ),
         );
       case "GET /api/deleted":
         return jsonResponse(
-          await readDeleted(session.use().client, await this.#locateLogs(), path.parse(query.get("path"))),
+          await readDeleted(
+            session.getOrOpen().client,
+            await this.#locateLogs(),
+            path.parse(query.get("path")),
+          ),
         );
       case "GET /api/undelete": {
         this.#checkWrite();
         const deleted = path.parse(query.get("path"));
         return jsonResponse(
-          await planUndelete(session.use().client, await this.#locateLogs(), deleted, request.signal),
+          await planUndelete(session.getOrOpen().client, await this.#locateLogs(), deleted, request.signal),
         );
       }
       case "GET /api/session":
@@ -127,18 +138,21 @@ export class ConsoleService {
         return jsonResponse(await this.#fetchWatchers(path.parse(query.get("path"))));
       case "GET /api/recipes":
         return jsonResponse(
-          await findRecipes(session.use().client, path.parse(query.get("from")), request.signal),
+          await findRecipes(session.getOrOpen().client, path.parse(query.get("from")), request.signal),
         );
       case "GET /api/search":
         return this.#search(query, request.signal);
       case "POST /api/size":
         return jsonResponse(
-          await measureSubtrees(session.use().client, sizeRequest.parse(await readJsonBody(request)).paths),
+          await measureSubtrees(
+            session.getOrOpen().client,
+            sizeRequest.parse(await readJsonBody(request)).paths,
+          ),
         );
       case "POST /api/write":
         this.#checkWrite();
         await write(
-          session.use().client,
+          session.getOrOpen().client,
           writeRequest.parse(await readJsonBody(request)),
           () => this.#locateLogs(),
           request.signal,
@@ -146,18 +160,20 @@ export class ConsoleService {
         return jsonResponse({ done: true });
       case "POST /api/server":
         this.#checkWrite();
-        return jsonResponse({ done: await this.#control(serverRequest.parse(await readJsonBody(request))) });
+        return jsonResponse({
+          done: await this.#runServerAction(serverRequest.parse(await readJsonBody(request))),
+        });
     }
     throw new RequestError(404, `There is no ${route}.`);
   }
 
   #openStream(): Response {
     const { hello, session, ensembleView, streams } = this.#options;
-    session.use();
+    session.getOrOpen();
     const stream = streams.open(() => [
-      eventText("hello", hello),
-      eventText("session", session.view),
-      eventText("ensemble", ensembleView()),
+      formatEvent("hello", hello),
+      formatEvent("session", session.view),
+      formatEvent("ensemble", ensembleView()),
     ]);
     return new Response(stream, { headers: { ...safeHeaders, "content-type": "text/event-stream" } });
   }
@@ -165,7 +181,7 @@ export class ConsoleService {
   async #serveZnode(path: string): Promise<Response> {
     const { session, streams } = this.#options;
     const { hello: { user } } = this.#options;
-    const details = await readDetails(session.use().client, path, user, () => {
+    const details = await readDetails(session.getOrOpen().client, path, user, () => {
       streams.send("znode", () => ({ path }), `znode ${path}`);
     });
     if (details === null) throw new RequestError(404, `Node does not exist: ${path}`);
@@ -177,7 +193,7 @@ export class ConsoleService {
    */
   async #fetchWatchers(path: string): Promise<WatchersReply> {
     const { session, ensemble, ask, target } = this.#options;
-    const { client } = session.use();
+    const { client } = session.getOrOpen();
     await client.getData(path);
     return await readWatchers(
       ensemble.addresses,
@@ -191,14 +207,16 @@ export class ConsoleService {
   async #locateLogs(): Promise<LogPlace> {
     const { target: { chroot }, findFiles, session, client } = this.#options;
     const files = await findFiles();
-    if (files !== null) return { files, chroot, mayRead: await readPastRights(session.use().client, client) };
+    if (files !== null) {
+      return { files, chroot, mayRead: await readPastRights(session.getOrOpen().client, client) };
+    }
     throw new RequestError(409, "The console was not given any txn logs. Name them with --log-dir.");
   }
 
   #search(query: URLSearchParams, signal: AbortSignal): Response {
     const text = z.string().min(1).max(1_000).parse(query.get("text"));
     const from = path.parse(query.get("from"));
-    const { client } = this.#options.session.use();
+    const { client } = this.#options.session.getOrOpen();
     const textOf = (error: ZkError) => this.#describeError(error);
     const cancelled = new AbortController();
     const encoder = new TextEncoder();
@@ -223,7 +241,7 @@ export class ConsoleService {
 
   #describeError(error: ZkError): Promise<string> {
     const { hello: { user }, session } = this.#options;
-    return refusalText(error, user, session.use().client);
+    return describeRefusalForPage(error, user, session.getOrOpen().client);
   }
 
   #checkWrite(): void {
@@ -232,7 +250,7 @@ export class ConsoleService {
   }
 
   /** @returns What was done, in words. */
-  async #control({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
+  async #runServerAction({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
     const { ensembleDir, ensemble } = this.#options;
     if (ensembleDir === null) throw new RequestError(409, "These servers are not part of a local ensemble.");
     ensemble.pollFaster();
@@ -259,6 +277,6 @@ function jsonResponse(value: unknown): Response {
 }
 
 /** @returns An error response. The page shows its message. */
-export function problemResponse(status: number, message: string): Response {
+export function buildErrorResponse(status: number, message: string): Response {
   return Response.json({ problem: message }, { status, headers: safeHeaders });
 }

@@ -32,24 +32,24 @@ export class ConsoleSession {
   }
 
   /** @returns The session, opened on first use. Its requests wait until a server accepts it. */
-  use(): { readonly client: ZooKeeper; readonly lists: ChildLists } {
+  getOrOpen(): { readonly client: ZooKeeper; readonly lists: ChildLists } {
     if (this.#open !== null) return this.#open;
     const client = openClient(this.#servers, {
       ...anyRequestSize,
       ...this.#options,
       readOnlyAllowed: true,
       onAttemptFailed: ({ reason }) => {
-        if (this.#open?.client === client) this.#show({ ...this.#view, reason });
+        if (this.#open?.client === client) this.#publishState({ ...this.#view, reason });
       },
     });
     const open = { client, lists: new ChildLists(client, () => this.#events.onTree()) };
     this.#open = open;
-    this.#show({ state: client.state, server: null, reason: null });
+    this.#publishState({ state: client.state, server: null, reason: null });
     client.onState(({ state, server, reason }) => {
       if (this.#open !== open) return;
       // This client is closed for good: the next request opens a new one.
       if (state === "expired" || state === "authFailed") this.#open = null;
-      this.#show({ state, server, reason });
+      this.#publishState({ state, server, reason });
       this.#events.onTree();
     });
     return open;
@@ -62,7 +62,7 @@ export class ConsoleSession {
     await open?.client.close();
   }
 
-  #show(view: ConnectionView): void {
+  #publishState(view: ConnectionView): void {
     const before = this.#view;
     this.#view = view;
     this.#events.onState(view, before);

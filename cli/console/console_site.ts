@@ -6,8 +6,8 @@ import {
   type ServerAddress,
 } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
-import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
-import { versionText } from "../lib/kit/version.ts";
+import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
+import { formatVersion } from "../lib/kit/version.ts";
 import { ClientProbe } from "./client_probe.ts";
 import { ConsoleService } from "./console_service.ts";
 import { ConsoleSession } from "./console_session.ts";
@@ -38,7 +38,7 @@ export interface SiteOptions {
   readonly user: string | null;
   /** Directory of the local ensemble; null if there is none. */
   readonly ensembleDir: string | null;
-  readonly ask: typeof askWord;
+  readonly ask: typeof sendFourLetterWord;
   /** Finds the files of a server on this machine; null if none can be known. */
   readonly findFiles: (() => Promise<ServerFiles | null>) | null;
 }
@@ -64,14 +64,14 @@ export class ConsoleSite {
   constructor(options: SiteOptions) {
     this.#options = options;
     const { hosts, target, servers, client, ensembleDir, ask, mayWrite, user, findFiles } = options;
-    const onEnsemble = () => this.#streams.send("ensemble", () => this.#takeUpdate());
+    const onEnsemble = () => this.#streams.send("ensemble", () => this.#collectUpdate());
     this.#session = new ConsoleSession(hosts, client, {
       onState: (view, before) => this.#onState(view, before),
       onTree: () => this.#streams.send("tree", () => ({})),
     });
     this.#ensemble = new EnsembleWatch(servers, ensembleDir, ask, onEnsemble);
     this.#probeSession = new ConsoleSession(hosts, client, { onState: () => {}, onTree: () => {} });
-    this.#probe = new ClientProbe(() => this.#probeSession.use().client.sync("/"), onEnsemble);
+    this.#probe = new ClientProbe(() => this.#probeSession.getOrOpen().client.sync("/"), onEnsemble);
     this.#streams = new PageStreams((count) => {
       if (count > 0) this.#start();
       this.#endWhenIdle();
@@ -85,7 +85,7 @@ export class ConsoleSite {
         isLocal: ensembleDir !== null,
         user,
         hasHistory: findFiles !== null,
-        version: versionText(),
+        version: formatVersion(),
         started: new Date().toISOString(),
       },
       session: this.#session,
@@ -105,8 +105,8 @@ export class ConsoleSite {
   }
 
   /** Opens the session while the browser loads the page. */
-  expectPage(): void {
-    this.#session.use();
+  openSessionEarly(): void {
+    this.#session.getOrOpen();
     this.#endWhenIdle();
   }
 
@@ -151,7 +151,7 @@ export class ConsoleSite {
     await Promise.all([this.#session.close(), this.#probeSession.close()]);
   }
 
-  #takeUpdate(): EnsembleView {
+  #collectUpdate(): EnsembleView {
     const sinceMs = this.#sentMs;
     this.#sentMs = Date.now();
     return { ...this.#ensemble.view(sinceMs), probes: this.#probe.view(sinceMs) };
@@ -173,7 +173,7 @@ export class ConsoleSite {
   }
 
   async #findMembers(): Promise<void> {
-    const { client } = this.#session.use();
+    const { client } = this.#session.getOrOpen();
     if (client.state !== "connected") return;
     try {
       const { text } = await client.getConfig();

@@ -7,10 +7,10 @@ import { nodeDisk } from "../../src/io/node_disk.ts";
 import { findStorage } from "../lib/server_files/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
-import { selfCommand } from "../lib/kit/self.ts";
+import { getOwnCommand } from "../lib/kit/self.ts";
 import { loadBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
 import { listZnodes } from "../lib/subtrees/tree_znodes.ts";
-import { readMessages } from "./log_search.ts";
+import { readErrorMessages } from "./log_search.ts";
 import type { ServerFiles } from "./znode_history.ts";
 import type { ZnodeContent } from "../lib/subtrees/subtree.ts";
 
@@ -57,7 +57,7 @@ export async function readDeletedSubtree(
   signal: AbortSignal,
 ): Promise<ZnodeContent[]> {
   const flags = ["--print-deleted", path, "--log-dir", logs, "--snapshot-dir", snapshots];
-  const load = Bun.spawn([...selfCommand(), "console", ...flags], {
+  const load = Bun.spawn([...getOwnCommand(), "console", ...flags], {
     stdout: "pipe",
     stderr: "pipe",
     timeout: timeMaxMs,
@@ -78,7 +78,7 @@ export async function readDeletedSubtree(
       throw failure(`It had more than ${znodesMax} znodes. Restore it with zoon undelete.`);
     }
   }
-  const problem = await readMessages(load.stderr);
+  const problem = await readErrorMessages(load.stderr);
   await load.exited;
   if (load.signalCode !== null) {
     throw failure(`Reading the files took longer than ${timeMaxMs / 1000} s. Use zoon undelete.`);

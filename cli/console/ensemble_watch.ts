@@ -3,7 +3,7 @@ import { describeElection, readElection } from "../../src/admin/election_text.ts
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
-import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
+import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import {
   examineServer,
   explainWaiting,
@@ -13,8 +13,8 @@ import {
 import { findDiskError } from "../lib/servers/server_findings.ts";
 import { countLagTxns, ratesBetween } from "../lib/servers/server_rates.ts";
 import { parseEpoch } from "../lib/servers/server_report.ts";
-import { findServerProblem, sicknessAdvice, stateOf } from "../lib/servers/server_status.ts";
-import { waitingText } from "../lib/servers/waiting.ts";
+import { explainSickness, findServerProblem, stateOf } from "../lib/servers/server_status.ts";
+import { formatWaitReason } from "../lib/servers/waiting.ts";
 import type { EnsembleView, Figures, Sample, ServerView } from "./ensemble_messages.ts";
 import { classifyChange, Happenings, Stage } from "./happenings.ts";
 import type { Member, Members } from "./members.ts";
@@ -55,7 +55,7 @@ const noFigures: Figures = {
 
 export class EnsembleWatch {
   readonly #ensembleDir: string | null;
-  readonly #ask: typeof askWord;
+  readonly #ask: typeof sendFourLetterWord;
   readonly #onChange: () => void;
   #servers: readonly Watched[] = [];
   #quorum: EnsembleView["quorum"] = null;
@@ -74,7 +74,7 @@ export class EnsembleWatch {
   constructor(
     servers: readonly ServerAddress[],
     ensembleDir: string | null,
-    ask: typeof askWord,
+    ask: typeof sendFourLetterWord,
     onChange: () => void,
   ) {
     this.#ensembleDir = ensembleDir;
@@ -115,7 +115,7 @@ export class EnsembleWatch {
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#round++;
-    for (const server of this.#servers) this.#follow(server);
+    for (const server of this.#servers) this.#startPolling(server);
     const ensembleDir = this.#ensembleDir;
     if (ensembleDir !== null) void this.#repeat(() => this.#askLauncher(ensembleDir));
   }
@@ -144,7 +144,7 @@ export class EnsembleWatch {
         polledMs: 0,
         isRemoved: false,
       };
-      if (this.#isRunning) this.#follow(added);
+      if (this.#isRunning) this.#startPolling(added);
       return added;
     });
     for (const server of before.values()) server.isRemoved = true;
@@ -161,7 +161,7 @@ export class EnsembleWatch {
     this.#watchfulUntilMs = performance.now() + watchfulMs;
   }
 
-  #follow(server: Watched): void {
+  #startPolling(server: Watched): void {
     void this.#repeat(() => this.#poll(server), () => server.isRemoved);
   }
 
@@ -187,10 +187,10 @@ export class EnsembleWatch {
     const { report, figures } = now;
     server.answered = now;
     const all = this.#servers.map(({ answered }) => answered);
-    const sickness = now.sickness ? { cause: now.sickness.cause, text: sicknessAdvice(now.sickness) } : null;
+    const sickness = now.sickness ? { cause: now.sickness.cause, text: explainSickness(now.sickness) } : null;
     if (report === undefined) {
       if (this.#ensembleDir !== null) await this.#askLauncher(this.#ensembleDir);
-      const state = this.#nodeState(name) ?? stateOf(now);
+      const state = this.#readLauncherState(name) ?? stateOf(now);
       server.last = undefined;
       return this.#recordView(
         server,
@@ -224,7 +224,7 @@ export class EnsembleWatch {
       problem: diskError !== undefined
         ? `${diskError.seen}. Next: ${diskError.advice}`
         : waiting
-        ? waitingText(waiting)
+        ? formatWaitReason(waiting)
         : null,
       sickness,
       zxid: report.zxid,
@@ -277,7 +277,7 @@ export class EnsembleWatch {
   }
 
   /** States that only the launcher knows: the process is paused, does not run, or does not listen yet. */
-  #nodeState(server: string): string | null {
+  #readLauncherState(server: string): string | null {
     const state = this.#nodes.get(server)?.state;
     return state === "paused" || state === "down" || state === "starting" ? state : null;
   }

@@ -6,7 +6,7 @@ import type { Visited } from "../lib/subtrees/walk.ts";
 import type { RecentChange, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";
 import { type RecipeLine, recognizeRecipe, recognizeSemaphore, semaphoreParts } from "./recipe_layouts.ts";
 import { childPath } from "../../src/protocol/path.ts";
-import { WalkTime, walkWithin } from "./search_limits.ts";
+import { WalkTime, walkWithinLimits } from "./search_limits.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 
 const visitsMax = 20_000;
@@ -56,7 +56,7 @@ export async function findRecipes(
     // The participants are ephemeral, so they have no children.
     znode.skipped = new Set(line.members.map(({ name }) => name.split("/")[0]));
   };
-  const { znodes, limit } = await walkWithin(client, from, visitsMax, time.signal, async (batch) => {
+  const { znodes, limit } = await walkWithinLimits(client, from, visitsMax, time.signal, async (batch) => {
     for (const { path, stat } of batch) if (stat !== null) noteChange(path, stat);
     const parents = batch.filter(({ children }) => children !== null);
     for (let at = 0; at < parents.length && !time.signal.aborted; at += parentsAtOnce) {

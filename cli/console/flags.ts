@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from "node:fs";
 import type { ClientFlags } from "../lib/kit/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { isLoopback } from "./guard.ts";
-import { fileReason } from "../lib/kit/files/file_reason.ts";
-import { checkedPath } from "../lib/kit/znode_path.ts";
-import { plainText } from "../../src/base/text.ts";
+import { describeFileError } from "../lib/kit/files/file_reason.ts";
+import { requireValidPath } from "../lib/kit/znode_path.ts";
+import { normalizeText } from "../../src/base/text.ts";
 
 export interface ConsoleFlags extends ClientFlags {
   readonly port: number;
@@ -34,9 +34,9 @@ export interface ConsoleFlags extends ClientFlags {
  * @returns The password that the browser must know; null if there is none.
  * @throws {CliError}
  */
-export function readAccess(flags: ConsoleFlags): string | null {
+export function checkAccessAndReadPassword(flags: ConsoleFlags): string | null {
   const { host, passwordFile, login, logDir, auth, authFile, jaas } = flags;
-  if (login !== undefined) checkedPath(login);
+  if (login !== undefined) requireValidPath(login);
   if (logDir !== undefined && !existsSync(logDir)) {
     throw wrongUsage(`--log-dir ${logDir}: there is no such file or directory`);
   }
@@ -54,9 +54,9 @@ export function readAccess(flags: ConsoleFlags): string | null {
 function readPassword(file: string): string {
   let text: string;
   try {
-    text = plainText(readFileSync(file)).trim();
+    text = normalizeText(readFileSync(file)).trim();
   } catch (error) {
-    throw wrongUsage(`--password-file: ${fileReason(error)}`);
+    throw wrongUsage(`--password-file: ${describeFileError(error)}`);
   }
   if (text === "") throw wrongUsage(`--password-file: ${file} is empty`);
   return text;

@@ -41,7 +41,7 @@ export function isLoopback(host: string): boolean {
 /** @returns Why the request must not be answered; null if it may. */
 export function findRefusal({ method, headers }: GuardedRequest, settings: GuardSettings): Refusal | null {
   const host = headers.get("host") ?? "";
-  const name = hostName(host);
+  const name = parseHostName(host);
   if (!loopbackNames.includes(name) && !settings.hostNames.some((each) => each.toLowerCase() === name)) {
     return {
       status: 421,
@@ -49,7 +49,9 @@ export function findRefusal({ method, headers }: GuardedRequest, settings: Guard
         "Open it as 127.0.0.1, or start it with --host-name and this name.",
     };
   }
-  if (settings.password !== null && !isSame(parseBasicAuth(headers)?.password ?? "", settings.password)) {
+  if (
+    settings.password !== null && !isSameSecret(parseBasicAuth(headers)?.password ?? "", settings.password)
+  ) {
     return { status: 401, message: "Log in with the password of this console. Any user name will do." };
   }
   if (method === "GET" || method === "HEAD") return null;
@@ -58,14 +60,14 @@ export function findRefusal({ method, headers }: GuardedRequest, settings: Guard
   if (origin === null || !URL.canParse(origin) || new URL(origin).host !== host.toLowerCase()) {
     return { status: 403, message: "Changes are accepted only from the console's own page." };
   }
-  if (!isSame(headers.get(tokenHeader) ?? "", settings.token)) {
+  if (!isSameSecret(headers.get(tokenHeader) ?? "", settings.token)) {
     return { status: 403, message: "The console was restarted. Reload the page." };
   }
   return null;
 }
 
 /** @returns The name in a Host header, in lower case, without port and brackets. */
-function hostName(host: string): string {
+function parseHostName(host: string): string {
   return host.toLowerCase().replace(/:\d*$/, "").replace(/^\[(.*)\]$/, "$1");
 }
 
@@ -85,7 +87,7 @@ export function parseBasicAuth(headers: GuardedRequest["headers"]): Login | null
 }
 
 /** Compares secrets in constant time. */
-function isSame(one: string, other: string): boolean {
+function isSameSecret(one: string, other: string): boolean {
   const digest = (text: string) => createHash("sha256").update(text).digest();
   return timingSafeEqual(digest(one), digest(other));
 }

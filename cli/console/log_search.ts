@@ -1,6 +1,6 @@
 /** Searches the txn logs of a server on this machine. Logs can have gigabytes, so another process does it. */
 import { z } from "zod";
-import { selfCommand } from "../lib/kit/self.ts";
+import { getOwnCommand } from "../lib/kit/self.ts";
 
 const change = z.object({
   time: z.string(),
@@ -20,7 +20,7 @@ export type LoggedChange = z.infer<typeof change>;
 const timeMaxMs = 20_000;
 
 /** @returns The messages of a `zoon` subprocess as sentences; "" if there are none. */
-export async function readMessages(stderr: ReadableStream<Uint8Array>): Promise<string> {
+export async function readErrorMessages(stderr: ReadableStream<Uint8Array>): Promise<string> {
   const lines = (await new Response(stderr).text()).split("\n").map((line) =>
     line.replace(/^zoon: /, "").trim()
   );
@@ -40,11 +40,14 @@ export async function searchLogs(
   flags: readonly string[],
   onChange: (change: LoggedChange) => void,
 ): Promise<string | null> {
-  const search = Bun.spawn([...selfCommand(), "history", path, "--data-dir", directory, "--json", ...flags], {
-    stdout: "pipe",
-    stderr: "pipe",
-    timeout: timeMaxMs,
-  });
+  const search = Bun.spawn(
+    [...getOwnCommand(), "history", path, "--data-dir", directory, "--json", ...flags],
+    {
+      stdout: "pipe",
+      stderr: "pipe",
+      timeout: timeMaxMs,
+    },
+  );
   let rest = "";
   const decoder = new TextDecoder();
   for await (const chunk of search.stdout) {
@@ -52,7 +55,7 @@ export async function searchLogs(
     rest = lines.pop() ?? "";
     for (const line of lines) onChange(change.parse(JSON.parse(line)));
   }
-  const note = await readMessages(search.stderr);
+  const note = await readErrorMessages(search.stderr);
   await search.exited;
   if (search.signalCode !== null) return `Searching the logs took longer than ${timeMaxMs / 1000} s.`;
   return note || null;

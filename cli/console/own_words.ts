@@ -1,17 +1,19 @@
 /** Sends four-letter words to the server that started this console. On this socket it answers all words. */
 import { connect } from "node:net";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { askWord, type WordAnswer } from "../lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord, type WordAnswer } from "../lib/kit/connect/four_letter_word.ts";
 
 /**
  * @param own The server, as it stands in the connection string.
  * @param path Its Unix socket for words.
  * @returns Asks that server by its socket and others as usual.
  */
-export function routeOwnWordsToSocket(own: ServerAddress, path: string): typeof askWord {
+export function routeFourLetterWordsToSocket(own: ServerAddress, path: string): typeof sendFourLetterWord {
   const name = formatServer(own);
   return (server, word, timeoutMs, ...more) =>
-    formatServer(server) === name ? askSocket(path, word) : askWord(server, word, timeoutMs, ...more);
+    formatServer(server) === name
+      ? askSocket(path, word)
+      : sendFourLetterWord(server, word, timeoutMs, ...more);
 }
 
 function askSocket(path: string, word: string): Promise<WordAnswer> {

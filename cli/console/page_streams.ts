@@ -44,7 +44,7 @@ export class PageStreams {
   /** Queues an event, replacing any queued event with the same key. `data` is called at send time. */
   send<Name extends keyof PageEvents>(name: Name, data: () => PageEvents[Name], key: string = name): void {
     if (this.#streams.size === 0) return;
-    this.#pending.set(key, () => eventText(name, data()));
+    this.#pending.set(key, () => formatEvent(name, data()));
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
       const texts = [...this.#pending.values()].map((make) => make());
@@ -77,6 +77,6 @@ export class PageStreams {
 }
 
 /** @returns An event as the browser's EventSource reads it. JSON has no line feeds. */
-export function eventText<Name extends keyof PageEvents>(name: Name, data: PageEvents[Name]): string {
+export function formatEvent<Name extends keyof PageEvents>(name: Name, data: PageEvents[Name]): string {
   return `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
 }

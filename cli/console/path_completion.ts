@@ -9,13 +9,16 @@ import { childPath } from "../../src/protocol/path.ts";
 const shownMax = 20;
 
 /** @returns Paths that begin with a text; none if it is not a path, or its parent cannot be read. */
-export async function listPathsWithPrefix(lists: Pick<ChildLists, "names">, text: string): Promise<string[]> {
+export async function listPathsWithPrefix(
+  lists: Pick<ChildLists, "listChildren">,
+  text: string,
+): Promise<string[]> {
   const slash = text.lastIndexOf("/");
   if (slash < 0) return [];
   const start = text.slice(slash + 1);
   try {
     const parent = checkPath(text.slice(0, slash) || "/");
-    const names = await lists.names(parent);
+    const names = await lists.listChildren(parent);
     const first = findSortedIndex(names, start);
     return names.slice(first, first + shownMax).filter((name) => name.startsWith(start))
       .map((name) => childPath(parent, name));

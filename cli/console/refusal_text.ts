@@ -1,8 +1,8 @@
 /** What the page says if the servers refuse a request: the shell's sentences, with remedies for the page. */
 import { BadVersionError, ErrorCode, MultiError, type ZkError, type ZooKeeper } from "../../mod.ts";
-import { zkErrorSentence } from "../lib/kit/error_text.ts";
+import { formatZkError } from "../lib/kit/error_text.ts";
 import { CliError } from "../lib/kit/errors.ts";
-import { explainRefusal, forbiddenText } from "../lib/kit/explain_refusal.ts";
+import { describeForbiddenAction, explainRefusal } from "../lib/kit/explain_refusal.ts";
 import { parentPath } from "../../src/protocol/path.ts";
 
 /** Error codes whose message names the path and needs no further explanation. */
@@ -25,12 +25,12 @@ const aboutConnection: ReadonlySet<number> = new Set([
  * @param user Who has logged in; null if there is no login.
  * @param client Asked for what the error does not tell, such as which quota was exceeded.
  */
-export async function refusalText(
+export async function describeRefusalForPage(
   error: ZkError,
   user: string | null,
   client: ZooKeeper,
 ): Promise<string> {
-  if (error instanceof MultiError) return await refusalText(error.cause, user, client);
+  if (error instanceof MultiError) return await describeRefusalForPage(error.cause, user, client);
   const { code, op, path, reason } = error;
   if (path === null || aboutConnection.has(code)) return `${reason}.`;
   if (error instanceof BadVersionError) {
@@ -40,12 +40,14 @@ export async function refusalText(
     const way = user === null
       ? "start the console with --auth digest:user:password"
       : "log in as somebody else";
-    return `No permission to ${forbiddenText(op, path)}. If another user has that permission, ${way}.`;
+    return `No permission to ${
+      describeForbiddenAction(op, path)
+    }. If another user has that permission, ${way}.`;
   }
   if (code === ErrorCode.noNode && op === "create") {
     return `Cannot create ${path}: its parent ${parentPath(path)} does not exist.`;
   }
-  if (plain.has(code)) return zkErrorSentence(error);
+  if (plain.has(code)) return formatZkError(error);
   const explained = await explainRefusal(error, client);
-  return `${explained instanceof CliError ? explained.message : zkErrorSentence(error)}.`;
+  return `${explained instanceof CliError ? explained.message : formatZkError(error)}.`;
 }

@@ -4,18 +4,18 @@ import { rmdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ZkError } from "../../mod.ts";
 import { hostAndPort } from "../../src/base/host.ts";
-import { clientOptions } from "../lib/kit/connect/client_session.ts";
-import { serverTls } from "../lib/kit/connect/client_tls.ts";
+import { buildClientOptions } from "../lib/kit/connect/client_session.ts";
+import { readServerKey } from "../lib/kit/connect/client_tls.ts";
 import { ExitCode, failure } from "../lib/kit/errors.ts";
-import { askWord } from "../lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import { writeOut } from "../lib/kit/output.ts";
-import { findPortOwner, portOwnerText } from "../lib/kit/process/port_owner.ts";
-import { distinctServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
+import { describePortOwner, findPortOwner } from "../lib/kit/process/port_owner.ts";
+import { deduplicateServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
 import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
-import { problemResponse } from "./console_service.ts";
-import { type ConsoleFlags, readAccess } from "./flags.ts";
+import { buildErrorResponse } from "./console_service.ts";
+import { checkAccessAndReadPassword, type ConsoleFlags } from "./flags.ts";
 import { findRefusal, tokenHeader } from "./guard.ts";
-import { routeOwnWordsToSocket } from "./own_words.ts";
+import { routeFourLetterWordsToSocket } from "./own_words.ts";
 import { PageFiles } from "./page.ts";
 import { createFileFinder, findServers } from "./server_places.ts";
 import { openSites } from "./sites.ts";
@@ -33,19 +33,21 @@ const bodyBytesMax = 1.5 * limits.clientReplyBytesMax;
  * @throws {CliError} Wrong flags, or the port cannot be opened.
  */
 export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
-  const password = readAccess(flags);
-  const tls = flags.https === undefined ? undefined : serverTls(flags.https);
+  const password = checkAccessAndReadPassword(flags);
+  const tls = flags.https === undefined ? undefined : readServerKey(flags.https);
   const { hosts, ensembleDir } = await findServers(flags);
   const target = readConnectionString(hosts);
   const sites = await openSites(flags, {
     hosts,
     target,
-    servers: await distinctServers(target.servers),
-    client: clientOptions(flags),
+    servers: await deduplicateServers(target.servers),
+    client: buildClientOptions(flags),
     mayWrite: flags.write === true,
     user: null,
     ensembleDir,
-    ask: flags.words === undefined ? askWord : routeOwnWordsToSocket(target.servers[0], flags.words),
+    ask: flags.words === undefined
+      ? sendFourLetterWord
+      : routeFourLetterWordsToSocket(target.servers[0], flags.words),
     findFiles: createFileFinder(flags, ensembleDir),
   });
   const token = randomBytes(24).toString("base64url");
@@ -53,7 +55,9 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const guard = { hostNames: [flags.host, ...flags.hostName ?? []], token, password };
   const answer = async (request: Request) => {
     const refusal = findRefusal(request, guard);
-    if (refusal !== null && refusal.status !== 401) return problemResponse(refusal.status, refusal.message);
+    if (refusal !== null && refusal.status !== 401) {
+      return buildErrorResponse(refusal.status, refusal.message);
+    }
     const { pathname } = new URL(request.url);
     const acceptsGzip = request.headers.get("accept-encoding")?.includes("gzip") === true;
     const file = files.answer(pathname, acceptsGzip);
@@ -70,7 +74,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
         "Log in as a ZooKeeper user who has access to this console.",
       );
     }
-    if (pathname === "/") site.expectPage();
+    if (pathname === "/") site.openSessionEarly();
     return file ?? await site.answer(request);
   };
   let server: Bun.Server<undefined>;
@@ -98,7 +102,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
 /** Asks for user and password, and slows down guessing. */
 async function askForLogin(request: Request, message: string): Promise<Response> {
   if (request.headers.has("authorization")) await Bun.sleep(wrongPasswordMs);
-  const response = problemResponse(401, message);
+  const response = buildErrorResponse(401, message);
   // The page has its own login form. Omit this header for its requests, or the browser would prompt, too.
   if (!request.headers.has(tokenHeader)) {
     response.headers.set("www-authenticate", 'Basic realm="Zoon console", charset="UTF-8"');
@@ -107,8 +111,8 @@ async function askForLogin(request: Request, message: string): Promise<Response>
 }
 
 function errorResponse(error: unknown): Response {
-  if (error instanceof ZkError) return problemResponse(503, `No server is available: ${error.reason}.`);
-  return problemResponse(500, `This is a bug in zoon: ${(error as Error).message}`);
+  if (error instanceof ZkError) return buildErrorResponse(503, `No server is available: ${error.reason}.`);
+  return buildErrorResponse(500, `This is a bug in zoon: ${(error as Error).message}`);
 }
 
 /** A browser navigation gets a refusal as plain text; the page's own requests get it as JSON. */
@@ -146,7 +150,7 @@ function explainListenError(error: unknown, port: number): string {
   switch (code) {
     case "EADDRINUSE":
       return `${
-        portOwnerText(findPortOwner(port))
+        describePortOwner(findPortOwner(port))
       } uses it; choose another with --port, or leave it out for a free one`;
     case "EACCES":
       return "ports below 1024 need privileges";

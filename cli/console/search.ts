@@ -2,7 +2,7 @@
 import { ZkError, type ZooKeeper } from "../../mod.ts";
 import type { SearchLine } from "./messages.ts";
 import { childPath } from "../../src/protocol/path.ts";
-import { WalkTime, walkWithin } from "./search_limits.ts";
+import { WalkTime, walkWithinLimits } from "./search_limits.ts";
 
 const visitsMax = 200_000;
 const timeMaxMs = 15_000;
@@ -36,7 +36,7 @@ export async function search(
     send({ kind: "found", path, in: where, excerpt });
   };
   let unreadData = 0;
-  const end = await walkWithin(client, from, visitsMax, time.signal, async (znodes) => {
+  const end = await walkWithinLimits(client, from, visitsMax, time.signal, async (znodes) => {
     const paths: string[] = [];
     for (const { path: parent, children } of znodes) {
       for (const name of children?.names() ?? []) {

@@ -18,7 +18,7 @@ export interface WalkEnd {
  * @param signal Ends the walk. Its reason is text, such as "it took 5 s".
  * @throws {ZkError} The connection was lost.
  */
-export async function walkWithin(
+export async function walkWithinLimits(
   client: ZooKeeper,
   from: string,
   visitsMax: number,

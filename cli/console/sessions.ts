@@ -1,7 +1,7 @@
 /** Finds a session's client, time of expiry and watches in the replies to four-letter words. */
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
-import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
+import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import type { SessionView, Watcher, WatchersReply } from "./messages.ts";
 
 const answerMaxMs = 2_000;
@@ -15,12 +15,12 @@ interface Answer {
 /** Asks each server for its connections, and the leader for the time of expiry. Never rejects. */
 export async function readSession(
   servers: readonly ServerAddress[],
-  ask: typeof askWord,
+  ask: typeof sendFourLetterWord,
   session: string,
 ): Promise<SessionView> {
   const [connections, dumps] = await Promise.all([
-    askAll(servers, ask, "cons"),
-    askAll(servers, ask, "dump"),
+    askAllServers(servers, ask, "cons"),
+    askAllServers(servers, ask, "dump"),
   ]);
   const place = locateSession(connections, session);
   const lives = dumps.map(({ text }) => parseSessionDump(text, session, Date.now()));
@@ -44,14 +44,14 @@ export async function readSession(
 export async function readWatchers(
   servers: readonly ServerAddress[],
   zoonServers: readonly ServerAddress[],
-  ask: typeof askWord,
+  ask: typeof sendFourLetterWord,
   serverPath: string,
   own: string,
 ): Promise<WatchersReply> {
   const [data, children, connections] = await Promise.all([
-    askAll(servers, ask, "wchp"),
-    askAll(zoonServers, ask, "wchl"),
-    askAll(servers, ask, "cons"),
+    askAllServers(servers, ask, "wchp"),
+    askAllServers(zoonServers, ask, "wchl"),
+    askAllServers(servers, ask, "cons"),
   ]);
   const found = new Map<string, Watcher>();
   for (const [answers, part] of [[data, "data"], [children, "children"]] as const) {
@@ -83,9 +83,9 @@ function describeRefusedWords(answers: Readonly<Record<string, readonly Answer[]
     : `Some servers do not report this: add ${words.join(", ")} to their 4lw.commands.whitelist.`;
 }
 
-async function askAll(
+async function askAllServers(
   servers: readonly ServerAddress[],
-  ask: typeof askWord,
+  ask: typeof sendFourLetterWord,
   word: string,
 ): Promise<readonly Answer[]> {
   return await Promise.all(servers.map(async (server) => {

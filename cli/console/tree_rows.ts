@@ -3,10 +3,10 @@ import { NoAuthError, NoNodeError, ZkError, type ZooKeeper } from "../../mod.ts"
 import type { ChildLists } from "./child_lists.ts";
 import type { RowInfo, RowsReply, RowsRequest, TreeRow } from "./messages.ts";
 import {
+  countLinesBelow,
   findLineNumber,
   findSortedIndex,
   type Line,
-  linesBelow,
   listVisibleLines,
   type OpenZnode,
 } from "./visible_rows.ts";
@@ -18,26 +18,26 @@ export async function readRows(
   lists: ChildLists,
   { open, from, count, find }: RowsRequest,
 ): Promise<RowsReply> {
-  const names = new Map([["/", await lists.names("/")]]);
+  const names = new Map([["/", await lists.listChildren("/")]]);
   await Promise.all(open.map(async (path) => {
     try {
-      names.set(path, await lists.names(path));
+      names.set(path, await lists.listChildren(path));
     } catch (error) {
       // A znode that is deleted or unreadable is shown without children.
       if (!(error instanceof ZkError)) throw error;
     }
   }));
   // No `await` from here until `listVisibleLines` has returned: events may change the lists meanwhile.
-  const root = openTree(names);
+  const root = linkExpandedZnodes(names);
   const found = find === undefined ? null : findLineNumber(root, find);
   const first = found === null ? from : Math.max(0, found - Math.floor(count / 2));
-  const total = 1 + linesBelow(root);
+  const total = 1 + countLinesBelow(root);
   const lines = listVisibleLines(root, first, count);
   return { total, from: first, found, rows: await Promise.all(lines.map((line) => readRow(client, line))) };
 }
 
 /** Links the expanded znodes to their parents. A znode whose parent is collapsed is left out. */
-function openTree(names: ReadonlyMap<string, readonly string[]>): OpenZnode {
+function linkExpandedZnodes(names: ReadonlyMap<string, readonly string[]>): OpenZnode {
   const below = new Map<string, string[]>();
   for (const path of names.keys()) {
     if (path === "/") continue;

@@ -15,8 +15,8 @@ export interface Line {
 }
 
 /** @returns The number of lines below an expanded znode. */
-export function linesBelow({ names, open }: OpenZnode): number {
-  return open.reduce((sum, [, znode]) => sum + linesBelow(znode), names.length);
+export function countLinesBelow({ names, open }: OpenZnode): number {
+  return open.reduce((sum, [, znode]) => sum + countLinesBelow(znode), names.length);
 }
 
 /**
@@ -57,7 +57,7 @@ function addLines(
     if (line >= to) return;
     addUntil(at);
     addUntil(at + 1, at);
-    const below = linesBelow(child);
+    const below = countLinesBelow(child);
     if (line < to && line + below > from) {
       addLines(child, `${path}/${names[at]}`, depth + 1, Math.max(0, from - line), to - line, lines);
     }
@@ -91,7 +91,7 @@ export function findLineNumber(root: OpenZnode, path: string): number | null {
     for (const [at, child] of znode.open) {
       if (at === place) below = child;
       if (at >= place) break;
-      line += linesBelow(child);
+      line += countLinesBelow(child);
     }
     line += place;
     if (depth < names.length - 1) line++;

@@ -1,9 +1,9 @@
 /** Reads everything about one znode. */
 import { type Stat, type WatchListener, ZkError, type ZooKeeper } from "../../mod.ts";
 import { hex } from "../lib/kit/text/hex.ts";
-import { permsText } from "../lib/kit/text/acl_text.ts";
+import { formatPerms } from "../lib/kit/text/acl_text.ts";
 import { kindOf } from "../lib/subtrees/znode_kind.ts";
-import { refusalText } from "./refusal_text.ts";
+import { describeRefusalForPage } from "./refusal_text.ts";
 import type { ZnodeDetails, ZnodeStat } from "./messages.ts";
 
 /** @returns What is known of the kind of a znode. */
@@ -29,7 +29,7 @@ export async function readDetails(
   watch: WatchListener,
 ): Promise<ZnodeDetails | null> {
   const problemOf = async (error: unknown): Promise<{ readonly problem: string }> => {
-    if (error instanceof ZkError) return { problem: await refusalText(error, user, client) };
+    if (error instanceof ZkError) return { problem: await describeRefusalForPage(error, user, client) };
     throw error;
   };
   const [stat, content, acl] = await Promise.all([
@@ -44,17 +44,17 @@ export async function readDetails(
     ...await readKind(client, path, newest),
     data: "problem" in content || content.data === null ? null : Buffer.from(content.data).toString("base64"),
     dataProblem: "problem" in content ? content.problem : null,
-    stat: statView(newest),
+    stat: toStatView(newest),
     acl: "problem" in acl ? [] : acl.acl.map(({ scheme, id, perms }) => ({
       scheme: scheme ?? "",
       id: id ?? "",
-      perms: permsText(perms),
+      perms: formatPerms(perms),
     })),
     aclProblem: "problem" in acl ? acl.problem : null,
   };
 }
 
-function statView(stat: Stat): ZnodeStat {
+function toStatView(stat: Stat): ZnodeStat {
   return {
     ...stat,
     czxid: hex(stat.czxid),

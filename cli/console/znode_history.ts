@@ -90,7 +90,7 @@ export async function readDeleted(client: ZooKeeper, place: LogPlace, path: stri
   const names = new NameRights(path, place.mayRead);
   const note = await searchLogs(place.files.logs, toServerPath(place, path), ["--below"], (change) => {
     const own = change.path.slice(place.chroot.length) || "/";
-    const isVisible = names.take(own, change);
+    const isVisible = names.applyChange(own, change);
     if (own === path) return;
     deleted.delete(own);
     if (change.ephemeral) ephemeral.add(own);
@@ -126,7 +126,7 @@ class NameRights {
   }
 
   /** @returns False if the name of a deleted znode may not be shown. */
-  take(path: string, { kind, acl }: LoggedChange): boolean {
+  applyChange(path: string, { kind, acl }: LoggedChange): boolean {
     if (acl !== undefined) this.#isReadable.set(path, this.#mayRead(acl));
     if (kind !== "setData") this.#changed.add(path);
     if (kind !== "delete") return true;

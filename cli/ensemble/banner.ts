@@ -1,9 +1,15 @@
 /** What `zoon ensemble` prints on a terminal once it is ready. With the live table it fits 80 × 24. */
 import { resolve } from "node:path";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
 import { wrapCode, wrapText } from "../lib/kit/text/wrap_text.ts";
-import { connectionString, hasDefaultPorts, type Layout, sizeText, votersOf } from "../lib/servers/layout.ts";
+import {
+  connectionString,
+  describeEnsembleSize,
+  hasDefaultPorts,
+  type Layout,
+  votersOf,
+} from "../lib/servers/layout.ts";
 import { tlsFlags } from "./ensemble_certificates.ts";
 
 export interface Banner {
@@ -16,7 +22,7 @@ export interface Banner {
 }
 
 /** @returns The lines. The commands in them work in any directory. */
-export function bannerLines(
+export function formatBanner(
   { zoon, layout, dataDir, isSecure, consoleUrl }: Banner,
   { leader, startMs }: { readonly leader: number; readonly startMs: number },
   { paint, width }: { readonly paint: Paint; readonly width: number },
@@ -24,7 +30,7 @@ export function bannerLines(
   const hosts = connectionString(layout).split(",");
   const [server, directory] = hasDefaultPorts(layout)
     ? ["", ""]
-    : [` -s ${hosts[0]}`, ` --data-dir ${shellWord(resolve(dataDir))}`];
+    : [` -s ${hosts[0]}`, ` --data-dir ${quoteForShell(resolve(dataDir))}`];
   // With fewer servers, the survivors could not elect a new leader.
   const canFailOver = votersOf(layout) >= 3;
   const commands = [
@@ -39,7 +45,7 @@ export function bannerLines(
     line.replaceAll(" ", "")
   );
   return [
-    `${paint("green", "ready")} in ${startMs} ms: ${sizeText(layout)}, leader ${leader}`,
+    `${paint("green", "ready")} in ${startMs} ms: ${describeEnsembleSize(layout)}, leader ${leader}`,
     "",
     ...hostLines.map((line, at) => `${at === 0 ? "Clients" : "       "}  ${paint("bold", line)}`),
     ...consoleUrl === undefined ? [] : [`Console  ${consoleUrl}`],

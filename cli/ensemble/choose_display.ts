@@ -1,11 +1,11 @@
-import { selfName, selfNameAnywhere } from "../lib/kit/self.ts";
-import { choosePaint, isScreen } from "../lib/kit/text/style.ts";
+import { getProgramName, getProgramNameForAnyDirectory } from "../lib/kit/self.ts";
+import { chooseStyler, isCursorTerminal } from "../lib/kit/text/style.ts";
 import { tlsFlags } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import type { Display } from "./launcher_event.ts";
 import { connectionString, type Layout, votersOf } from "../lib/servers/layout.ts";
 import { LiveDisplay } from "./live_display.ts";
-import { nextSteps } from "./next_steps.ts";
+import { formatExampleCommands } from "./next_steps.ts";
 import { jsonDisplay, plainDisplay } from "./line_displays.ts";
 
 /** @returns Lines of JSON with `--json`, a live table on a terminal, else lines of text. */
@@ -21,14 +21,16 @@ export function chooseDisplay(
 ): Display {
   if (flags.json === true) return jsonDisplay(write);
   const steps = {
-    zoon: selfName(),
+    zoon: getProgramName(),
     hosts: connectionString(layout),
     dataDir,
     voters: votersOf(layout),
     consoleUrl,
     tlsFlags: isSecure ? tlsFlags(dataDir) : undefined,
   };
-  if (!isScreen()) return plainDisplay(write, (leader) => nextSteps({ ...steps, leader }));
+  if (!isCursorTerminal()) {
+    return plainDisplay(write, (leader) => formatExampleCommands({ ...steps, leader }));
+  }
   const terminal = {
     write,
     get columns() {
@@ -38,8 +40,8 @@ export function chooseDisplay(
       return process.stdout.rows || 24;
     },
   };
-  const banner = { zoon: selfNameAnywhere(), layout, dataDir, isSecure, consoleUrl };
-  const live = new LiveDisplay(terminal, { paint: choosePaint(true), banner, wallMs: () => Date.now() });
+  const banner = { zoon: getProgramNameForAnyDirectory(), layout, dataDir, isSecure, consoleUrl };
+  const live = new LiveDisplay(terminal, { paint: chooseStyler(true), banner, wallMs: () => Date.now() });
   process.stdout.on("resize", () => live.onResize());
   return live;
 }

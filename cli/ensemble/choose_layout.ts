@@ -1,17 +1,29 @@
 /** Chooses the size and the ports of a local ensemble from the flags and the existing ensemble. */
 import { reserveBlocks } from "../../local_ensemble/free_port.ts";
 import { failure } from "../lib/kit/errors.ts";
-import { selfName } from "../lib/kit/self.ts";
+import { getProgramName } from "../lib/kit/self.ts";
 import type { EnsembleFlags } from "./flags.ts";
-import { type Layout, movedLayout, planLayout, sizeText, votersOf } from "../lib/servers/layout.ts";
-import { dataDirFlag } from "../lib/kit/local_ensemble.ts";
-import { busyPorts, busyPortsText, freeBasePort, nextBasePorts, randomBasePorts } from "./ports.ts";
+import {
+  describeEnsembleSize,
+  type Layout,
+  planLayout,
+  votersOf,
+  withBasePort,
+} from "../lib/servers/layout.ts";
+import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
+import {
+  describeBusyPorts,
+  findBusyPorts,
+  findFreeBasePort,
+  nextBasePorts,
+  randomBasePorts,
+} from "./ports.ts";
 
 const defaultVoters = 3;
 const defaultBasePort = 2181;
 
 /** @returns A message if the directory holds an ensemble of another size than asked for. */
-export function sizeNotices(
+export function describeSizeMismatch(
   layout: Layout,
   voters: number | undefined,
   observers: number | undefined,
@@ -23,8 +35,8 @@ export function sizeNotices(
   if (alike) return [];
   const fresh = planLayout({ ...chooseNewSize(voters, observers), basePort: layout.basePort });
   return [
-    `${dataDir} holds an ensemble of ${sizeText(layout)}, which is started unchanged; ` +
-    `--fresh would replace it with one of ${sizeText(fresh)}`,
+    `${dataDir} holds an ensemble of ${describeEnsembleSize(layout)}, which is started unchanged; ` +
+    `--fresh would replace it with one of ${describeEnsembleSize(fresh)}`,
   ];
 }
 
@@ -43,32 +55,32 @@ export async function chooseLayout(
     ? chooseNewSize(voters, flags.observers)
     : { voters: votersOf(before), observers: before.nodes.length - votersOf(before) };
   const withBase = (basePort: number) =>
-    before === undefined ? planLayout({ ...size, basePort }) : movedLayout(before, basePort);
+    before === undefined ? planLayout({ ...size, basePort }) : withBasePort(before, basePort);
   // With --base-port 0 an existing ensemble keeps its ports.
   const asked = flags.basePort === 0 && before !== undefined ? undefined : flags.basePort;
   if (asked === 0) {
     // Many temporary ensembles may start at once, and must not find the same ports free.
     const reserved = flags.temporary &&
-      await reserveBlocks(3, async (port) => (await busyPorts(withBase(port + 1))).length === 0);
-    const basePort = reserved === undefined ? await freeBasePort(size, randomBasePorts()) : reserved + 1;
+      await reserveBlocks(3, async (port) => (await findBusyPorts(withBase(port + 1))).length === 0);
+    const basePort = reserved === undefined ? await findFreeBasePort(size, randomBasePorts()) : reserved + 1;
     if (basePort === undefined) throw failure("found no free ports");
     return withBase(basePort);
   }
   const layout = before !== undefined && (asked === undefined || asked === before.basePort)
     ? before
     : withBase(asked ?? defaultBasePort);
-  const busy = await busyPorts(layout);
+  const busy = await findBusyPorts(layout);
   if (busy.length === 0) return layout;
-  const other = await freeBasePort(size, nextBasePorts(layout.basePort));
+  const other = await findFreeBasePort(size, nextBasePorts(layout.basePort));
   // The user of a child ensemble did not type `zoon ensemble`, so do not suggest that command.
   const command = flags.exitWithStdin
     ? ""
-    : `${selfName()} ensemble${sizeFlags(voters, flags)}${dataDirFlag(dataDir)} `;
+    : `${getProgramName()} ensemble${formatSizeFlags(voters, flags)}${formatDataDirFlag(dataDir)} `;
   const retry = other === undefined ? undefined : `${command}--base-port ${other}`;
-  throw failure(busyPortsText(busy, { zoon: selfName(), retry }));
+  throw failure(describeBusyPorts(busy, { zoon: getProgramName(), retry }));
 }
 
-function sizeFlags(voters: number | undefined, { observers, fresh }: EnsembleFlags): string {
+function formatSizeFlags(voters: number | undefined, { observers, fresh }: EnsembleFlags): string {
   return (voters === undefined ? "" : ` ${voters}`) +
     (observers === undefined ? "" : ` --observers ${observers}`) + (fresh === true ? " --fresh" : "");
 }

@@ -2,11 +2,11 @@ import { Command, Option } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { failure, wrongUsage } from "../lib/kit/errors.ts";
-import { collect, milliseconds, wholeNumberParser } from "../lib/kit/flags.ts";
-import { namedServers } from "../lib/kit/connect/named_servers.ts";
+import { collect, createMillisecondsParser, wholeNumberParser } from "../lib/kit/flags.ts";
+import { readServersVariable } from "../lib/kit/connect/named_servers.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
-import { selfName } from "../lib/kit/self.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { getProgramName } from "../lib/kit/self.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import type * as Orders from "../lib/servers/ensemble_orders.ts";
 import {
   delayHelp,
@@ -52,10 +52,13 @@ class EnsembleCommandLine extends Command {
     if (dashes >= 0) this.job = args.slice(dashes + 1);
     if (this.job?.length === 0) this.error("error: a command must follow --");
     if (word === "restart") {
-      const rest = args.filter((each) => each !== word).map(shellWord).join(" ") || "ID";
+      const rest = args.filter((each) => each !== word).map(quoteForShell).join(" ") || "ID";
       // After the stop, `leader` would name another server, so the start needs an id.
       const ids = rest.replace(/(?<=^| )leader(?= |$)/, "ID");
-      const [stop, start] = [`${selfName()} ensemble stop ${rest}`, `${selfName()} ensemble start ${ids}`];
+      const [stop, start] = [
+        `${getProgramName()} ensemble stop ${rest}`,
+        `${getProgramName()} ensemble start ${ids}`,
+      ];
       this.error(`error: there is no restart; use two commands: ${stop} && ${start}`);
     }
     const unknown = parsed.operands.find((each) => !/^[0-9]/.test(each));
@@ -89,7 +92,7 @@ export function defineEnsembleCommand() {
       "--tls",
       "make certificates, accept clients with and without TLS, and use TLS between the servers",
     )
-    .option("--tick-time <ms>", "unit of all timeouts (default: 500)", milliseconds(600_000))
+    .option("--tick-time <ms>", "unit of all timeouts (default: 500)", createMillisecondsParser(600_000))
     .option("--set <key=value>", "any key of zoo.cfg, for all servers; may be repeated", collect)
     .option("--json", "print one JSON object per line for each event")
     .option("--exit-with-parent", "stop when the parent process ends")
@@ -104,7 +107,7 @@ export function defineEnsembleCommand() {
 }
 
 /** Defines a subcommand that acts on a running ensemble. */
-function defineOrder(name: string, about: string, example: string, more = "") {
+function defineControlCommand(name: string, about: string, example: string, more = "") {
   return new Command(name)
     .description(`${about}.`)
     .option("--data-dir <dir>", runningDataDirHelp)
@@ -113,25 +116,27 @@ function defineOrder(name: string, about: string, example: string, more = "") {
 }
 
 function defineEnsembleStatus() {
-  return defineOrder(
+  return defineControlCommand(
     "status",
     "Show the state of each server",
     "status",
     "\nExit code: 0 if there is a leader, else 1.\n",
   )
-    .action((flags) => runOrder(flags, ({ showEnsemble }, dataDir) => showEnsemble(dataDir)));
+    .action((flags) => runControlCommand(flags, ({ showEnsemble }, dataDir) => showEnsemble(dataDir)));
 }
 
 function defineNodeCommand(action: NodeAction) {
   const { about, example } = nodeActions[action];
   const state = undoneStates[action];
-  const command = defineOrder(action, about, `${action} ${example}`).argument(
+  const command = defineControlCommand(action, about, `${action} ${example}`).argument(
     (state === undefined ? "<id...>" : "[id...]") as "[id...]",
     `ids of servers, or the word leader${state === undefined ? "" : ` (default: all that are ${state})`}`,
   );
-  if (action === "slow") command.option("--delay <time>", delayHelp, milliseconds(fsyncDelayMs.max));
+  if (action === "slow") {
+    command.option("--delay <time>", delayHelp, createMillisecondsParser(fsyncDelayMs.max));
+  }
   return command.action((nodes, flags: OrderFlags) =>
-    runOrder(
+    runControlCommand(
       flags,
       ({ runNodeAction: orderNodes }, dataDir) => orderNodes(dataDir, action, nodes, flags.delay),
     )
@@ -139,8 +144,10 @@ function defineNodeCommand(action: NodeAction) {
 }
 
 function defineEnsembleDown() {
-  return defineOrder("down", "Stop the whole ensemble", "down")
-    .action((flags) => runOrder(flags, ({ takeDown }, dataDir) => takeDown(dataDir)));
+  return defineControlCommand("down", "Stop the whole ensemble", "down")
+    .action((flags) =>
+      runControlCommand(flags, ({ stopLocalEnsemble: takeDown }, dataDir) => takeDown(dataDir))
+    );
 }
 
 interface OrderFlags {
@@ -149,7 +156,7 @@ interface OrderFlags {
   readonly delay?: number;
 }
 
-async function runOrder(
+async function runControlCommand(
   { dataDir, json }: OrderFlags,
   order: (orders: typeof Orders, dataDir: string) => Promise<ServersAnswer>,
 ): Promise<void> {
@@ -161,7 +168,7 @@ async function runOrder(
 /** @throws {CliError} If `ZOON_SERVER` names servers that belong to no local ensemble. */
 async function findEnsemble(): Promise<string> {
   const dataDir = await (await import("../lib/kit/connect/target.ts")).chooseEnsemble();
-  const servers = namedServers();
+  const servers = readServersVariable();
   if (dataDir !== undefined || servers === undefined) return dataDir ?? defaultDataDir;
   throw failure(
     `cannot find a local ensemble for ZOON_SERVER=${servers}: name its directory with --data-dir`,

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
-import { readLine, socketAddress } from "../lib/kit/launcher_socket.ts";
+import { readLine, toSocketAddress } from "../lib/kit/launcher_socket.ts";
 import { type ControlReply, type ControlRequest, controlRequest } from "../lib/servers/control_protocol.ts";
 
 /** When the launcher ends, it waits this long for pending answers, in ms. */
@@ -26,10 +26,10 @@ export async function serveControl(
   rmSync(path, { force: true });
   const pending = new Set<Promise<void>>();
   const server = createServer((socket) => {
-    const work = serveOne(socket, handle).finally(() => pending.delete(work));
+    const work = serveConnection(socket, handle).finally(() => pending.delete(work));
     pending.add(work);
   });
-  await listenOnSocket(server, socketAddress(path));
+  await listenOnSocket(server, toSocketAddress(path));
   return {
     async close() {
       server.close();
@@ -47,7 +47,7 @@ function listenOnSocket(server: Server, path: string): Promise<void> {
 }
 
 /** Resolves once the answer is sent, or the client has disconnected. */
-async function serveOne(
+async function serveConnection(
   socket: Socket,
   handle: (request: ControlRequest) => Promise<ControlReply>,
 ): Promise<void> {

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseProperties } from "../../src/quorum/properties.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import type { Setting } from "../lib/servers/node_config.ts";
 
 /** Name of the certificates' directory inside the ensemble's directory. */
@@ -16,9 +16,9 @@ export async function ensureCertificates(directory: string): Promise<void> {
   const { CertificateFiles } = await import("../lib/server_files/certificate_files.ts");
   const files = await CertificateFiles.open(join(directory, certificatesName), { days, renew: true });
   for (const owner of [{ name: "server", hosts: ["localhost", "127.0.0.1", "::1"] }, { name: "client" }]) {
-    const { expires } = await files.ensure(owner, { days, renew: false });
+    const { expires } = await files.ensureCertificate(owner, { days, renew: false });
     if (expires.getTime() - Date.now() < leftDaysMin * 86_400_000) {
-      await files.ensure(owner, { days, renew: true });
+      await files.ensureCertificate(owner, { days, renew: true });
     }
   }
 }
@@ -43,7 +43,7 @@ export function tlsSettings(directory: string): Setting[] {
  * @returns The keys that name them, with their paths now, as the directory may have been moved; none if it
  *   was made without TLS.
  */
-export function usedCertificates(directory: string, config: string): Setting[] {
+export function readCertificateSettings(directory: string, config: string): Setting[] {
   if (!existsSync(config)) return [];
   return [...parseProperties(readFileSync(config, "latin1"))].flatMap(([key, { value }]): Setting[] =>
     key.startsWith("ssl.") && basename(dirname(value)) === certificatesName
@@ -54,6 +54,6 @@ export function usedCertificates(directory: string, config: string): Setting[] {
 
 /** @returns The flags with which commands connect to the ensemble by TLS. */
 export function tlsFlags(directory: string): string {
-  const pathOf = (name: string) => shellWord(join(directory, certificatesName, name));
+  const pathOf = (name: string) => quoteForShell(join(directory, certificatesName, name));
   return `--ca ${pathOf("ca.pem")} --cert ${pathOf("client.pem")}`;
 }

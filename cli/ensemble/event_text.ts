@@ -2,8 +2,8 @@ import { describeElection } from "../../src/admin/election_text.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import { type Paint, plain } from "../lib/kit/text/style.ts";
 import type { LauncherEvent } from "./launcher_event.ts";
-import { connectionString, sizeText } from "../lib/servers/layout.ts";
-import { planTable, stateStyles } from "../lib/servers/node_table.ts";
+import { connectionString, describeEnsembleSize } from "../lib/servers/layout.ts";
+import { formatLayoutTable, stateStyles } from "../lib/servers/node_table.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
 
 /** @returns Example commands for a new user. */
@@ -16,19 +16,19 @@ export interface EventTextOptions {
   readonly hints?: Hints;
 }
 
-export function eventLines(event: LauncherEvent, options: EventTextOptions): string[] {
+export function formatEventLines(event: LauncherEvent, options: EventTextOptions): string[] {
   const { paint = plain, wallMs, hints } = options;
-  const time = paint("dim", timeText(wallMs));
+  const time = paint("dim", formatEventTime(wallMs));
   switch (event.event) {
     case "ensemble":
       return [
-        ...planTable(event.layout, event.dataDir),
+        ...formatLayoutTable(event.layout, event.dataDir),
         "",
-        `${sizeText(event.layout)}; clients connect to ${connectionString(event.layout)}`,
+        `${describeEnsembleSize(event.layout)}; clients connect to ${connectionString(event.layout)}`,
         "",
       ];
     case "node":
-      return [`${time} ${nodeText(event.node, paint)}`];
+      return [`${time} ${formatNodeState(event.node, paint)}`];
     case "election":
       return [`${time} ${describeElection(event)}`];
     case "ready": {
@@ -44,14 +44,14 @@ export function eventLines(event: LauncherEvent, options: EventTextOptions): str
   }
 }
 
-function nodeText({ id, state, reason, zxid }: NodeView, paint: Paint): string {
+function formatNodeState({ id, state, reason, zxid }: NodeView, paint: Paint): string {
   const name = `node ${id} ${paint(stateStyles[state], state)}`;
   if (state === "down") return reason === null ? name : `${name}: ${showText(reason)}`;
   const told = state === "leader" || state === "standalone" || state === "follower" || state === "observer";
   return told && zxid !== null ? `${name} at zxid ${zxid}` : name;
 }
 
-function timeText(wallMs: number): string {
+function formatEventTime(wallMs: number): string {
   const time = new Date(wallMs);
   const two = (value: number) => String(value).padStart(2, "0");
   const clock = [time.getHours(), time.getMinutes(), time.getSeconds()].map(two).join(":");

@@ -7,10 +7,10 @@ import { type NodeAction, undoneStates } from "../lib/servers/node_actions.ts";
 import { nodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
 import { connectionString, type Layout, type NodePlan } from "../lib/servers/layout.ts";
-import { within } from "../lib/kit/within.ts";
+import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { Monitor } from "./monitor.ts";
 import { Node } from "./node.ts";
-import { busyPorts, busyPortText } from "./ports.ts";
+import { describeBusyPort, findBusyPorts } from "./ports.ts";
 import { findLeaderId, isServing, type NodeView } from "../lib/servers/node_view.ts";
 import { parseEpoch, parseMntrFigures } from "../lib/servers/server_report.ts";
 import { chooseNodes } from "./choose_nodes.ts";
@@ -103,7 +103,7 @@ export class Launcher {
         await this.stop("zoon ensemble down");
         return { kind: "down" };
       default: {
-        const chosen = this.#choose(request.command, request.nodes);
+        const chosen = this.#chooseTargetNodes(request.command, request.nodes);
         if (typeof chosen === "string") return { kind: "refused", message: chosen };
         if (this.#stopping !== undefined) {
           return { kind: "refused", message: "the ensemble is being stopped" };
@@ -119,7 +119,7 @@ export class Launcher {
   }
 
   /** @returns The ids of the nodes, or why there are none. */
-  #choose(action: NodeAction, words: readonly string[]): readonly number[] | string {
+  #chooseTargetNodes(action: NodeAction, words: readonly string[]): readonly number[] | string {
     const state = undoneStates[action];
     if (words.length > 0 || state === undefined) return chooseNodes(words, this.#monitor.views);
     const ids = this.#ensemble.ids.filter((id) =>
@@ -138,7 +138,7 @@ export class Launcher {
         await node.end();
         return { node: id, done: true, message: `node ${id} is killed` };
       case "stop":
-        if (await within(node.end("SIGTERM").then(() => true), stopMaxMs)) {
+        if (await awaitWithTimeout(node.end("SIGTERM").then(() => true), stopMaxMs)) {
           return { node: id, done: true, message: `node ${id} is stopped` };
         }
         return {
@@ -176,9 +176,12 @@ export class Launcher {
       case "start": {
         // The monitor would mistake any other process on this port for the node.
         const { layout } = this.#options;
-        const [busy] = await busyPorts({ ...layout, nodes: layout.nodes.filter((plan) => plan.id === id) });
+        const [busy] = await findBusyPorts({
+          ...layout,
+          nodes: layout.nodes.filter((plan) => plan.id === id),
+        });
         if (busy !== undefined) {
-          return { node: id, done: false, message: `node ${id} cannot start: ${busyPortText(busy)}` };
+          return { node: id, done: false, message: `node ${id} cannot start: ${describeBusyPort(busy)}` };
         }
         const late = this.#stopping === undefined
           ? findRefusal(action, node, this.#viewOf(id))
@@ -190,7 +193,7 @@ export class Launcher {
           () => isServing(this.#viewOf(id).state) || node.pid === undefined,
           startWatchMs,
         );
-        const result = startResult(this.#viewOf(id));
+        const result = makeStartResult(this.#viewOf(id));
         if (!isEmpty || !result.done) return result;
         return {
           ...result,
@@ -329,7 +332,7 @@ function findRefusal(
   }
 }
 
-function startResult({ id, state, reason, log }: NodeView): NodeResult {
+function makeStartResult({ id, state, reason, log }: NodeView): NodeResult {
   if (state === "down") return { node: id, done: false, message: `node ${id} ${reason}; its log is ${log}` };
   if (isServing(state)) return { node: id, done: true, message: `node ${id} is started: ${state}` };
   return { node: id, done: true, message: `node ${id} is started, but still ${state}` };

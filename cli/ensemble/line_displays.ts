@@ -1,5 +1,5 @@
 import { connectionString } from "../lib/servers/layout.ts";
-import { eventLines, type Hints } from "./event_text.ts";
+import { formatEventLines, type Hints } from "./event_text.ts";
 import type { Display, LauncherEvent } from "./launcher_event.ts";
 
 type Write = (text: string) => void;
@@ -15,7 +15,7 @@ export function jsonDisplay(write: Write): Display {
 export function plainDisplay(write: Write, hints: Hints): Display {
   return {
     tell: (event) =>
-      write(eventLines(event, { wallMs: Date.now(), hints }).map((line) => `${line}\n`).join("")),
+      write(formatEventLines(event, { wallMs: Date.now(), hints }).map((line) => `${line}\n`).join("")),
   };
 }
 

@@ -1,9 +1,9 @@
 import type { Paint } from "../lib/kit/text/style.ts";
 import { wrapIndented } from "../lib/kit/text/wrap_text.ts";
-import { type Banner, bannerLines } from "./banner.ts";
-import { eventLines } from "./event_text.ts";
+import { type Banner, formatBanner } from "./banner.ts";
+import { formatEventLines } from "./event_text.ts";
 import type { Display, LauncherEvent } from "./launcher_event.ts";
-import { nodeTable } from "../lib/servers/node_table.ts";
+import { formatNodeTable } from "../lib/servers/node_table.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
 
 /** A terminal that shows a live table. */
@@ -42,13 +42,13 @@ export class LiveDisplay implements Display {
     const options = { paint: this.#paint, width: this.#terminal.columns - 1 };
     if (event.event === "ready") {
       this.#isReady = true;
-      return this.#redraw(bannerLines(this.#banner, event, options));
+      return this.#redraw(formatBanner(this.#banner, event, options));
     }
     // The table shows the progress of the start. Event lines would push the banner off the screen.
     const isStart = event.event === "ensemble" ||
       (event.event === "node" && !this.#isReady && event.node.state !== "down");
     if (isStart) return;
-    const lines = eventLines(event, { ...options, wallMs: this.#wallMs() });
+    const lines = formatEventLines(event, { ...options, wallMs: this.#wallMs() });
     this.#redraw(lines.flatMap((line) => wrapIndented(line, options.width)));
   }
 
@@ -81,7 +81,7 @@ export class LiveDisplay implements Display {
     if (this.#nodes.length === 0) return [];
     const { columns, rows } = this.#terminal;
     // The last column stays free, as some terminals wrap a line that fills it.
-    const lines = ["", ...nodeTable(this.#nodes, { width: columns - 1, paint: this.#paint })];
+    const lines = ["", ...formatNodeTable(this.#nodes, { width: columns - 1, paint: this.#paint })];
     return lines.length < rows ? lines : [];
   }
 }

@@ -162,7 +162,7 @@ export class Monitor {
     const finding = await this.#host.ask(node.server);
     const isCurrent = pid !== undefined && node.server.pid === pid && !node.server.isPaused;
     if (isCurrent && !this.#ended) this.#applyFinding(node, pid, finding);
-    node.askAgainAt = this.#host.now() + (this.#isQuiet() ? quietMs : busyMs);
+    node.askAgainAt = this.#host.now() + (this.#canPollSlowly() ? quietMs : busyMs);
   }
 
   #applyFinding(node: Watched, pid: number, finding: ServerFinding): void {
@@ -183,7 +183,7 @@ export class Monitor {
     }
   }
 
-  #isQuiet(): boolean {
+  #canPollSlowly(): boolean {
     if (this.#host.now() - this.#changedAt > watchfulMs) return true;
     return this.#nodes.every((node) => !shouldPoll(node) || (isServing(node.view.state) && !node.missedPoll));
   }

@@ -1,7 +1,7 @@
-import { dataDirFlag } from "../lib/kit/local_ensemble.ts";
+import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
 
 /** @returns Example commands for another terminal in the same directory, formatted for a pipe. */
-export function nextSteps(
+export function formatExampleCommands(
   { zoon, hosts, dataDir, leader, voters, consoleUrl, tlsFlags }: {
     /** The command that starts this program in that terminal. */
     readonly zoon: string;
@@ -15,7 +15,7 @@ export function nextSteps(
     readonly tlsFlags?: string;
   },
 ): string[] {
-  const flag = dataDirFlag(dataDir);
+  const flag = formatDataDirFlag(dataDir);
   const server = flag === "" ? "" : ` -s ${hosts}`;
   return [
     "",

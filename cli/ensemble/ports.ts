@@ -1,8 +1,8 @@
 import { isPortFree } from "../../local_ensemble/free_port.ts";
-import { findPortOwner, type PortOwner, portOwnerText } from "../lib/kit/process/port_owner.ts";
+import { describePortOwner, findPortOwner, type PortOwner } from "../lib/kit/process/port_owner.ts";
 import { type Layout, planLayout } from "../lib/servers/layout.ts";
 import { basePortMax } from "../lib/servers/ensemble_limits.ts";
-import { dataDirFlag } from "../lib/kit/local_ensemble.ts";
+import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
 import { findNodeByPid } from "./process_table.ts";
 
 export interface NodePort {
@@ -22,7 +22,7 @@ export function listNodePorts({ nodes }: Layout): NodePort[] {
 }
 
 /** @returns The ports of an ensemble that other processes use, or that this user may not open. */
-export async function busyPorts(layout: Layout): Promise<NodePort[]> {
+export async function findBusyPorts(layout: Layout): Promise<NodePort[]> {
   const all = listNodePorts(layout);
   const free = await Promise.all(all.map(({ port }) => isPortFree(port)));
   return all.filter((_, index) => !free[index]);
@@ -34,13 +34,13 @@ export async function busyPorts(layout: Layout): Promise<NodePort[]> {
  * @param candidates Base ports to try, in this order.
  * @returns undefined if there is none.
  */
-export async function freeBasePort(
+export async function findFreeBasePort(
   layout: { readonly voters: number; readonly observers: number },
   candidates: Iterable<number>,
 ): Promise<number | undefined> {
   for (const basePort of candidates) {
     if (basePort > basePortMax) continue;
-    if ((await busyPorts(planLayout({ ...layout, basePort }))).length === 0) return basePort;
+    if ((await findBusyPorts(planLayout({ ...layout, basePort }))).length === 0) return basePort;
   }
   return undefined;
 }
@@ -65,7 +65,7 @@ const namedMax = 3;
  * @param zoon How to call this program.
  * @param retry The command that starts the ensemble on other ports; undefined if all are busy.
  */
-export function busyPortsText(
+export function describeBusyPorts(
   busy: readonly NodePort[],
   { zoon, retry, ownerOf = findPortOwner }: {
     readonly zoon: string;
@@ -74,14 +74,14 @@ export function busyPortsText(
   },
 ): string {
   const named = busy.slice(0, namedMax);
-  const lines = named.map((each) => busyPortText(each, ownerOf));
+  const lines = named.map((each) => describeBusyPort(each, ownerOf));
   const ensembles = new Set(named.flatMap(({ port }) => {
     const owner = ownerOf(port);
     return owner === undefined ? [] : findNodeByPid(owner.pid)?.directory ?? [];
   }));
   if (busy.length > namedMax) lines.push(`and so are ${busy.length - namedMax} others`);
   for (const directory of ensembles) {
-    lines.push(`Stop that ensemble: ${zoon} ensemble down${dataDirFlag(directory)}`);
+    lines.push(`Stop that ensemble: ${zoon} ensemble down${formatDataDirFlag(directory)}`);
   }
   if (ensembles.size === 0) lines.push("Stop the processes that use them");
   if (retry !== undefined) lines.push(`or use other ports: ${retry}`);
@@ -89,7 +89,7 @@ export function busyPortsText(
 }
 
 /** @returns A message that names a busy port, and the process that uses it if known. */
-export function busyPortText(
+export function describeBusyPort(
   { port, id, use }: NodePort,
   ownerOf: (port: number) => PortOwner | undefined = findPortOwner,
 ): string {
@@ -97,6 +97,6 @@ export function busyPortText(
   const owner = ownerOf(port);
   if (owner === undefined) return `${what} another process, or this user is not allowed to open it`;
   const node = findNodeByPid(owner.pid);
-  const by = `${what} ${portOwnerText(owner)}`;
+  const by = `${what} ${describePortOwner(owner)}`;
   return node === undefined ? by : `${by}, node ${node.id} of the ensemble in ${node.directory}`;
 }

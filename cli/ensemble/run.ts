@@ -10,17 +10,17 @@ import { DataDirectoryError } from "../../src/storage/errors.ts";
 import { openBuiltInConsole } from "../lib/kit/built_in_console.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../lib/kit/errors.ts";
 import { hasOutputFailed, noteLostOutput } from "../lib/kit/output.ts";
-import { selfCommand, selfName } from "../lib/kit/self.ts";
+import { getOwnCommand, getProgramName } from "../lib/kit/self.ts";
 import { announceDefaultEnsemble } from "../lib/kit/default_ensemble.ts";
-import { dataDirFlag, defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { defaultDataDir, formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
 import { readPid } from "../lib/kit/running_ensemble.ts";
 import { chooseDisplay } from "./choose_display.ts";
-import { chooseLayout, sizeNotices } from "./choose_layout.ts";
+import { chooseLayout, describeSizeMismatch } from "./choose_layout.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import { serveControl } from "./control_server.ts";
 import {
-  controlPath,
   launcherPidFile,
+  launcherSocketPath,
   makeDirectory,
   nodePaths,
   readLayout,
@@ -28,7 +28,7 @@ import {
   writeEnsemble,
   writeMissingFiles,
 } from "../lib/servers/ensemble_directory.ts";
-import { ensureCertificates, tlsSettings, usedCertificates } from "./ensemble_certificates.ts";
+import { ensureCertificates, readCertificateSettings, tlsSettings } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import { Launcher } from "./launcher.ts";
 import { consolePortOf, hasDefaultPorts, type Layout } from "../lib/servers/layout.ts";
@@ -46,10 +46,10 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   const notices: string[] = [];
   const found = readLayout(dataDir);
   const before = flags.fresh === true ? undefined : found;
-  if (before !== undefined) notices.push(...sizeNotices(before, voters, flags.observers, dataDir));
+  if (before !== undefined) notices.push(...describeSizeMismatch(before, voters, flags.observers, dataDir));
   const used = before === undefined
     ? []
-    : usedCertificates(dataDir, nodePaths(dataDir, before.nodes[0].id).config);
+    : readCertificateSettings(dataDir, nodePaths(dataDir, before.nodes[0].id).config);
   const isSecure = flags.tls === true || used.length > 0;
   const settings = [...(flags.tls === true ? tlsSettings(dataDir) : used), ...parseSettings(flags)];
   const ignored = findIgnoredSettings(settings);
@@ -71,8 +71,8 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     writeFileSync(launcherPidFile(dataDir), `${process.pid}\n`);
   } catch (error) {
     lock.release();
-    if (made) removeEmpty(dataDir);
-    throw startFailure(error);
+    if (made) removeDirectoryIfEmpty(dataDir);
+    throw toStartError(error);
   }
 
   // The servers keep running if the output is lost: programs may be using them.
@@ -92,7 +92,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     layout,
     dataDir,
     display,
-    command: selfCommand(),
+    command: getOwnCommand(),
     writeMissingFiles: (node) => writeMissingFiles(dataDir, layout, node, settings),
   });
   let interrupted = false;
@@ -117,7 +117,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   for (const message of notices) display.tell({ event: "notice", message });
   launcher.start();
 
-  const control = await serveControl(controlPath(dataDir), (request) => launcher.handle(request))
+  const control = await serveControl(launcherSocketPath(dataDir), (request) => launcher.handle(request))
     .catch((error: Error) => {
       const message = `commands from other terminals will not work: ${error.message}`;
       display.tell({ event: "notice", message });
@@ -163,19 +163,19 @@ async function lockEnsemble(dataDir: string): Promise<DataLock> {
   try {
     return lockDataDir(nodeDisk, resolve(dataDir), processIdentity);
   } catch (error) {
-    if (!(error instanceof DataDirectoryError)) throw startFailure(error);
+    if (!(error instanceof DataDirectoryError)) throw toStartError(error);
   }
   const pid = readPid(launcherPidFile(dataDir));
-  const flag = dataDirFlag(dataDir);
+  const flag = formatDataDirFlag(dataDir);
   const running = await askLauncher(dataDir, { command: "status" });
   const state = running === undefined ? "is being started or stopped" : "is already running";
   throw failure(
     `the ensemble in ${dataDir} ${state}${pid === undefined ? "" : ` (process ${pid})`}: ` +
-      `"${selfName()} ensemble status${flag}" shows it, "${selfName()} ensemble down${flag}" stops it`,
+      `"${getProgramName()} ensemble status${flag}" shows it, "${getProgramName()} ensemble down${flag}" stops it`,
   );
 }
 
-function removeEmpty(directory: string): void {
+function removeDirectoryIfEmpty(directory: string): void {
   try {
     rmdirSync(directory);
   } catch {
@@ -183,7 +183,7 @@ function removeEmpty(directory: string): void {
   }
 }
 
-function startFailure(error: unknown): unknown {
+function toStartError(error: unknown): unknown {
   if (error instanceof CliError) return error;
   const { code, path, message } = error as NodeJS.ErrnoException;
   if (!(error instanceof DiskError) && code === undefined) return error;

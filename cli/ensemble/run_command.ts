@@ -36,7 +36,7 @@ export async function runWithEnsemble(
   if (flags.exitWithParent) onParentEnd(() => onSignal("SIGTERM"));
   try {
     await using ensemble = new ChildEnsemble({
-      words: launcherWords(voters, flags),
+      words: buildLauncherArguments(voters, flags),
       basePort: flags.basePort,
       dataDir: flags.dataDir ?? makeTemporaryDirectory(),
       isTemporary: flags.dataDir === undefined,
@@ -56,7 +56,7 @@ export async function runWithEnsemble(
   }
 }
 
-function launcherWords(voters: number | undefined, flags: EnsembleFlags): string[] {
+function buildLauncherArguments(voters: number | undefined, flags: EnsembleFlags): string[] {
   const { observers, tickTime, fresh, tls, set = [] } = flags;
   return [
     voters && String(voters),

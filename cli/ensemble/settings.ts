@@ -3,7 +3,7 @@ import { explainIgnored } from "../../src/config/key_report.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readFile } from "../lib/kit/files/read_file.ts";
-import { nodePaths, plannedConfig } from "../lib/servers/ensemble_directory.ts";
+import { nodePaths, previewNodeConfig } from "../lib/servers/ensemble_directory.ts";
 import type { Layout } from "../lib/servers/layout.ts";
 import { isOwnKey, newNodeConfig, type Setting } from "../lib/servers/node_config.ts";
 
@@ -60,7 +60,7 @@ export function checkSettings(
   const { config, data } = nodePaths(dataDir, id);
   const text = before === undefined
     ? newNodeConfig(layout, node, data, settings)
-    : plannedConfig(dataDir, layout, node, settings, before);
+    : previewNodeConfig(dataDir, layout, node, settings, before);
   try {
     const { notices } = loadServerConfig({
       file: config,

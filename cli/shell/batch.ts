@@ -1,8 +1,8 @@
 /** Output and signal handling for all non-interactive shells. */
 import { isatty } from "node:tty";
-import { exitCodeAfter } from "../lib/kit/process/interruption.ts";
-import { stopSignals } from "../lib/kit/process/stop_signals.ts";
-import { within } from "../lib/kit/within.ts";
+import { signalToExitCode } from "../lib/kit/process/interruption.ts";
+import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
+import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { Output } from "./output.ts";
 import { currentScreen } from "./screen.ts";
 import type { RunnerSession } from "./shell_command.ts";
@@ -37,10 +37,10 @@ export async function runBatch(
 ): Promise<number> {
   const stopped = Promise.withResolvers<number>();
   let signalExit: number | undefined;
-  for (const signal of stopSignals()) {
+  for (const signal of listStopSignals()) {
     process.on(signal, () => {
       // SIGTERM exits with the same code as Ctrl-C.
-      const exitCode = signalExit ??= exitCodeAfter(signal === "SIGTERM" ? "SIGINT" : signal);
+      const exitCode = signalExit ??= signalToExitCode(signal === "SIGTERM" ? "SIGINT" : signal);
       shell.interrupt();
       void shell.idle.then(() => stopped.resolve(exitCode));
     });
@@ -52,7 +52,10 @@ export async function runBatch(
     void output.flush();
     // After a signal, a hung server must not keep this process alive.
     const ended = end(shell.session);
-    await Promise.race([ended, stopped.promise.then(() => within(ended, lastCloseMs))]);
-    await Promise.race([output.flush(), stopped.promise.then(() => within(output.flush(), lastOutputMs))]);
+    await Promise.race([ended, stopped.promise.then(() => awaitWithTimeout(ended, lastCloseMs))]);
+    await Promise.race([
+      output.flush(),
+      stopped.promise.then(() => awaitWithTimeout(output.flush(), lastOutputMs)),
+    ]);
   }
 }

@@ -4,10 +4,10 @@ import { decodeText } from "../../src/base/text.ts";
 import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/kit/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { Expected } from "../lib/kit/expected_word.ts";
-import { collect, milliseconds } from "../lib/kit/flags.ts";
+import { collect, createMillisecondsParser } from "../lib/kit/flags.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
-import { namedServers, serversVariable } from "../lib/kit/connect/named_servers.ts";
-import { clientConfigurationProblem, dropUnknownFlags, fromApacheFlags } from "./shell_options.ts";
+import { readServersVariable, serversVariable } from "../lib/kit/connect/named_servers.ts";
+import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./shell_options.ts";
 
 const more = `
 It has the commands and flags of ZooKeeper's zkCli.sh, and more. "zoon shell help create" explains one
@@ -63,7 +63,7 @@ export function defineShellCommand() {
     .option(
       "--timeout <time>",
       "session timeout to request, in ms or with a unit (5s)",
-      milliseconds(0x7fff_ffff),
+      createMillisecondsParser(0x7fff_ffff),
       30_000,
     )
     .option("-r, --read-only", "accept a read-only server")
@@ -74,7 +74,7 @@ export function defineShellCommand() {
     .option(
       "--client-configuration <file>",
       "client configuration file in Apache's format",
-      clientConfiguration,
+      checkClientConfigFile,
     )
     .option("--json", "print each result as one line of JSON")
     .option("-k, --keep-going", "continue a script after a failure")
@@ -103,7 +103,7 @@ export function defineShellCommand() {
           `-f, --var and --check are for scripts, not for a single command such as ${words[0]}`,
         );
       }
-      const named = namedServers();
+      const named = readServersVariable();
       const { chooseTarget, findInstalledServer } = await import("../lib/kit/connect/target.ts");
       const { servers: server } = await chooseTarget({ server: flags.server }, {
         isZkCli: flags.asZkcli,
@@ -136,9 +136,9 @@ export function defineShellCommand() {
 }
 
 /** Finds what bash, zsh and fish may complete next in a command that follows `zoon shell`. */
-export async function expectInShell(before: readonly string[], isFlag: boolean): Promise<Expected> {
+export async function findExpectedShellWord(before: readonly string[], isFlag: boolean): Promise<Expected> {
   const { commandTable } = await import("./command_table.ts");
-  return (await import("./expected_word.ts")).expectAfter(commandTable, before, isFlag);
+  return (await import("./expected_word.ts")).findExpectedWord(commandTable, before, isFlag);
 }
 
 function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
@@ -156,10 +156,10 @@ function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): R
 }
 
 /** Checks a configuration file of Apache's client. Only its keys for TLS and SASL are used. */
-function clientConfiguration(file: string): string {
+function checkClientConfigFile(file: string): string {
   let problem: string | null;
   try {
-    problem = clientConfigurationProblem(decodeText(readFileSync(file)));
+    problem = findClientConfigProblem(decodeText(readFileSync(file)));
   } catch (error) {
     throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
   }

@@ -1,7 +1,7 @@
 /** Reads the ensemble's configuration in /zookeeper/config, and finds faults in a reconfiguration. */
 import type { ReconfigRequest } from "../../mod.ts";
 import { isMemberKey } from "../../src/quorum/member_lines.ts";
-import { type Membership, membershipLines } from "../../src/quorum/membership.ts";
+import { formatMembershipLines, type Membership } from "../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../src/quorum/membership_text.ts";
 import { isRefusal, reconfigure } from "../../src/quorum/reconfigure.ts";
 
@@ -11,10 +11,10 @@ import { isRefusal, reconfigure } from "../../src/quorum/reconfigure.ts";
  * @returns `<version> host:port,host:port`; a single space for a standalone server.
  * @see Apache's ConfigUtils.getClientConfigStr; an address without a host means 0.0.0.0
  */
-export function clientConfigText(config: string): string {
+export function formatClientConfig(config: string): string {
   let version = "";
   const addresses: string[] = [];
-  for (const { key, value } of properties(config)) {
+  for (const { key, value } of parseKeyValueLines(config)) {
     if (key === "version") version = value;
     if (!key.startsWith("server.")) continue;
     // Use the plaintext port if there is one, else the TLS port.
@@ -31,8 +31,10 @@ export function clientConfigText(config: string): string {
  * @throws {MembershipTextError} They do not form a valid ensemble.
  */
 export function extractMemberLines(text: string): string {
-  const lines = [...properties(text)].filter(({ key }) => isMemberKey(key));
-  return membershipLines(parseMembershipText(lines.map(({ key, value }) => `${key}=${value}`).join("\n")))
+  const lines = [...parseKeyValueLines(text)].filter(({ key }) => isMemberKey(key));
+  return formatMembershipLines(
+    parseMembershipText(lines.map(({ key, value }) => `${key}=${value}`).join("\n")),
+  )
     .join(
       "\n",
     );
@@ -54,9 +56,9 @@ export function explainBadReconfig(request: ReconfigRequest, config: string): st
   }
   const result = reconfigure(
     {
-      joining: listText(request.joining),
-      leaving: listText(request.leaving),
-      newMembers: listText(request.newMembers),
+      joining: joinWithCommas(request.joining),
+      leaving: joinWithCommas(request.leaving),
+      newMembers: joinWithCommas(request.newMembers),
       fromVersion: -1,
     },
     {
@@ -71,12 +73,12 @@ export function explainBadReconfig(request: ReconfigRequest, config: string): st
   return isRefusal(result) ? result.reason : undefined;
 }
 
-function listText(list: string | readonly (string | number)[] | undefined): string | null {
+function joinWithCommas(list: string | readonly (string | number)[] | undefined): string | null {
   if (list === undefined) return null;
   return typeof list === "string" ? list : list.join(",");
 }
 
-function* properties(text: string): Generator<{ key: string; value: string }> {
+function* parseKeyValueLines(text: string): Generator<{ key: string; value: string }> {
   for (const line of text.split(/\r?\n/)) {
     const equals = line.indexOf("=");
     if (equals > 0 && !/^\s*[#!]/.test(line)) {

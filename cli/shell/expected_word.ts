@@ -8,7 +8,7 @@ import type { ShellCommand } from "./shell_command.ts";
  * @param before The words before the cursor's, from the command's name on.
  * @param isFlag True if the word at the cursor begins as a flag does.
  */
-export function expectAfter(
+export function findExpectedWord(
   commands: readonly ShellCommand[],
   before: readonly string[],
   isFlag: boolean,

@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { findClosestWord } from "../../src/base/nearest.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { nodeActions } from "../lib/servers/node_actions.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import { splitLine } from "./words.ts";
@@ -70,7 +70,7 @@ function suggestCorrection(commands: readonly ShellCommand[], name: string): str
   if (rest.length > 0 && findCommand(commands, first.text) !== null) {
     return `: the quotes make it one word; type ${name} without them`;
   }
-  if (isScript(name)) return `: to run a script, use -f: zoon shell -f ${shellWord(name)}`;
+  if (isScript(name)) return `: to run a script, use -f: zoon shell -f ${quoteForShell(name)}`;
   if (name.startsWith("/")) return `: it is a path; type ls ${name} or get ${name}`;
   if (/^dns-srv:\/\/|^[^\s/]+:\d+(,|\/|$)/.test(name)) {
     return `: a server comes after -s: zoon shell -s ${name}`;

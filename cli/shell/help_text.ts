@@ -3,12 +3,12 @@ import { acceptedFlags, usageLine } from "./parse_call.ts";
 import { helpWidth, wrapIndented, wrapText } from "../lib/kit/text/wrap_text.ts";
 
 /** The help of one command: usage, flags, rules, examples. */
-export function commandHelp(command: ShellCommand): string {
+export function formatCommandHelp(command: ShellCommand): string {
   const columns = helpWidth();
   const lines = [...wrapIndented(usageLine(command), columns), "", ...wrapText(`${command.about}.`, columns)];
   if (command.aliases !== undefined) lines.push(`Also: ${command.aliases.join(", ")}.`);
   const flags = Object.entries(acceptedFlags(command))
-    .map(([long, spec]) => ({ names: flagText(long, spec), about: spec.about }));
+    .map(([long, spec]) => ({ names: formatFlag(long, spec), about: spec.about }));
   const width = Math.max(...flags.map(({ names }) => names.length)) + 2;
   if (flags.length > 0) {
     lines.push(
@@ -29,7 +29,7 @@ export function commandHelp(command: ShellCommand): string {
   return lines.join("\n");
 }
 
-function flagText(long: string, spec: FlagSpec): string {
+function formatFlag(long: string, spec: FlagSpec): string {
   const short = spec.short === undefined ? "    " : `-${spec.short}, `;
   return `${short}--${long}${spec.value === undefined ? "" : ` <${spec.value}>`}`;
 }

@@ -1,6 +1,6 @@
 /** Finds words in a single command that probably do not mean what the user intended. */
 import { wrongUsage } from "../lib/kit/errors.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { formatTimeout, isTooShort } from "../lib/kit/text/timeouts.ts";
 import { findFlag, parseCall } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
@@ -21,7 +21,7 @@ export function findMisplacedWords(
   { serverSource, hasTimeoutFlag, timeoutMs }: ShellOptions,
 ): string | null {
   if (hasTimeoutFlag && command.name === "wait" && !words.some((word) => /^--?timeout(?:=|$)/.test(word))) {
-    return `${notWaitsTimeout}: ${words.map(shellWord).join(" ")} --timeout ${suggestTimeout(timeoutMs)}`;
+    return `${notWaitsTimeout}: ${words.map(quoteForShell).join(" ")} --timeout ${suggestTimeout(timeoutMs)}`;
   }
   return (serverSource === "flag" ? null : findServerAfterCommand(command, words, serverSource)) ??
     findDataReadAsFlag(command, words);
@@ -53,8 +53,8 @@ function findServerAfterCommand(
     servers.test(word) || (!hasData && /^(?!true$|false$|watch$)\w[\w.,-]*$/.test(word));
   const at = words.findIndex((word, index) => word === "-s" && index + 1 < end && isServer(words[index + 1]));
   if (at < 0 || command.literal === true || command.name === "status") return null;
-  const hosts = shellWord(words[at + 1]);
-  const rest = words.toSpliced(at, 2).map(shellWord).join(" ");
+  const hosts = quoteForShell(words[at + 1]);
+  const rest = words.toSpliced(at, 2).map(quoteForShell).join(" ");
   const advice =
     `To name the server, write one of:\n  zoon shell -s ${hosts} ${rest}\n  zoon shell ${rest} --server ${hosts}`;
   if (source === "variable" && hasData) return `${hosts} is taken as data. ${advice}`;

@@ -3,14 +3,14 @@ import type { Json } from "../lib/kit/text/json.ts";
 import type { FlagSpec, FlagTable } from "./shell_command.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { parseDuration } from "../lib/kit/flags.ts";
-import { fromBase64, toBase64, utf8Text } from "../lib/kit/text/show.ts";
+import { fromBase64, toBase64, tryDecodeUtf8 } from "../lib/kit/text/show.ts";
 import type { Word } from "./words.ts";
 
 /** The longest delay that a timer supports: 24 days, in ms. */
 const waitMsMax = 24 * 86_400_000;
 
 /** @param what Names the flag or operand in the error. @returns A parser of 32-bit integers. */
-export function wholeNumber(what: string, least = -0x80000000): (word: Word) => number {
+export function makeIntegerParser(what: string, least = -0x80000000): (word: Word) => number {
   return ({ text }) => {
     const value = /^[+-]?\d{1,10}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= least && value <= 0x7fffffff) return value;
@@ -22,7 +22,7 @@ export function wholeNumber(what: string, least = -0x80000000): (word: Word) => 
 }
 
 /** Reads a time to wait. A number alone means seconds. @returns Milliseconds. @throws {CliError} */
-export function waitMs({ text }: Word): number {
+export function parseWaitMs({ text }: Word): number {
   const ms = parseDuration(text, "s");
   if (ms !== null && ms <= waitMsMax) return ms;
   throw wrongUsage(
@@ -31,9 +31,9 @@ export function waitMs({ text }: Word): number {
 }
 
 /** @param of Names the versioned part of the znode in the help, such as "its data". */
-export function versionFlag(of: string) {
+export function defineVersionFlag(of: string) {
   const about = `Only if ${of} has this version`;
-  return { short: "v", value: "version", read: wholeNumber("-v"), about } as const satisfies FlagSpec;
+  return { short: "v", value: "version", read: makeIntegerParser("-v"), about } as const satisfies FlagSpec;
 }
 
 export const ifExistsFlag = {
@@ -57,13 +57,13 @@ export function decodeBase64(text: string): Uint8Array {
   return bytes;
 }
 
-export function sameData(one: Uint8Array | null, other: Uint8Array | null): boolean {
+export function hasSameBytes(one: Uint8Array | null, other: Uint8Array | null): boolean {
   return Buffer.compare(one ?? new Uint8Array(), other ?? new Uint8Array()) === 0;
 }
 
 /** Data for `--json`: text if it is UTF-8, else base64; `encoding` tells which. Null stays null. */
-export function dataJson(data: Uint8Array | null): { data: Json; encoding: Json } {
+export function encodeDataForJson(data: Uint8Array | null): { data: Json; encoding: Json } {
   if (data === null) return { data: null, encoding: null };
-  const text = utf8Text(data);
+  const text = tryDecodeUtf8(data);
   return text === null ? { data: toBase64(data), encoding: "base64" } : { data: text, encoding: "utf8" };
 }

@@ -1,5 +1,5 @@
 import { fstatSync, write, writeSync } from "node:fs";
-import { isClosedPipe, outputProblem } from "../lib/kit/output.ts";
+import { describeStdoutError, isClosedPipe } from "../lib/kit/output.ts";
 
 /** Output of a shell: results go to stdout, everything else to stderr, both in the order of the calls. */
 export interface ShellOutput {
@@ -124,7 +124,7 @@ export class Output implements ShellOutput {
   #onError(descriptor: number, error: unknown): void {
     if (descriptor !== this.#out) return;
     this.isLost = true;
-    if (!isClosedPipe(error)) this.problem = outputProblem(error);
+    if (!isClosedPipe(error)) this.problem = describeStdoutError(error);
   }
 
   #isPipeAt(descriptor: number): boolean {

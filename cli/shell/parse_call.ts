@@ -1,9 +1,9 @@
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { type CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { decodeBase64 } from "./operands.ts";
-import { pathWarnings, refuseEmptyPart, resolvePath } from "./place.ts";
+import { findPathWarnings, refuseEmptyVariable, resolvePath } from "./place.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
-import { typeWord, Word } from "./words.ts";
+import { quoteWord, Word } from "./words.ts";
 
 /** Flags that every command takes. */
 export const commonFlags = {
@@ -48,7 +48,7 @@ export function parseCall(
   all: readonly Word[],
   context: CallContext = {},
 ): ParsedCall {
-  const { given, operands, words } = sortWords(command, all, context.isLine === true);
+  const { given, operands, words } = separateFlagsAndOperands(command, all, context.isLine === true);
   for (const { source } of words) if (source.problem !== null) throw wrongUsage(source.problem);
   const json = context.json === true || given.has("json");
   if (given.has("help")) {
@@ -69,7 +69,7 @@ export function parseCall(
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
   const warnings: string[] = [];
   for (let at = 0; at < placed.length; at++) {
-    for (const warning of operandWarnings(command, at, placed[at], context)) warnings.push(warning);
+    for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
   }
   return { call, help: false, words, warnings };
 }
@@ -155,7 +155,7 @@ class Arguments implements Call {
 }
 
 /** Sorts words into flags and operands, up to a comment. */
-function sortWords(command: ShellCommand, words: readonly Word[], isLine: boolean) {
+function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[], isLine: boolean) {
   const given = new Map<string, Word | null>();
   const operands: Word[] = [];
   let onlyOperands = command.literal === true;
@@ -215,14 +215,14 @@ function readFlagWord(command: ShellCommand, { text }: Word): FlagUse[] {
   // `ls -?` prints help in Apache's shell.
   const name = text === "-?" ? "help" : findFlagName(flags, typed);
   if (name === null) {
-    return (text.startsWith("--") ? null : readCluster(flags, text)) ?? throwUnknownFlag(command, text);
+    return (text.startsWith("--") ? null : readCombinedFlags(flags, text)) ?? throwUnknownFlag(command, text);
   }
   if (equals >= 0 && flags[name].value === undefined) throw usageError(command, `${typed} takes no value`);
   return [{ name, spec: flags[name], valueAt: equals < 0 ? null : equals + 1 }];
 }
 
 /** Reads `-sw` and `-t5`. @returns Null if a letter is not a flag. */
-function readCluster(flags: FlagTable, text: string): FlagUse[] | null {
+function readCombinedFlags(flags: FlagTable, text: string): FlagUse[] | null {
   const uses: FlagUse[] = [];
   for (let at = 1; at < text.length; at++) {
     const name = findFlagName(flags, `-${text[at]}`);
@@ -287,7 +287,7 @@ function placeOperands(
   const excess = operands.find((_, at) => operandAt(command, at) === undefined);
   if (excess === undefined) return operands;
   const parts = guessDataWords(command, words, operands, flags);
-  const advice = parts.length < 2 ? "" : `; ${quotesAdvice(command.name, words, parts)}`;
+  const advice = parts.length < 2 ? "" : `; ${suggestQuoting(command.name, words, parts)}`;
   throw usageError(
     command,
     `${command.name} does not take ${excess.quoted}${advice}`,
@@ -318,35 +318,35 @@ function guessDataWords(
  * @param parts Those that were probably meant as one.
  * @returns Advice to put them in quotes, with the corrected line unless that would show a variable's value.
  */
-export function quotesAdvice(name: string, words: readonly Word[], parts: readonly Word[]): string {
+export function suggestQuoting(name: string, words: readonly Word[], parts: readonly Word[]): string {
   const advice = "put data with spaces in quotes";
   if (words.some(({ hasValue }) => hasValue)) return advice;
   const quoted = JSON.stringify(parts.map(({ text }) => text).join(" "));
   const line = words.flatMap((word) =>
-    word === parts[0] ? quoted : parts.includes(word) ? [] : typeWord(word.text)
+    word === parts[0] ? quoted : parts.includes(word) ? [] : quoteWord(word.text)
   );
-  return `${advice}: ${name} ${line.join(" ")}${commentHint(parts[0])}`;
+  return `${advice}: ${name} ${line.join(" ")}${formatCommentHint(parts[0])}`;
 }
 
 /** @returns The operand; a path as an absolute one. */
 function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], place: string | null): Word {
-  if (spec.kind === "place" || spec.kind === "servers") refuseEmptyPart(word);
+  if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
   if (!word.isPending) spec.check?.(word);
   if (spec.kind !== "path") return word;
   const path = resolvePath(word, place, flags.sequential === true);
   return path === word.text ? word : new Word(path);
 }
 
-function operandWarnings(
+function findOperandWarnings(
   command: ShellCommand,
   at: number,
   word: Word,
   { isLine, place }: CallContext,
 ): string[] {
   const { kind, name, warning } = operandAt(command, at)!;
-  if (kind === "path") return pathWarnings(word, place ?? null);
+  if (kind === "path") return findPathWarnings(word, place ?? null);
   // The operand of `cd` may lead out of the current znode, so do not warn about that.
-  if (kind === "place") return word.text === "/" ? [] : pathWarnings(word, null);
+  if (kind === "place") return word.text === "/" ? [] : findPathWarnings(word, null);
   const mayBeEmpty = kind === "data" || command.literal === true;
   return [
     word.isPending ? undefined : warning?.(word),
@@ -360,7 +360,7 @@ function operandWarnings(
 }
 
 /** @returns A hint to add to the error, if the user seems to have meant the data as a comment. */
-function commentHint(data: Word): string {
+function formatCommentHint(data: Word): string {
   return data.bare.startsWith("#")
     ? "\n# is data here: put the comment after the data, or on a line of its own"
     : "";

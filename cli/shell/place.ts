@@ -14,7 +14,7 @@ import type { Use, Word } from "./words.ts";
  * @throws {CliError} The result is not a valid path.
  */
 export function resolvePath(word: Word, place: string | null, sequential = false): string {
-  refuseEmptyPart(word);
+  refuseEmptyVariable(word);
   const { bare, hasValue, source } = word;
   // A value that is not known yet may be an absolute path.
   const mayBeAbsolute = source.uses[0]?.isFirst === true && source.uses[0].value.isPending === true;
@@ -30,7 +30,7 @@ export function resolvePath(word: Word, place: string | null, sequential = false
 }
 
 /** @throws {CliError} If a variable is empty, so that the path names another znode, such as the parent. */
-export function refuseEmptyPart({ emptyPart }: Word): void {
+export function refuseEmptyVariable({ emptyPart }: Word): void {
   if (emptyPart === undefined) return;
   throw wrongUsage(
     `$${emptyPart} is empty or blank, so the path would name another znode; give it a value`,
@@ -38,7 +38,7 @@ export function refuseEmptyPart({ emptyPart }: Word): void {
 }
 
 /** @returns A warning if a path may name a different znode than the user intended. */
-export function pathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
+export function findPathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
   const warnings = unquoted.includes("*")
     ? ["* in a path is part of the name, not a pattern; if that is meant, put the path in single quotes"]
     : [];

@@ -67,13 +67,13 @@ export async function repeatRead<T>(
       if (!(error instanceof ConnectionLossError)) throw error;
       const isBack = attempt < attemptsMax && mayRepeat() &&
         await client.connected(reconnectMs).then(() => true, () => false);
-      if (!isBack || !mayRepeat()) throw asLostRead(error);
+      if (!isBack || !mayRepeat()) throw toReadConnectionLoss(error);
     }
   }
 }
 
 /** The client treats every raw request and every `multi` as a write. */
-function asLostRead(error: ConnectionLossError): ConnectionLossError {
+function toReadConnectionLoss(error: ConnectionLossError): ConnectionLossError {
   const { mayHaveHappened, op, path, reason } = error;
   if (!mayHaveHappened) return error;
   return new ConnectionLossError(false, {

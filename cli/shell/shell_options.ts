@@ -1,7 +1,7 @@
 import type { ClientOptions, Credentials } from "../../mod.ts";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { parseProperties } from "../../src/quorum/properties.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 
 export interface ShellOptions {
   readonly server: string;
@@ -101,14 +101,14 @@ export function fromApacheFlags(
   for (let at = 0; at < args.length; at++) {
     const arg = args[at];
     if (arg === "--") return [...out, ...args.slice(at)];
-    if (!arg.startsWith("-")) return [...out, ...withServerFirst(args.slice(at))];
+    if (!arg.startsWith("-")) return [...out, ...moveServerFlagToFront(args.slice(at))];
     const apache = apacheFlags[arg];
     if (apache === undefined && /^-[a-z]{3,}$/.test(arg)) {
       const near = findClosestWord(arg, Object.keys(apacheFlags));
       if (near !== null) onUnknown(arg, `Did you mean ${near}?`);
     }
     if (/^(?:-c|-e|--?cmd|--command|--execute|--eval)$/.test(arg)) {
-      onUnknown(arg, commandAdvice(args.slice(at + 1)));
+      onUnknown(arg, explainCommandNeedsNoFlag(args.slice(at + 1)));
     }
     out.push(apache?.ours ?? arg);
     if ((apache?.value === true || valueFlags.has(arg)) && at + 1 < args.length) out.push(args[++at]);
@@ -117,8 +117,8 @@ export function fromApacheFlags(
 }
 
 /** @param words The words after `-c`: a whole line, as for bash or psql, or a command and its words. */
-function commandAdvice([first = "COMMAND", ...rest]: readonly string[]): string {
-  const line = [first, ...rest.map(shellWord)].join(" ");
+function explainCommandNeedsNoFlag([first = "COMMAND", ...rest]: readonly string[]): string {
+  const line = [first, ...rest.map(quoteForShell)].join(" ");
   // Do not echo a password: the message may end up in a log.
   if (/addauth|digest/i.test(line) || /[;\n]/.test(line)) {
     return "A command needs no flag: zoon shell COMMAND. For several, use a file with one per line: zoon shell -f FILE";
@@ -127,7 +127,7 @@ function commandAdvice([first = "COMMAND", ...rest]: readonly string[]): string 
 }
 
 /** Moves a `--server` flag in front of the command, unless it comes after `--`. */
-function withServerFirst(words: readonly string[]): readonly string[] {
+function moveServerFlagToFront(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => word === "--" || word === "--server" || word.startsWith("--server="));
   if (at < 0 || words[at] === "--") return words;
   const length = words[at] === "--server" ? 2 : 1;
@@ -142,7 +142,7 @@ function withServerFirst(words: readonly string[]): readonly string[] {
  * @param text A properties file, as `-client-configuration` names it.
  * @returns What is wrong, in a sentence; null if nothing is.
  */
-export function clientConfigurationProblem(text: string): string | null {
+export function findClientConfigProblem(text: string): string | null {
   for (const [key, { value }] of parseProperties(text)) {
     const name = key.replace(/^zookeeper\./, "");
     // Apache's client treats any value but "true" as false, and would connect without TLS.

@@ -8,11 +8,11 @@ import {
   type ZooKeeper,
 } from "../../mod.ts";
 import { CliError, ExitCode, failure, isWrongUsage, wrongUsage } from "../lib/kit/errors.ts";
-import { clientByteLimits } from "../lib/kit/connect/apache_client_settings.ts";
-import { clientTls } from "../lib/kit/connect/client_tls.ts";
+import { readClientByteLimits } from "../lib/kit/connect/apache_client_settings.ts";
+import { getClientTls } from "../lib/kit/connect/client_tls.ts";
 import { diagnose } from "../lib/kit/connect/diagnosis.ts";
 import { hex } from "../lib/kit/text/hex.ts";
-import { noSessionText, waitForSession } from "../lib/kit/connect/session.ts";
+import { formatConnectFailure, waitForSession } from "../lib/kit/connect/session.ts";
 import type { ShellOptions } from "./shell_options.ts";
 import { anyRequestSize } from "../lib/kit/connect/large_requests.ts";
 
@@ -179,8 +179,8 @@ export class ShellSession {
         readOnlyAllowed: this.#options.readOnly,
         auth: this.#credentials,
         sasl: this.#sasl,
-        tls: clientTls(),
-        ...clientByteLimits(),
+        tls: getClientTls(),
+        ...readClientByteLimits(),
       });
     } catch (error) {
       if (error instanceof BadArgumentsError) throw wrongUsage(capitalize(error.reason), error.message);
@@ -239,7 +239,7 @@ export class ShellSession {
   async #reportConnectFailure(client: ZooKeeper): Promise<void> {
     const findings = await diagnose(this.#servers);
     if (this.#client === client && this.ready === null && !this.#closed) {
-      this.#host.onNotice(`${noSessionText(findings)}\nStill trying.`);
+      this.#host.onNotice(`${formatConnectFailure(findings)}\nStill trying.`);
     }
   }
 }

@@ -9,7 +9,7 @@ import {
 import { ExitCode, failure, interrupted, wrongUsage } from "../lib/kit/errors.ts";
 import type { Failure } from "../lib/kit/error_text.ts";
 import { explainRefusal } from "../lib/kit/explain_refusal.ts";
-import { fileReason } from "../lib/kit/files/file_reason.ts";
+import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { pause } from "../lib/kit/pause.ts";
 import { interruptedTooLate, Interruption } from "../lib/kit/process/interruption.ts";
 import { Progress } from "../lib/kit/text/progress.ts";
@@ -19,7 +19,12 @@ import { withRepeatedReads } from "./repeat_reads.ts";
 import type { ParentsAhead } from "./script/parents_ahead.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
-import { formatWatchEndNotice, watchJson, watchLine, watchText } from "./watch_text.ts";
+import {
+  formatTimedWatchEvent,
+  formatWatchEndNotice,
+  formatWatchEvent,
+  watchEventToJson,
+} from "./watch_text.ts";
 import { checkDataSize, isLarge } from "../lib/kit/connect/large_requests.ts";
 
 /** A long result is written in pieces of this number of characters. */
@@ -146,7 +151,7 @@ export class ShellState implements Shell {
 
   /** Starts a command at once, on the current connection. @throws {CliError} @throws {ZkError} */
   async send(command: ShellCommand, call: Call): Promise<Answer | null> {
-    this.#use(this.session.ready);
+    this.#useClient(this.session.ready);
     if (command.writes === true) this.#writesSent++;
     if (command.writes === true && call.flags.parents !== true) this.parentsAhead?.forget();
     const writesSent = this.#writesSent;
@@ -191,12 +196,12 @@ export class ShellState implements Shell {
 
   async connect(): Promise<void> {
     const { signal } = this;
-    this.#use(await this.session.client());
+    this.#useClient(await this.session.client());
     if (this.mayBeDisconnected) {
       // Test with a read, which is repeated on the next connection. A write would be lost.
       await this.client.sync("/").catch(() => {});
       this.mayBeDisconnected = signal.aborted;
-      this.#use(await this.session.client());
+      this.#useClient(await this.session.client());
     }
     // A command interrupted while waiting for a server must not run once a server appears.
     if (signal.aborted) throw interrupted();
@@ -285,7 +290,7 @@ export class ShellState implements Shell {
     try {
       return await (file === "-" ? Bun.stdin.bytes() : readFile(file));
     } catch (error) {
-      throw wrongUsage(`Cannot read ${file}: ${fileReason(error)}`);
+      throw wrongUsage(`Cannot read ${file}: ${describeFileError(error)}`);
     }
   }
 
@@ -325,7 +330,7 @@ export class ShellState implements Shell {
     );
   }
 
-  #use(plain: ZooKeeper | null): void {
+  #useClient(plain: ZooKeeper | null): void {
     if (plain === null || plain === this.#client?.plain) return;
     // Apache's shell never retries a request.
     const used = this.host.isZkCli === true ? plain : withRepeatedReads(plain, () => this.#writesSent);
@@ -336,7 +341,9 @@ export class ShellState implements Shell {
     // The prompt and notices report changes of the connection.
     if (!this.printWatches || event.type === "None") return;
     const { screen, host: { json, output } } = this;
-    if (json) this.printLine(JSON.stringify(watchJson(event)));
-    else output.print(screen === null ? watchText(event) : watchLine(event, new Date(), screen.paint));
+    if (json) this.printLine(JSON.stringify(watchEventToJson(event)));
+    else {output.print(
+        screen === null ? formatWatchEvent(event) : formatTimedWatchEvent(event, new Date(), screen.paint),
+      );}
   };
 }

@@ -1,18 +1,18 @@
 import type { Stat } from "../../mod.ts";
 import { hex } from "../lib/kit/text/hex.ts";
-import { javaDate } from "../lib/kit/text/java_date.ts";
+import { formatLikeJavaDate } from "../lib/kit/text/java_date.ts";
 
 /**
  * Formats a Stat as zkCli does: eleven lines.
  *
  * @see Apache's StatPrinter
  */
-export function statText(stat: Stat): string {
+export function formatStat(stat: Stat): string {
   return [
     `cZxid = ${hex(stat.czxid)}`,
-    `ctime = ${javaDate(stat.ctime)}`,
+    `ctime = ${formatLikeJavaDate(stat.ctime)}`,
     `mZxid = ${hex(stat.mzxid)}`,
-    `mtime = ${javaDate(stat.mtime)}`,
+    `mtime = ${formatLikeJavaDate(stat.mtime)}`,
     `pZxid = ${hex(stat.pzxid)}`,
     `cversion = ${stat.cversion}`,
     `dataVersion = ${stat.version}`,
@@ -24,7 +24,7 @@ export function statText(stat: Stat): string {
 }
 
 /** A Stat for `--json`: 64-bit ids as hexadecimal text, times in ms since 1970. */
-export function statJson(stat: Stat): Readonly<Record<keyof Stat, string | number>> {
+export function statToJson(stat: Stat): Readonly<Record<keyof Stat, string | number>> {
   return {
     czxid: hex(stat.czxid),
     mzxid: hex(stat.mzxid),

@@ -1,7 +1,7 @@
 import type { ClientState, WatchEvent } from "../../mod.ts";
 import type { Json } from "../lib/kit/text/json.ts";
 import { showText } from "../lib/kit/text/show.ts";
-import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
 
 /** Names of the states in events (Watcher.Event.KeeperState). */
@@ -20,25 +20,27 @@ const keeperStates: Readonly<Record<ClientState, string>> = {
  *
  * @see Apache's ZooKeeperMain.MyWatcher, WatchedEvent.toString of 3.9
  */
-export function watchText({ type, path, state, zxid }: WatchEvent): string {
+export function formatWatchEvent({ type, path, state, zxid }: WatchEvent): string {
   return `\nWATCHER::\n\nWatchedEvent state:${keeperStates[state]} type:${type} path:${
     showText(path)
   } zxid: ${zxid}\n`;
 }
 
 /** Formats a watch event for a person: one line, with the local time at which it came. */
-export function watchLine({ type, path }: WatchEvent, now: Date, paint: Paint): string {
+export function formatTimedWatchEvent({ type, path }: WatchEvent, now: Date, paint: Paint): string {
   const time = `${now.toTimeString().slice(0, 8)}.${String(now.getMilliseconds()).padStart(3, "0")}`;
   return `${paint("dim", time)} ${paint("yellow", type)} ${showText(path)}\n`;
 }
 
 /** @returns What a single command prints after it has set a watch. */
 export function formatWatchEndNotice(path: string): string {
-  return `The watch on ${path} ends with this command; to wait for changes: zoon watch ${shellWord(path)}`;
+  return `The watch on ${path} ends with this command; to wait for changes: zoon watch ${
+    quoteForShell(path)
+  }`;
 }
 
 /** A watch event for `--json`. It may appear between the results of two commands. */
-export function watchJson(event: WatchEvent): Json {
+export function watchEventToJson(event: WatchEvent): Json {
   return {
     event: {
       type: event.type,

@@ -150,7 +150,7 @@ function splitAtSpaces(line: string): SplitLine {
  * @returns How to type a word so that {@linkcode splitLine} gives it back.
  * @param quote A quote that is already open.
  */
-export function typeWord(text: string, quote: SplitLine["openQuote"] = null): string {
+export function quoteWord(text: string, quote: SplitLine["openQuote"] = null): string {
   if (quote === "'") return `'${text}`;
   const escape = (char: string) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`;
   if (quote === '"') return `"${text.replace(/["\\]/g, "\\$&").replace(/[$\r\n]/g, escape)}`;
@@ -190,13 +190,13 @@ class Splitter {
     const words: Word[] = [];
     let openQuote: SplitLine["openQuote"] = null;
     let inWord = false;
-    for (this.#run(blanks); this.#at < line.length; this.#run(blanks)) {
+    for (this.#consumeWhile(blanks); this.#at < line.length; this.#consumeWhile(blanks)) {
       const start = this.#at;
       const first = line[start];
       const quote = first === '"' || first === "'" ? first : null;
       this.#content = new Content(quote !== null);
       if (quote !== null) this.#at++;
-      const isOpen = quote === "'" ? !this.#readSingle() : quote === '"' && !this.#readDouble();
+      const isOpen = quote === "'" ? !this.#readSingleQuoted() : quote === '"' && !this.#readDoubleQuoted();
       const quotesEnd = this.#at;
       if (isOpen) openQuote = quote;
       else this.#readBare(start);
@@ -209,7 +209,7 @@ class Splitter {
 
   #readBare(wordStart: number): void {
     for (;;) {
-      this.#content.add(this.#run(bareText));
+      this.#content.add(this.#consumeWhile(bareText));
       const char = this.#line[this.#at];
       if (char === undefined || isBlank(char)) return;
       const next = this.#line[this.#at + 1];
@@ -221,7 +221,7 @@ class Splitter {
   }
 
   /** @returns False if the quote is never closed. */
-  #readSingle(): boolean {
+  #readSingleQuoted(): boolean {
     const end = this.#line.indexOf("'", this.#at);
     this.#content.add(this.#line.slice(this.#at, end < 0 ? undefined : end));
     this.#at = end < 0 ? this.#line.length : end + 1;
@@ -229,9 +229,9 @@ class Splitter {
   }
 
   /** @returns False if the quote is never closed. */
-  #readDouble(): boolean {
+  #readDoubleQuoted(): boolean {
     for (;;) {
-      this.#content.add(this.#run(quotedText));
+      this.#content.add(this.#consumeWhile(quotedText));
       const char = this.#line[this.#at];
       if (char === undefined) return false;
       if (char === '"') {
@@ -239,7 +239,7 @@ class Splitter {
         return true;
       }
       const simple = char === "\\" ? simpleEscapes.get(this.#line[this.#at + 1]) : undefined;
-      const unit = this.#take(unitEscape);
+      const unit = this.#consumeMatch(unitEscape);
       if (unit !== null) this.#content.add(String.fromCharCode(parseInt(unit[1], 16)));
       else if (simple !== undefined) this.#addEscaped(simple);
       else this.#readSpecial();
@@ -248,9 +248,9 @@ class Splitter {
 
   /** At a `\` or `$`: reads a byte or a variable, else just this character. */
   #readSpecial(): void {
-    const byte = this.#take(byteEscape);
+    const byte = this.#consumeMatch(byteEscape);
     if (byte !== null) return this.#content.addBytes(Uint8Array.of(parseInt(byte[1], 16)));
-    const match = this.#take(variable);
+    const match = this.#consumeMatch(variable);
     if (match === null) return this.#content.add(this.#line[this.#at++]);
     const [all, backslash, typed, bareName, nameInBraces, field] = match;
     const name = bareName ?? nameInBraces;
@@ -274,13 +274,13 @@ class Splitter {
   }
 
   /** Consumes the characters that match a pattern, if any. */
-  #run(pattern: RegExp): string {
+  #consumeWhile(pattern: RegExp): string {
     const start = pattern.lastIndex = this.#at;
     pattern.test(this.#line);
     return this.#line.slice(start, this.#at = pattern.lastIndex);
   }
 
-  #take(pattern: RegExp): RegExpExecArray | null {
+  #consumeMatch(pattern: RegExp): RegExpExecArray | null {
     pattern.lastIndex = this.#at;
     const match = pattern.exec(this.#line);
     if (match !== null) this.#at = pattern.lastIndex;

@@ -7,7 +7,7 @@ import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
 import { scriptNames } from "../../cli/setup/zk_scripts/names.ts";
-import { scriptText } from "../../cli/setup/zk_scripts/script_text.ts";
+import { generateScript } from "../../cli/setup/zk_scripts/script_text.ts";
 import manifest from "../../package.json";
 import { buildFor, mainFile, writeChecksums } from "../executable/build.ts";
 import { root } from "../repository.ts";
@@ -57,7 +57,7 @@ export async function buildDebianPackage(
     const links = join(tree, "usr/lib/zoon/bin");
     mkdirSync(links, { recursive: true });
     for (const name of scriptNames) {
-      writeFileSync(join(links, name), scriptText(name, ["/usr/bin/zoon"]), { mode: 0o755 });
+      writeFileSync(join(links, name), generateScript(name, ["/usr/bin/zoon"]), { mode: 0o755 });
     }
     for (const script of ["postinst", "prerm", "postrm"]) add(`${ours}/${script}`, `DEBIAN/${script}`, 0o755);
     // Runs postinst when Debian's package zookeeper comes or goes.

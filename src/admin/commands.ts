@@ -1,7 +1,7 @@
 import type { AdminCommand } from "./command.ts";
 import { conf, configuration, initialConfiguration, systemProperties } from "./words/conf.ts";
-import { connectionFields, cons } from "./words/cons.ts";
-import { dump, dumpFields } from "./words/dump.ts";
+import { cons, makeConnectionFields } from "./words/cons.ts";
+import { dump, makeDumpFields } from "./words/dump.ts";
 import { lastSnapshot, leader, votingView, zabState } from "./words/ensemble.ts";
 import { apiv, ftfl, lgif, rqld, ydld } from "./words/keeper.ts";
 import { mntr, monitor } from "./words/mntr.ts";
@@ -28,14 +28,14 @@ export const adminCommands = [
       return {};
     },
   },
-  { word: "cons", text: cons, name: "connections", fields: ({ view }) => connectionFields(view, true) },
+  { word: "cons", text: cons, name: "connections", fields: ({ view }) => makeConnectionFields(view, true) },
   {
     word: "dirs",
     text: dirs,
     name: "dirs",
     fields: ({ view }) => ({ datadir_size: view.snapshotDirBytes(), logdir_size: view.logDirBytes() }),
   },
-  { word: "dump", text: dump, name: "dump", fields: dumpFields },
+  { word: "dump", text: dump, name: "dump", fields: makeDumpFields },
   {
     word: "envi",
     text: envi,
@@ -101,7 +101,7 @@ export const adminCommands = [
     word: "stat",
     text: stat,
     name: "stats",
-    fields: ({ view }) => ({ ...serverStats(view), ...connectionFields(view, false) }),
+    fields: ({ view }) => ({ ...serverStats(view), ...makeConnectionFields(view, false) }),
   },
   { name: "system_properties", aliases: ["sysp"], answersUnserved: "http", fields: systemProperties },
   { name: "voting_view", fields: votingView },

@@ -44,7 +44,7 @@ export function formatSicknessLine(sickness: SicknessStatus | undefined): string
 }
 
 /** @returns The fields for `mntr` and the HTTP commands. None for a healthy server. */
-export function sicknessFields(sickness: SicknessStatus | undefined): Record<string, string | number> {
+export function makeSicknessFields(sickness: SicknessStatus | undefined): Record<string, string | number> {
   return sickness === undefined ? {} : {
     sick_cause: sickness.cause,
     sick_reason: sickness.reason,

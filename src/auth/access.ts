@@ -43,12 +43,10 @@ export class Access {
   allows(acl: readonly Acl[], perms: number, ids: readonly AuthId[]): boolean {
     if (this.#skipAcl || acl.length === 0) return true;
     for (let index = 0; index < ids.length; index++) if (ids[index].scheme === "super") return true;
-    return acl.length <= shortListMax
-      ? this.#grants(acl, perms, ids)
-      : this.#grantsByLongList(acl, perms, ids);
+    return acl.length <= shortListMax ? this.#grants(acl, perms, ids) : this.#grantsCached(acl, perms, ids);
   }
 
-  #grantsByLongList(acl: readonly Acl[], perms: number, ids: readonly AuthId[]): boolean {
+  #grantsCached(acl: readonly Acl[], perms: number, ids: readonly AuthId[]): boolean {
     let results = this.#results.get(acl);
     if (results === undefined) {
       results = new Map();

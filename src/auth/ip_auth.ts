@@ -1,4 +1,4 @@
-import { ipv6Groups } from "../base/host.ts";
+import { parseIpv6Groups } from "../base/host.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { AuthProvider } from "./auth_provider.ts";
 
@@ -39,7 +39,9 @@ function parseNetwork(aclId: string): { readonly bytes: readonly number[]; reado
 
 /** @returns The 4 or 16 bytes of a numeric address; null for anything else. */
 function parseIpAddress(text: string): number[] | null {
-  if (text.includes(":")) return ipv6Groups(text)?.flatMap((group) => [group >> 8, group & 0xff]) ?? null;
+  if (text.includes(":")) {
+    return parseIpv6Groups(text)?.flatMap((group) => [group >> 8, group & 0xff]) ?? null;
+  }
   if (!/^\d{1,3}(?:\.\d{1,3}){3}$/.test(text)) return null;
   const bytes = text.split(".").map(Number);
   return bytes.every((byte) => byte <= 255) ? bytes : null;

@@ -21,7 +21,7 @@ export function hasFsync({ op }: FileCall): boolean {
 }
 
 /** Performs a disk call synchronously. @returns Its result. @throws {DiskError} */
-export function callNow(disk: Disk, call: FileCall): unknown {
+export function runCallBlocking(disk: Disk, call: FileCall): unknown {
   switch (call.op) {
     case "open":
       return disk.open(call.path, call.mode);
@@ -52,19 +52,19 @@ export function callNow(disk: Disk, call: FileCall): unknown {
       return call.op === "write" ? undefined : file.fsync();
     }
     default:
-      return readCallNow(disk, call);
+      return runReadCallBlocking(disk, call);
   }
 }
 
-/** Like {@link callNow}, for a read-only call. */
-export function readCallNow(disk: DiskReader, call: ReadCall): unknown {
+/** Like {@link runCallBlocking}, for a read-only call. */
+export function runReadCallBlocking(disk: DiskReader, call: ReadCall): unknown {
   if (call.op === "read") return (call.file as ReadableFile).readAt(call.target, call.position);
   if (call.op === "size") return (call.file as ReadableFile).size();
   return call.op === "open" ? disk.open(call.path, call.mode) : disk[call.op](call.path);
 }
 
 /** Passes the result of `call`, or its {@link DiskError}, to `done`. */
-export function reportCall(call: () => unknown, done: CallDone): void {
+export function runAndPassResult(call: () => unknown, done: CallDone): void {
   let result: unknown;
   try {
     result = call();

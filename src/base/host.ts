@@ -11,7 +11,7 @@ export function hostAndPort(host: string, port: number): string {
 /**
  * @returns The eight numbers of an IPv6 address, which may be shortened by `::`; undefined for other text.
  */
-export function ipv6Groups(address: string): number[] | undefined {
+export function parseIpv6Groups(address: string): number[] | undefined {
   const [head, tail, ...more] = address.split("::").map((half) => half === "" ? [] : half.split(":"));
   const missing = 8 - head.length - (tail?.length ?? 0);
   if (more.length > 0 || (tail === undefined ? missing !== 0 : missing < 1)) return undefined;

@@ -88,7 +88,7 @@ export class HostNames {
   }
 
   /** Like {@link resolve}, but never rejects. Returns no addresses for a name that was removed from DNS. */
-  async current(host: string): Promise<readonly string[]> {
+  async resolveOrEmpty(host: string): Promise<readonly string[]> {
     const name = this.#lookUp(host);
     await this.#waitForLookup(name, Infinity);
     return name.error?.code === noAddress ? [] : name.addresses;

@@ -4,7 +4,7 @@
  *
  * @returns The text without a byte-order mark, and with "\n" at the end of each line.
  */
-export function plainText(source: Uint8Array | string): string {
+export function normalizeText(source: Uint8Array | string): string {
   const text = typeof source === "string" ? source : decodeText(source);
   // Files that were joined by `cat` or `type` have a byte-order mark at the start of each part.
   return text.replace(/\r*\n|\r/g, "\n").replace(/^\ufeff/gm, "");
@@ -12,7 +12,7 @@ export function plainText(source: Uint8Array | string): string {
 
 /** Reads a file that holds one password. Trailing newlines are removed; spaces are kept. */
 export function decodePasswordFile(source: Uint8Array | string): string {
-  return plainText(source).replace(/\n+$/, "");
+  return normalizeText(source).replace(/\n+$/, "");
 }
 
 /** Splits a list at its commas. Blanks around the items, and empty items, are dropped. */
@@ -25,7 +25,7 @@ export function splitCommaList(text: string): string[] {
  * ISO-8859-1.
  */
 export function decodeText(bytes: Uint8Array): string {
-  const plain = plainBytes(bytes);
+  const plain = normalizeToUtf8(bytes);
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(plain);
   } catch {
@@ -37,7 +37,7 @@ export function decodeText(bytes: Uint8Array): string {
  * Converts a text file so that ASCII characters can be found in its bytes: removes the byte-order mark, which
  * Notepad adds, and turns UTF-16, which `>` in PowerShell writes, into UTF-8.
  */
-export function plainBytes(bytes: Uint8Array): Uint8Array {
+export function normalizeToUtf8(bytes: Uint8Array): Uint8Array {
   if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) return bytes.subarray(3);
   const encoding = detectEncoding(bytes);
   return encoding === "utf-8" ? bytes : new TextEncoder().encode(new TextDecoder(encoding).decode(bytes));

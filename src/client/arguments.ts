@@ -93,7 +93,9 @@ export function findOptionsProblem(
 /** Says what is wrong with the value of an option, or returns null. */
 export type Check = (value: unknown, name: string) => string | null;
 
-/** Like {@link findOptionsProblem}, but also checks the values. @param checks A check for each option name. */
+/**
+ * Like {@link findOptionsProblem}, but also checks the values. @param checks A check for each option name.
+ */
 export function findOptionValueProblem(
   options: unknown,
   checks: Readonly<Record<string, Check>>,
@@ -196,7 +198,7 @@ export function findConnectOptionsProblem(options: unknown): string | null {
 }
 
 /** @param request What `reconfig()` takes. */
-export function reconfigProblem(request: unknown): string | null {
+export function findReconfigArgumentProblem(request: unknown): string | null {
   const isMembers: Check = (value, name) =>
     typeof value === "string" || Array.isArray(value)
       ? null
@@ -210,17 +212,17 @@ export function reconfigProblem(request: unknown): string | null {
   return isMixed ? "newMembers cannot be combined with joining or leaving" : null;
 }
 
-export function pathTypeProblem(path: unknown): string | null {
+export function findPathTypeProblem(path: unknown): string | null {
   return typeof path === "string"
     ? null
     : `a path must be a string such as "/a/b", not ${describeValue(path)}`;
 }
 
-export function pathArgumentProblem(path: unknown): string | null {
-  return pathTypeProblem(path) ?? pathProblem(path as string);
+export function findPathArgumentProblem(path: unknown): string | null {
+  return findPathTypeProblem(path) ?? pathProblem(path as string);
 }
 
-export function dataProblem(data: unknown): string | null {
+export function findDataProblem(data: unknown): string | null {
   if (typeof data === "string" || data === null || data instanceof Uint8Array) return null;
   let remedy = "use String()";
   if (data === undefined) remedy = "pass null for no data";
@@ -229,23 +231,23 @@ export function dataProblem(data: unknown): string | null {
   return `data must be a string, a Uint8Array or null, not ${describeValue(data)}: ${remedy}`;
 }
 
-export function versionProblem(version: unknown): string | null {
+export function findVersionProblem(version: unknown): string | null {
   if (Number.isInteger(version)) return null;
   return `a version must be a whole number such as stat.version, not ${describeValue(version)}`;
 }
 
-export function listenerProblem(listener: unknown): string | null {
+export function findListenerProblem(listener: unknown): string | null {
   if (listener === undefined || typeof listener === "function") return null;
   return `a watch must be a function that takes the event, not ${describeValue(listener)}`;
 }
 
 /** @param options Options of a read, which may set a watch. */
-export function watchProblem(options: { readonly watch?: unknown } | undefined): string | null {
+export function findWatchProblem(options: { readonly watch?: unknown } | undefined): string | null {
   if (options === undefined) return null;
-  return findOptionsProblem(options, watchOptionNames) ?? listenerProblem(options.watch);
+  return findOptionsProblem(options, watchOptionNames) ?? findListenerProblem(options.watch);
 }
 
-export function aclProblem(acl: unknown): string | null {
+export function findAclTypeProblem(acl: unknown): string | null {
   const isEntry = (entry: unknown) =>
     typeof entry === "object" && entry !== null && "perms" in entry && Number.isInteger(entry.perms) &&
     "scheme" in entry && typeof entry.scheme === "string" && "id" in entry && typeof entry.id === "string";
@@ -273,7 +275,7 @@ export function findChoiceProblem(what: string, value: unknown, choices: readonl
 }
 
 /** @param auth The credential, such as `user:password`. It may be secret, so no message shows it. */
-export function credentialsProblem(scheme: unknown, auth: unknown): string | null {
+export function findCredentialsProblem(scheme: unknown, auth: unknown): string | null {
   if (typeof scheme === "string" && (typeof auth === "string" || auth instanceof Uint8Array)) return null;
   return 'credentials must be a scheme and a string, such as "digest" and "user:password"';
 }

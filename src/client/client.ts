@@ -6,28 +6,28 @@ import { OpCode } from "../protocol/op_code.ts";
 import type { Stat } from "../protocol/stat.ts";
 import { AddWatchMode as AddWatchModeCode, WatcherType as WatcherTypeCode } from "../protocol/watch_event.ts";
 import {
-  dataProblem,
   findChoiceProblem,
+  findDataProblem,
+  findListenerProblem,
   findOptionValueProblem,
+  findPathArgumentProblem,
+  findPathTypeProblem,
+  findReconfigArgumentProblem,
+  findVersionProblem,
+  findWatchProblem,
   isFlag,
   isFunction,
   isList,
-  listenerProblem,
-  pathArgumentProblem,
-  pathTypeProblem,
-  reconfigProblem,
-  versionProblem,
-  watchProblem,
 } from "./arguments.ts";
 import { ClientSession } from "./client_session.ts";
 import { withChroot } from "./connection_string.ts";
 import {
-  argumentError,
-  createOpCode,
+  chooseCreateOpCode,
   encodeCreate,
   encodeData,
   findCreateProblem,
   findNewAclProblem,
+  toArgumentError,
 } from "./create_request.ts";
 import { environmentKey } from "./environment.ts";
 import {
@@ -37,10 +37,10 @@ import {
   UnimplementedError,
   type ZkError,
 } from "./errors.ts";
-import { encodeSteps, MultiTransaction, type Step, stepError } from "./multi_transaction.ts";
+import { encodeSteps, findStepError, MultiTransaction, type Step } from "./multi_transaction.ts";
 import type { PendingRequest, RequestKind } from "./pending_request.ts";
 import * as kinds from "./request_kinds.ts";
-import { deleteRecursively, withParents } from "./subtrees.ts";
+import { createWithParents, deleteRecursively } from "./subtrees.ts";
 import type * as types from "./types.ts";
 import { EventStream } from "./watch_stream.ts";
 import type { Transaction, WatchStream, ZooKeeper } from "./zookeeper.ts";
@@ -63,23 +63,28 @@ export class Client extends ClientSession implements ZooKeeper {
   };
 
   create(path: string, data: types.DataInput = null, options?: types.CreateOptions): Promise<types.Created> {
-    const kind = kinds.create(createOpCode(options));
+    const kind = kinds.create(chooseCreateOpCode(options));
     const created = this.request(kind, path, findCreateProblem(path, data, options), (writer) => {
       this.#checkIds(options?.acl);
       encodeCreate(writer, data, options);
     });
     if (options?.parents !== true) return created;
-    return withParents(this, path, created, () => this.create(path, data, { ...options, parents: false }));
+    return createWithParents(
+      this,
+      path,
+      created,
+      () => this.create(path, data, { ...options, parents: false }),
+    );
   }
 
   delete(path: string, version: number | types.DeleteOptions = -1): Promise<void> {
     if (isDeleteOptions(version)) return this.#deleteWithOptions(path, version);
-    const problem = pathArgumentProblem(path) ?? versionProblem(version);
+    const problem = findPathArgumentProblem(path) ?? findVersionProblem(version);
     return this.request(kinds.remove, path, problem, (writer) => writer.int(version));
   }
 
   #deleteWithOptions(path: string, options: types.DeleteOptions): Promise<void> {
-    const problem = pathArgumentProblem(path) ?? findOptionValueProblem(options, { recursive: isFlag });
+    const problem = findPathArgumentProblem(path) ?? findOptionValueProblem(options, { recursive: isFlag });
     if (problem !== null) return Promise.reject(badArguments("delete", path, problem));
     return options.recursive === true ? deleteRecursively(this, path) : this.delete(path);
   }
@@ -93,7 +98,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   setData(path: string, data: types.DataInput, version = -1): Promise<Stat> {
-    const problem = pathArgumentProblem(path) ?? dataProblem(data) ?? versionProblem(version);
+    const problem = findPathArgumentProblem(path) ?? findDataProblem(data) ?? findVersionProblem(version);
     return this.request(kinds.setData, path, problem, (writer) => {
       encodeData(writer, data);
       writer.int(version);
@@ -101,12 +106,12 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   getAcl(path: string): Promise<types.NodeAcl> {
-    return this.request(kinds.getAcl, path, pathArgumentProblem(path));
+    return this.request(kinds.getAcl, path, findPathArgumentProblem(path));
   }
 
   setAcl(path: string, acl: readonly Acl[], version = -1): Promise<Stat> {
-    const problem = pathArgumentProblem(path) ?? findNewAclProblem("setAcl", path, acl) ??
-      versionProblem(version);
+    const problem = findPathArgumentProblem(path) ?? findNewAclProblem("setAcl", path, acl) ??
+      findVersionProblem(version);
     return this.request(kinds.setAcl, path, problem, (writer) => {
       this.#checkIds(acl);
       writer.vector(acl, encodeAcl);
@@ -164,15 +169,15 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   sync(path = "/"): Promise<void> {
-    return this.request(kinds.sync, path, pathArgumentProblem(path));
+    return this.request(kinds.sync, path, findPathArgumentProblem(path));
   }
 
   getEphemerals(prefix = "/"): Promise<string[]> {
-    return this.request(kinds.getEphemerals, prefix, pathTypeProblem(prefix));
+    return this.request(kinds.getEphemerals, prefix, findPathTypeProblem(prefix));
   }
 
   getAllChildrenNumber(path: string): Promise<number> {
-    return this.request(kinds.getAllChildrenNumber, path, pathArgumentProblem(path));
+    return this.request(kinds.getAllChildrenNumber, path, findPathArgumentProblem(path));
   }
 
   whoAmI(): Promise<types.Identity[]> {
@@ -184,9 +189,9 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   reconfig(request: types.ReconfigRequest): Promise<types.NodeContent> {
-    return this.request(kinds.reconfig, null, reconfigProblem(request), (writer) => {
+    return this.request(kinds.reconfig, null, findReconfigArgumentProblem(request), (writer) => {
       const { joining, leaving, newMembers, fromConfig = -1 } = request;
-      for (const list of [joining, leaving, newMembers]) writer.string(listText(list));
+      for (const list of [joining, leaving, newMembers]) writer.string(joinWithCommas(list));
       writer.longNumber(fromConfig);
     });
   }
@@ -198,7 +203,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   multiRead(reads: readonly types.ReadOp[]): Promise<types.ReadResult[]> {
-    const problem = isList(reads, "reads") ?? firstError(reads, readError);
+    const problem = isList(reads, "reads") ?? findFirstError(reads, findReadOpError);
     if (problem === null && reads.length === 0) return this.#answerEmptyRequest("multiRead");
     return this.request(kinds.multiRead(reads), null, problem, (writer) => {
       for (const { op, path } of reads) {
@@ -211,9 +216,9 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   addWatch(path: string, mode: types.AddWatchMode, listener: types.WatchListener): Promise<void> {
-    const problem = pathArgumentProblem(path) ??
+    const problem = findPathArgumentProblem(path) ??
       findChoiceProblem("a mode", mode, Object.keys(AddWatchModeCode)) ??
-      listenerProblem(listener ?? null);
+      findListenerProblem(listener ?? null);
     const kind = kinds.addWatch(mode === "persistentRecursive" ? "recursive" : "persistent");
     return this.request(kind, path, problem, (writer) => writer.int(AddWatchModeCode[mode]), listener);
   }
@@ -232,10 +237,10 @@ export class Client extends ClientSession implements ZooKeeper {
     type: types.WatcherType = "any",
     options: types.RemoveWatchesOptions = {},
   ): Promise<void> {
-    const problem = pathArgumentProblem(path) ??
+    const problem = findPathArgumentProblem(path) ??
       findChoiceProblem("a type", type, Object.keys(WatcherTypeCode)) ??
       findOptionValueProblem(options, { listener: isFunction, local: isFlag });
-    const refusal = this.refusal("removeWatches", path, problem);
+    const refusal = this.findRequestError("removeWatches", path, problem);
     if (refusal !== null) return Promise.reject(refusal);
     const { listener, local = false } = options;
     const serverPath = withChroot(this.chroot, path);
@@ -247,7 +252,7 @@ export class Client extends ClientSession implements ZooKeeper {
       };
       return Promise.reject(new NoWatcherError(ErrorCode.noWatcher, details));
     }
-    const shared = listener !== undefined && this.watches.hasOthers(serverPath, type, listener);
+    const shared = listener !== undefined && this.watches.hasOtherListeners(serverPath, type, listener);
     // Watches that are removed while disconnected are not registered again.
     const forget = () => this.delivery.removeWatches(path, type, listener, this.state);
     if (shared || (local && !this.isServed)) {
@@ -265,14 +270,14 @@ export class Client extends ClientSession implements ZooKeeper {
 
   /** Sends a read that may set a watch. */
   #read<T>(kind: RequestKind<T>, path: string, options?: types.WatchOption): Promise<T> {
-    const problem = pathArgumentProblem(path) ?? watchProblem(options);
+    const problem = findPathArgumentProblem(path) ?? findWatchProblem(options);
     const listener = options?.watch;
     return this.request(kind, path, problem, listener === undefined ? withoutWatch : withWatch, listener);
   }
 
   #commit(steps: readonly Step[]): Promise<types.TransactionResult[]> {
     if (steps.length === 0) return this.#answerEmptyRequest("multi");
-    return this.request(kinds.multi(steps), null, firstError(steps, stepError), (writer) => {
+    return this.request(kinds.multi(steps), null, findFirstError(steps, findStepError), (writer) => {
       for (const { options } of steps) this.#checkIds(options?.acl);
       encodeSteps(writer, steps, this.chroot);
     });
@@ -280,7 +285,7 @@ export class Client extends ClientSession implements ZooKeeper {
 
   /** Answers a multi or multiRead with no operations locally, without sending it. */
   #answerEmptyRequest(op: string): Promise<never[]> {
-    const refusal = this.refusal(op, null, null);
+    const refusal = this.findRequestError(op, null, null);
     return refusal === null ? Promise.resolve([]) : Promise.reject(refusal);
   }
 
@@ -293,7 +298,7 @@ export class Client extends ClientSession implements ZooKeeper {
       } catch (error) {
         // Servers before 3.9 do not support watch types 4 and 5.
         const retry = error instanceof MarshallingError &&
-          !this.watches.hasOthers(serverPath, "any", listener);
+          !this.watches.hasOtherListeners(serverPath, "any", listener);
         if (retry) await this.removeWatches(path, "any", { listener }).catch(() => {});
       }
     }
@@ -306,17 +311,20 @@ function isDeleteOptions(value: unknown): value is types.DeleteOptions {
   return typeof value === "object" && value !== null && "recursive" in value && !("version" in value);
 }
 
-function listText(list: string | readonly (string | number)[] | undefined): string | null {
+function joinWithCommas(list: string | readonly (string | number)[] | undefined): string | null {
   if (list === undefined) return null;
   return typeof list === "string" ? list : list.join(",");
 }
 
-function readError({ op, path }: types.ReadOp): ZkError | null {
-  return argumentError(op, path, pathArgumentProblem(path)) ??
-    argumentError("multiRead", path, findChoiceProblem("op", op, ["getData", "getChildren"]));
+function findReadOpError({ op, path }: types.ReadOp): ZkError | null {
+  return toArgumentError(op, path, findPathArgumentProblem(path)) ??
+    toArgumentError("multiRead", path, findChoiceProblem("op", op, ["getData", "getChildren"]));
 }
 
-function firstError<T>(operations: readonly T[], errorOf: (operation: T) => ZkError | null): ZkError | null {
+function findFirstError<T>(
+  operations: readonly T[],
+  errorOf: (operation: T) => ZkError | null,
+): ZkError | null {
   for (const operation of operations) {
     const error = errorOf(operation);
     if (error !== null) return error;

@@ -1,9 +1,9 @@
 import type { JuteWriter } from "../jute/writer.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { credentialsProblem, findConnectOptionsProblem, isFunction, isNumber } from "./arguments.ts";
+import { findConnectOptionsProblem, findCredentialsProblem, isFunction, isNumber } from "./arguments.ts";
 import { formatServer, parseConnectionString } from "./connection_string.ts";
-import { argumentError, type Problem } from "./create_request.ts";
+import { type Problem, toArgumentError } from "./create_request.ts";
 import { type ClientEnvironment, closingKey, environmentKey, openedKey } from "./environment.ts";
 import { badArguments, ConnectionLossError, createZkError, type ZkError } from "./errors.ts";
 import { EventDelivery } from "./event_delivery.ts";
@@ -43,7 +43,7 @@ export class ClientSession {
     const onStateChange = (change: types.StateChange) => this.#onStateChange(change);
     this.#link = new SessionLink(environment, servers, options, this.#delivery, onStateChange);
     for (const { scheme, auth } of options.auth ?? []) {
-      const problem = credentialsProblem(scheme, auth);
+      const problem = findCredentialsProblem(scheme, auth);
       if (problem !== null) throw badArguments("connect", null, problem);
       this.#link.authenticate({ scheme, auth: encodeAuth(auth), settle: null });
     }
@@ -112,7 +112,7 @@ export class ClientSession {
   }
 
   connected(timeoutMs = Infinity): Promise<void> {
-    const refusal = argumentError("connected", null, isNumber(timeoutMs, "timeoutMs"));
+    const refusal = toArgumentError("connected", null, isNumber(timeoutMs, "timeoutMs"));
     if (refusal !== null) return Promise.reject(refusal);
     if (this.#link.machine.established) return Promise.resolve();
     const death = this.#findEndError("connect", null);
@@ -147,7 +147,7 @@ export class ClientSession {
   }
 
   addAuth(scheme: string, auth: string | Uint8Array): Promise<void> {
-    const refusal = this.refusal("addAuth", null, credentialsProblem(scheme, auth));
+    const refusal = this.findRequestError("addAuth", null, findCredentialsProblem(scheme, auth));
     if (refusal !== null) return Promise.reject(refusal);
     return new Promise((resolve, reject) => {
       const settle = (error: ZkError | null) => error === null ? resolve() : reject(error);
@@ -169,7 +169,7 @@ export class ClientSession {
     write?: (writer: JuteWriter) => void,
     listener?: types.WatchListener,
   ): Promise<T> {
-    const refusal = this.refusal(kind.op, path, problem);
+    const refusal = this.findRequestError(kind.op, path, problem);
     if (refusal !== null) return Promise.reject(refusal);
     const link = this.#link;
     const request = new PendingRequest(kind, path, this.chroot, listener);
@@ -188,9 +188,9 @@ export class ClientSession {
   }
 
   /** @returns The error for a request that is invalid or cannot be made now; otherwise null. */
-  protected refusal(op: string, path: string | null, problem: Problem): ZkError | null {
+  protected findRequestError(op: string, path: string | null, problem: Problem): ZkError | null {
     return this.#findEndError(op, path) ?? this.#link.pipe.findOverloadError(op, path) ??
-      argumentError(op, path, problem);
+      toArgumentError(op, path, problem);
   }
 
   #findEndError(op: string, path: string | null): ZkError | null {

@@ -5,12 +5,12 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { pathProblem } from "../protocol/path.ts";
 import {
-  aclProblem,
   createOptionNames,
-  dataProblem,
   describeValue,
+  findAclTypeProblem,
+  findDataProblem,
   findOptionsProblem,
-  pathTypeProblem,
+  findPathTypeProblem,
 } from "./arguments.ts";
 import { badArguments, InvalidAclError, type ZkError } from "./errors.ts";
 import type { CreateMode, CreateOptions, DataInput } from "./types.ts";
@@ -24,13 +24,13 @@ const createModes = ["persistent", "ephemeral", "container"] satisfies CreateMod
  */
 export type Problem = string | ZkError | null;
 
-export function argumentError(op: string, path: string | null, problem: Problem): ZkError | null {
+export function toArgumentError(op: string, path: string | null, problem: Problem): ZkError | null {
   return typeof problem === "string" ? badArguments(op, path, problem) : problem;
 }
 
 /** @returns What is wrong with a new ACL. The server checks its entries. */
 export function findNewAclProblem(op: string, path: string, acl: readonly Acl[]): Problem {
-  const problem = aclProblem(acl);
+  const problem = findAclTypeProblem(acl);
   if (problem !== null || acl.length > 0) return problem;
   const reason = "an ACL needs at least one entry, such as openAcl";
   return new InvalidAclError(ErrorCode.invalidACL, { op, path, reason });
@@ -42,7 +42,7 @@ export function findCreateProblem(
   data: DataInput,
   options: CreateOptions = noOptions,
 ): Problem {
-  const wrongType = pathTypeProblem(path) ?? dataProblem(data) ??
+  const wrongType = findPathTypeProblem(path) ?? findDataProblem(data) ??
     findOptionsProblem(options, createOptionNames);
   if (wrongType !== null) return wrongType;
   const { mode = "persistent", sequential = false, parents = false, ttlMs, acl } = options;
@@ -67,12 +67,12 @@ export function findCreateProblem(
 }
 
 /** @returns The opcode that creates such a znode and returns its Stat. */
-export function createOpCode(options: CreateOptions | undefined): number {
+export function chooseCreateOpCode(options: CreateOptions | undefined): number {
   if (options?.mode === "container") return OpCode.createContainer;
   return options?.ttlMs === undefined ? OpCode.create2 : OpCode.createTTL;
 }
 
-/** Writes the body for {@linkcode createOpCode}, after the path. */
+/** Writes the body for {@linkcode chooseCreateOpCode}, after the path. */
 export function encodeCreate(
   writer: JuteWriter,
   data: DataInput,

@@ -26,9 +26,9 @@ export interface Asking {
 export interface FreezeHost {
   /** True while a request or ping has been sent and has no reply. */
   awaitsReply(): boolean;
-  askOwn(onAlive: () => void): Asking;
+  probeCurrentServer(onAlive: () => void): Asking;
   /** Probes the next of the other servers. @param onServing Gets a function that moves the session there. */
-  askOther(onServing: (leave: (silenceMs: number) => void) => void): Asking;
+  probeOtherServer(onServing: (leave: (silenceMs: number) => void) => void): Asking;
 }
 
 /**
@@ -103,15 +103,16 @@ export class FreezeCheck {
     const silenceMs = nowMs - this.#sinceMs;
     if (silenceMs < this.#quietMs) return this.#arm(this.#quietMs - silenceMs);
     if (this.#leave !== null) return this.#leave(silenceMs);
-    if (this.#own === null) this.#own = this.#host.askOwn(() => this.onAlive(this.#clock.monotonicMs()));
-    // After a pause of this process the probe may not have been sent yet. Restart its timeout.
-    else if (nowMs - dueMs < this.#answerMs / 2) this.#askOther();
+    if (this.#own === null) {
+      this.#own = this.#host.probeCurrentServer(() => this.onAlive(this.#clock.monotonicMs()));
+    } // After a pause of this process the probe may not have been sent yet. Restart its timeout.
+    else if (nowMs - dueMs < this.#answerMs / 2) this.#probeOtherServer();
     this.#arm(this.#answerMs);
   }
 
-  #askOther(): void {
+  #probeOtherServer(): void {
     this.#other?.drop();
-    this.#other = this.#host.askOther((leave) => {
+    this.#other = this.#host.probeOtherServer((leave) => {
       this.#leave = leave;
       this.#arm(0);
     });

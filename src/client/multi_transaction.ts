@@ -1,14 +1,14 @@
 import type { JuteWriter } from "../jute/writer.ts";
 import { writeMultiEnd, writeMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
-import { dataProblem, pathArgumentProblem, versionProblem } from "./arguments.ts";
+import { findDataProblem, findPathArgumentProblem, findVersionProblem } from "./arguments.ts";
 import { withChroot } from "./connection_string.ts";
 import {
-  argumentError,
-  createOpCode,
+  chooseCreateOpCode,
   encodeCreate,
   encodeData,
   findCreateProblem,
+  toArgumentError,
 } from "./create_request.ts";
 import { badArguments, type ZkError } from "./errors.ts";
 import type { TransactionStep } from "./request_kinds.ts";
@@ -62,18 +62,18 @@ export class MultiTransaction implements Transaction {
 }
 
 /** @returns What is wrong with an operation, or null. */
-export function stepError({ op, path, version, data, options }: Step): ZkError | null {
+export function findStepError({ op, path, version, data, options }: Step): ZkError | null {
   if (options?.parents === true) return badArguments(op, path, "a transaction cannot create missing parents");
   const problem = op === "create"
     ? findCreateProblem(path, data, options)
-    : pathArgumentProblem(path) ?? versionProblem(version) ?? dataProblem(data);
-  return argumentError(op, path, problem);
+    : findPathArgumentProblem(path) ?? findVersionProblem(version) ?? findDataProblem(data);
+  return toArgumentError(op, path, problem);
 }
 
 /** Writes the body of the multi request (MultiOperationRecord). */
 export function encodeSteps(writer: JuteWriter, steps: readonly Step[], chroot: string): void {
   for (const { op, path, version, data, options } of steps) {
-    writeMultiHeader(writer, op === "create" ? createOpCode(options) : OpCode[op]);
+    writeMultiHeader(writer, op === "create" ? chooseCreateOpCode(options) : OpCode[op]);
     writer.string(withChroot(chroot, path));
     if (op === "create") encodeCreate(writer, data, options);
     else {

@@ -88,7 +88,7 @@ export class PendingRequest<T = unknown> {
   }
 
   /** Fails with a `ConnectionLossError`. */
-  lose(mayHaveHappened: boolean, reason: string): void {
+  failWithConnectionLoss(mayHaveHappened: boolean, reason: string): void {
     const details = { op: this.kind.op, path: this.path, reason };
     this.#reject?.(new ConnectionLossError(mayHaveHappened, details));
   }

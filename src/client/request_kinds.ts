@@ -90,7 +90,7 @@ export function multi(steps: readonly TransactionStep[]): RequestKind<Transactio
     const results: TransactionResult[] = [];
     const codes = decodeParts(reader, steps, (type, step) => {
       if (type === OpCode.error) return reader.int();
-      results.push(stepResult(reader, type, step, chroot));
+      results.push(decodeStepResult(reader, type, step, chroot));
       return ErrorCode.ok;
     });
     const index = codes.findIndex((code) => code !== ErrorCode.ok);
@@ -132,7 +132,7 @@ function decodeParts<Part, Result>(
   throw new JuteError(`received ${results.length} results for ${parts.length} operations`);
 }
 
-function stepResult(
+function decodeStepResult(
   reader: JuteReader,
   type: number,
   step: TransactionStep,

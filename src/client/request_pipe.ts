@@ -265,7 +265,7 @@ export class RequestPipe {
       const size = request.bytes > limits.frameBytesMax
         ? `. Its ${request.bytes} bytes may be more than the server's jute.maxbuffer`
         : "";
-      request.lose(mayHaveHappened, `no reply, ${reason}; ${fate}${size}`);
+      request.failWithConnectionLoss(mayHaveHappened, `no reply, ${reason}; ${fate}${size}`);
     }
   }
 
@@ -282,7 +282,7 @@ export class RequestPipe {
       const waitMs = Math.round(this.#machine.connectionWaitMsMax);
       const reason =
         `not sent, since no server served the session for ${waitMs} ms: ${this.#machine.failures}`;
-      request.lose(false, reason);
+      request.failWithConnectionLoss(false, reason);
     }
   }
 

@@ -134,16 +134,16 @@ export class ServerRotation {
   }
 
   /** @returns The next server to probe for write access while the session is on a read-only server. */
-  nextProbed(): ServerAddress {
+  nextServerToProbe(): ServerAddress {
     this.#probeIndex = (this.#probeIndex + 1) % this.#servers.length;
     return this.#servers[this.#probeIndex];
   }
 
   /** @returns The next server to ask while the one that serves the session seems frozen. */
-  nextOther(): ServerAddress {
-    const server = this.nextProbed();
+  nextOtherServer(): ServerAddress {
+    const server = this.nextServerToProbe();
     const isOwn = this.#probeIndex === this.#index && this.#addressCountOf(server) === 1;
-    return isOwn ? this.nextProbed() : server;
+    return isOwn ? this.nextServerToProbe() : server;
   }
 
   /** Makes {@linkcode next} return the server that was probed last. */

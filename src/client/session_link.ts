@@ -117,10 +117,10 @@ export class SessionLink implements SessionEffects {
   /** Begins to connect. */
   start(): void {
     this.drive((machine, nowMs) => machine.start(nowMs));
-    if (this.#records !== undefined) this.#srv = this.#follow(this.#records);
+    if (this.#records !== undefined) this.#srv = this.#trackSrvRecords(this.#records);
   }
 
-  #follow(records: ServerAddress): SrvServers {
+  #trackSrvRecords(records: ServerAddress): SrvServers {
     const { network, clock, random } = this.environment;
     return new SrvServers({
       clock,
@@ -190,7 +190,13 @@ export class SessionLink implements SessionEffects {
       this.drive((machine, nowMs) => machine.onResolved(address, count, nowMs, attempt));
       return this.machine.attemptTimeoutMs;
     };
-    this.#reach(server, timeoutMs, (socket) => connection.open(socket), onResolved, connection.dialSignal)
+    this.#resolveAndDial(
+      server,
+      timeoutMs,
+      (socket) => connection.open(socket),
+      onResolved,
+      connection.dialSignal,
+    )
       .catch((error: unknown) => connection.end(describeDialError(error)));
   }
 
@@ -276,7 +282,7 @@ export class SessionLink implements SessionEffects {
    * @param onResolved Gets the chosen address, and the number of addresses. Returns how long dialling may
    *   take in ms, or null to give up.
    */
-  async #reach(
+  async #resolveAndDial(
     { host, port }: ServerAddress,
     timeoutMs: number,
     open: (socket: Socket) => SocketEvents,
@@ -317,8 +323,8 @@ export class SessionLink implements SessionEffects {
       asked = address;
       return probe.signal.aborted ? null : timeoutMs;
     };
-    this.#reach(server, timeoutMs, (socket) => probe.open(socket), onResolved, probe.signal).catch(() =>
-      probe.drop()
+    this.#resolveAndDial(server, timeoutMs, (socket) => probe.open(socket), onResolved, probe.signal).catch(
+      () => probe.drop(),
     );
     return probe;
   }
@@ -327,7 +333,7 @@ export class SessionLink implements SessionEffects {
     const { machine, environment: { clock, network } } = this;
     return new FreezeCheck(clock, {
       awaitsReply: () => this.pipe.awaitsReply,
-      askOwn: (onAlive) => {
+      probeCurrentServer: (onAlive) => {
         const { host, port } = own.server;
         // A refusal is a sign of life, too: the server may have too many connections from this address.
         const probe = new ServerProbe(questions.runs, onAlive);
@@ -342,7 +348,7 @@ export class SessionLink implements SessionEffects {
           .catch((error: unknown) => isUnreachable(error) || probe.answer(false));
         return probe;
       },
-      askOther: (onServing) => {
+      probeOtherServer: (onServing) => {
         const server = machine.nextOtherServer();
         return this.#probeServer(
           server,

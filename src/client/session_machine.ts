@@ -236,13 +236,13 @@ export class SessionMachine {
 
   /** @returns The next server to ask while the one that serves the session seems frozen. */
   nextOtherServer(): ServerAddress {
-    return this.#servers.nextOther();
+    return this.#servers.nextOtherServer();
   }
 
   /** Starts the first attempt immediately. */
   start(nowMs: number): void {
     this.#heardAtMs = nowMs;
-    this.#attempt(nowMs);
+    this.#startAttempt(nowMs);
   }
 
   /** When to call `onTime`, in monotonic ms. Earlier calls do no harm. */
@@ -251,7 +251,7 @@ export class SessionMachine {
       case "searching":
         return Math.min(this.#attemptAtMs, this.#expiryMs(), ...this.#attempts.map(({ endMs }) => endMs));
       case "established":
-        return Math.min(this.#pingMs(), this.#readEndMs(), this.#probeAtMs);
+        return Math.min(this.#pingMs(), this.#readDeadlineMs(), this.#probeAtMs);
       case "closing":
         return this.#closeEndMs;
       case "dead":
@@ -288,7 +288,7 @@ export class SessionMachine {
     this.#servers.onResolved(attempt, address, count);
     attempt.endMs = nowMs + this.attemptTimeoutMs;
     // The lookup may have found more addresses to try, so schedule the next attempt.
-    this.#attemptAtMs = Math.min(this.#attemptAtMs, this.#overlapMs(nowMs));
+    this.#attemptAtMs = Math.min(this.#attemptAtMs, this.#nextParallelAttemptMs(nowMs));
   }
 
   /** The connection is open. */
@@ -297,7 +297,7 @@ export class SessionMachine {
     attempt.step = "handshaking";
     this.#sentAtMs = attempt.askedAtMs = nowMs;
     const known = this.#seenReadWrite;
-    if (known) this.#keepOnly(attempt);
+    if (known) this.#abortOtherAttempts(attempt);
     this.#effects.sendConnectRequest({
       protocolVersion: 0,
       lastZxidSeen: this.lastZxid,
@@ -325,7 +325,7 @@ export class SessionMachine {
       const problem = refused ? " refused a new session" : " is read-only at the moment";
       return this.#attemptFailed(attempt, problem, nowMs);
     }
-    this.#keepOnly(attempt);
+    this.#abortOtherAttempts(attempt);
     this.#sessionId = response.sessionId;
     this.#password = response.password;
     this.#timeoutMs = response.timeoutMs;
@@ -334,7 +334,7 @@ export class SessionMachine {
     // A read-only server cannot keep the session alive in the ensemble.
     if (!readOnly) this.#contactSentAtMs = this.#openedAtMs = attempt.askedAtMs;
     this.#heardAtMs = nowMs;
-    if (this.#config.logsIn !== true) return this.#serve(attempt, nowMs);
+    if (this.#config.logsIn !== true) return this.#becomeEstablished(attempt, nowMs);
     attempt.step = "loggingIn";
     attempt.endMs = nowMs + this.attemptTimeoutMs;
     this.#effects.logIn(attempt);
@@ -342,10 +342,10 @@ export class SessionMachine {
 
   /** The server has accepted the login. */
   onLoggedIn(nowMs: number): void {
-    if (this.#isAtStep(this.#last, "loggingIn")) this.#serve(this.#last, nowMs);
+    if (this.#isAtStep(this.#last, "loggingIn")) this.#becomeEstablished(this.#last, nowMs);
   }
 
-  #serve(attempt: Attempt, nowMs: number): void {
+  #becomeEstablished(attempt: Attempt, nowMs: number): void {
     this.#phase = "established";
     this.#establishedAtMs = nowMs;
     this.#servers.onServed(attempt);
@@ -362,7 +362,10 @@ export class SessionMachine {
     if (!this.#attempts.includes(attempt)) return;
     if (this.#phase === "searching") return this.#attemptFailed(attempt, cutOff[attempt.step](reason), nowMs);
     if (this.#phase === "established") {
-      return this.#lose(`the connection to ${formatCandidate(attempt)} was lost: ${reason}`, nowMs);
+      return this.#onConnectionLost(
+        `the connection to ${formatCandidate(attempt)} was lost: ${reason}`,
+        nowMs,
+      );
     }
     this.#attempts = [];
     this.#die("closed", null);
@@ -396,7 +399,7 @@ export class SessionMachine {
   moveToProbed(reason: string, nowMs: number): void {
     if (this.#phase !== "established") return;
     this.#effects.hangUp(this.#last!);
-    this.#lose(reason, nowMs);
+    this.#onConnectionLost(reason, nowMs);
     this.#servers.preferProbed();
   }
 
@@ -426,15 +429,15 @@ export class SessionMachine {
       this.#effects.hangUp(late);
       this.#attemptFailed(late, ` ${unfinished[late.step]} within ${this.attemptTimeoutMs} ms`, nowMs);
     } else if (nowMs >= this.#attemptAtMs) {
-      this.#attempt(nowMs);
+      this.#startAttempt(nowMs);
     }
   }
 
   #onTimeEstablished(nowMs: number): void {
-    if (nowMs >= this.#readEndMs()) {
+    if (nowMs >= this.#readDeadlineMs()) {
       this.#effects.hangUp(this.#last!);
       const silenceMs = Math.round(nowMs - this.#heardAtMs);
-      this.#lose(`nothing heard from ${formatCandidate(this.#last!)} for ${silenceMs} ms`, nowMs);
+      this.#onConnectionLost(`nothing heard from ${formatCandidate(this.#last!)} for ${silenceMs} ms`, nowMs);
       return;
     }
     if (nowMs >= this.#pingMs()) {
@@ -444,20 +447,20 @@ export class SessionMachine {
     if (nowMs >= this.#probeAtMs) {
       this.#probeDelayMs = Math.min(this.#probeDelayMs * 2, probeDelayMsMax);
       this.#probeAtMs = nowMs + this.#probeDelayMs;
-      this.#effects.probe(this.#servers.nextProbed(), this.attemptTimeoutMs);
+      this.#effects.probe(this.#servers.nextServerToProbe(), this.attemptTimeoutMs);
     }
   }
 
-  #attempt(nowMs: number): void {
+  #startAttempt(nowMs: number): void {
     const candidate = this.#servers.next(this.#attempts);
-    this.#attemptAtMs = candidate === null ? Infinity : this.#overlapMs(nowMs);
+    this.#attemptAtMs = candidate === null ? Infinity : this.#nextParallelAttemptMs(nowMs);
     if (candidate === null) return;
     this.#last = { ...candidate, step: "dialing", endMs: nowMs + this.attemptTimeoutMs, askedAtMs: nowMs };
     this.#attempts.push(this.#last);
     this.#effects.dial(candidate.server, this.attemptTimeoutMs, this.#last);
   }
 
-  #overlapMs(nowMs: number): number {
+  #nextParallelAttemptMs(nowMs: number): number {
     return nowMs + (this.#config.overlapAfterMs ?? Infinity);
   }
 
@@ -466,7 +469,7 @@ export class SessionMachine {
   }
 
   /** Aborts all attempts except `winner`, and starts no new one unless `winner` fails. */
-  #keepOnly(winner: Attempt): void {
+  #abortOtherAttempts(winner: Attempt): void {
     for (const attempt of this.#attempts) if (attempt !== winner) this.#effects.hangUp(attempt);
     this.#attempts = [winner];
     this.#last = winner;
@@ -486,7 +489,7 @@ export class SessionMachine {
     this.#effects.attemptFailed({ server: formatServer(failed.server), address: failed.address, reason });
   }
 
-  #lose(reason: string, nowMs: number): void {
+  #onConnectionLost(reason: string, nowMs: number): void {
     this.#attempts = [];
     this.#servers.onFailed(this.#last!, reason);
     // Otherwise a server that accepts and drops each connection would be dialled in a tight loop.
@@ -500,7 +503,7 @@ export class SessionMachine {
     return this.#sentAtMs + Math.min(this.#timeoutMs / 3, pingIntervalMsMax);
   }
 
-  #readEndMs(): number {
+  #readDeadlineMs(): number {
     return this.#heardAtMs + (this.#timeoutMs * 2) / 3;
   }
 

@@ -15,7 +15,7 @@ const batchSize = 1_000;
  *
  * @param again Sends the create once more.
  */
-export async function withParents(
+export async function createWithParents(
   zk: ZooKeeper,
   path: string,
   created: Promise<Created>,
@@ -39,7 +39,7 @@ export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<vo
     try {
       if (tries === 1) return await zk.delete(root);
       const paths = await listSubtree(zk, root);
-      return await inBatches(paths.reverse(), (path) => zk.delete(path).catch(ifMissing));
+      return await forEachInBatches(paths.reverse(), (path) => zk.delete(path).catch(ifMissing));
     } catch (error) {
       if (!(error instanceof NotEmptyError) || tries === triesMax) throw error;
     }
@@ -49,7 +49,7 @@ export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<vo
 /** @returns The paths of a subtree, parents before their children. */
 async function listSubtree(zk: ZooKeeper, root: string): Promise<string[]> {
   const paths = [root];
-  await inBatches(paths, async (path) => {
+  await forEachInBatches(paths, async (path) => {
     const listed = await zk.getChildren(path).catch(ifMissing);
     for (const name of listed?.children ?? []) paths.push(childPath(path, name));
   });
@@ -57,7 +57,10 @@ async function listSubtree(zk: ZooKeeper, root: string): Promise<string[]> {
 }
 
 /** @param paths The array may grow while it is processed. */
-async function inBatches(paths: readonly string[], work: (path: string) => Promise<unknown>): Promise<void> {
+async function forEachInBatches(
+  paths: readonly string[],
+  work: (path: string) => Promise<unknown>,
+): Promise<void> {
   for (let done = 0; done < paths.length;) {
     const batch = paths.slice(done, done + batchSize);
     done += batch.length;

@@ -113,7 +113,7 @@ export class WatchRegistry {
    * @returns True if other listeners need a watch of this type on the server, or may need it once a request
    *   is answered.
    */
-  hasOthers(path: string, type: WatcherType, listener: WatchListener): boolean {
+  hasOtherListeners(path: string, type: WatcherType, listener: WatchListener): boolean {
     if (this.#awaited.has(path)) return true;
     return kindsOfType[type].some((kind) => {
       const known = this.#lists[kind].get(path);

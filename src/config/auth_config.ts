@@ -1,7 +1,7 @@
 import { digestBytes } from "../base/digest_algorithms.ts";
 import { isSubject } from "../base/subject.ts";
 import { splitCommaList } from "../base/text.ts";
-import { type ConfigInput, findEntry, notice } from "./config_input.ts";
+import { type ConfigInput, findEntry, makeWarning } from "./config_input.ts";
 import type { SaslConfig } from "./sasl.ts";
 import type { TlsConfig } from "./tls_config.ts";
 
@@ -17,7 +17,7 @@ export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls:
     ...(sasl === undefined ? [] : ["sasl"]),
     ...(tls === undefined || tls.clientAuth === "none" ? [] : ["x509"]),
   ];
-  const enforced = values["enforce.auth.enabled"] ? enforcedSchemes(input, available) : undefined;
+  const enforced = values["enforce.auth.enabled"] ? readEnforcedSchemes(input, available) : undefined;
   checkSuperUsers(input, sasl, digestAlgorithm);
   return {
     /** Everybody has all permissions. */
@@ -48,7 +48,7 @@ const schemeRemedies: Readonly<Record<string, string | undefined>> = {
   x509: "set secureClientPort and its stores, or ",
 };
 
-function enforcedSchemes(input: ConfigInput, available: readonly string[]): readonly string[] {
+function readEnforcedSchemes(input: ConfigInput, available: readonly string[]): readonly string[] {
   const schemes = splitCommaList(input.values["enforce.auth.schemes"] ?? "");
   const missing = schemes.find((scheme) => !available.includes(scheme));
   if (missing !== undefined || schemes.length === 0) {
@@ -68,7 +68,7 @@ function checkSuperUsers(
   algorithm: string,
 ): void {
   const warn = (key: string, rule: string) => {
-    notices.push(notice("No client can log in as this super user", { key, reason: rule }));
+    notices.push(makeWarning("No client can log in as this super user", { key, reason: rule }));
   };
   const superDigest = values["DigestAuthenticationProvider.superDigest"];
   const [, digest] = /^[^:]*:([A-Za-z0-9+/]+=*)$/.exec(superDigest ?? "") ?? [];

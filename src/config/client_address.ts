@@ -7,7 +7,7 @@ import { findOwnMember } from "./ensemble_config.ts";
  * @returns Address and port for clients: from the server's `server.N` line, or else from the keys. If both
  *   are set, they must agree (QuorumPeerConfig.setupClientPort).
  */
-export function clientAddress(
+export function resolveClientAddress(
   input: ConfigInput,
   membership: Membership,
   kind: "client" | "secureClient",

@@ -1,4 +1,4 @@
-import { LineError, plainText } from "../base/text.ts";
+import { LineError, normalizeText } from "../base/text.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import { parseProperties } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem } from "./config_error.ts";
@@ -26,7 +26,7 @@ export function readText(path: string, files: ConfigFiles): string | undefined {
   } catch (error) {
     throw new ConfigError([{ where: path, rule: describeReadError(error) }]);
   }
-  return bytes === undefined ? undefined : plainText(bytes);
+  return bytes === undefined ? undefined : normalizeText(bytes);
 }
 
 function describeReadError(error: unknown): string {

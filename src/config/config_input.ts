@@ -66,12 +66,12 @@ export function makeMissingKeyProblem(
   return { where: file ?? "flags", key, rule: `is not set: ${remedy}` };
 }
 
-export function notice(message: string, fields: LogFields = {}): ConfigNotice {
+export function makeWarning(message: string, fields: LogFields = {}): ConfigNotice {
   return { level: "warn", message, fields };
 }
 
 /** Adds a notice that names all keys that are set without effect. */
 export function noteUnused(input: ConfigInput, isUnused: (key: KnownKey) => boolean, message: string): void {
   const unused = [...input.whereOf.keys()].filter(isUnused);
-  if (unused.length > 0) input.notices.push(notice(message, { keys: unused.join(", ") }));
+  if (unused.length > 0) input.notices.push(makeWarning(message, { keys: unused.join(", ") }));
 }

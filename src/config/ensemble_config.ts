@@ -1,11 +1,11 @@
 import { timeouts } from "../base/timeouts.ts";
 import { type EnsembleMember, type Membership, votersOf } from "../quorum/membership.ts";
-import { type ConfigInput, makeMissingKeyProblem, notice, refuse } from "./config_input.ts";
+import { type ConfigInput, makeMissingKeyProblem, makeWarning, refuse } from "./config_input.ts";
 import { readQuorumSasl } from "./quorum_sasl.ts";
 import { buildQuorumTls } from "./tls_config.ts";
 
 /** Settings of a server in an ensemble. */
-export interface EnsembleConfig extends Readonly<ReturnType<typeof memberSettings>> {
+export interface EnsembleConfig extends Readonly<ReturnType<typeof buildMemberSettings>> {
   /** The server is not a member, but keeps a live copy of the data (`zoon mirror`). No key sets this. */
   readonly isMirror?: true;
 }
@@ -37,14 +37,14 @@ export function buildEnsemble(
       refuseList(input, "observers need a quorum: add participants, or standaloneEnabled=false");
     }
     notices.push(
-      notice("Only one server is listed: running standalone", { server: membership.servers[0].id }),
+      makeWarning("Only one server is listed: running standalone", { server: membership.servers[0].id }),
     );
     return undefined;
   }
 
-  if (voters === 2) notices.push(notice("Two servers tolerate no failure: use at least three"));
+  if (voters === 2) notices.push(makeWarning("Two servers tolerate no failure: use at least three"));
   else if (voters > 2 && voters % 2 === 0) {
-    notices.push(notice("An even number of servers tolerates no more failures than one server fewer"));
+    notices.push(makeWarning("An even number of servers tolerates no more failures than one server fewer"));
   }
   if ((values.initLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "initLimit", "10"));
   if ((values.syncLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "syncLimit", "5"));
@@ -58,12 +58,14 @@ export function buildEnsemble(
     !membership.servers.some((one) => one.id === id && !one.observer)
   );
   if (unknown.length > 0) {
-    notices.push(notice("preferredLeaders names servers that do not vote", { servers: unknown.join(", ") }));
+    notices.push(
+      makeWarning("preferredLeaders names servers that do not vote", { servers: unknown.join(", ") }),
+    );
   }
-  return memberSettings(input, membership, tickMs);
+  return buildMemberSettings(input, membership, tickMs);
 }
 
-function memberSettings(input: ConfigInput, membership: Membership, tickMs: number) {
+function buildMemberSettings(input: ConfigInput, membership: Membership, tickMs: number) {
   const { values } = input;
   const { initLimit = 0, syncLimit = 0, quorumCnxnTimeoutMs = -1 } = values;
   const epochWaitMs = values["leader.maxTimeToWaitForEpoch"];
@@ -186,7 +188,7 @@ function checkServerId(input: ConfigInput, membership: Membership): void {
   } else if (values.peerType !== undefined && (values.peerType === "observer") !== own.observer) {
     const role = own.observer ? "observer" : "participant";
     input.notices.push(
-      notice("peerType does not match the server list, and is ignored", { id: serverId, role }),
+      makeWarning("peerType does not match the server list, and is ignored", { id: serverId, role }),
     );
   }
 }

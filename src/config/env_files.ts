@@ -45,7 +45,7 @@ export function readEnvFiles(
   );
   return {
     main: readDirectory(state === "sourced" ? undefined : main, environment, files),
-    other: readDirectory(ownTexts === mainTexts ? undefined : own, withoutFlags(environment), files),
+    other: readDirectory(ownTexts === mainTexts ? undefined : own, omitJvmFlagVariables(environment), files),
   };
 }
 
@@ -60,9 +60,9 @@ function readDirectory(
   files: ConfigFiles,
 ): EnvFiles {
   const ZOOCFGDIR = directory === "" ? "." : directory?.slice(0, -1) || "/";
-  const [apache, debian] = [environment, withoutFlags(environment)].map((variables) =>
+  const [apache, debian] = [environment, omitJvmFlagVariables(environment)].map((variables) =>
     new ShellScript({
-      variable: (name) => name === "ZOOCFGDIR" ? ZOOCFGDIR : variables[name],
+      getEnvironmentVariable: (name) => name === "ZOOCFGDIR" ? ZOOCFGDIR : variables[name],
       readText: (path) => readText(path, files),
       isDirectory: (path) => files.isDirectory?.(path) ?? false,
     })
@@ -81,7 +81,7 @@ function readDirectory(
   return { apache, debian };
 }
 
-function withoutFlags(environment: Environment): Environment {
+function omitJvmFlagVariables(environment: Environment): Environment {
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !/JVMFLAGS$|JAVA_(?:TOOL_)?OPT|^JMXPORT$/.test(name)),
   );

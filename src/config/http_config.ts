@@ -1,4 +1,4 @@
-import { type ConfigInput, notice, refuse } from "./config_input.ts";
+import { type ConfigInput, makeWarning, refuse } from "./config_input.ts";
 import { prometheusProvider } from "./key_rows/monitoring.ts";
 import { buildHttpTls, type HttpTlsConfig, normalizeWildcardHost } from "./tls_config.ts";
 
@@ -18,9 +18,9 @@ export interface HttpPort {
  */
 export function buildHttp(input: ConfigInput) {
   const { values } = input;
-  const admin = adminPort(input);
+  const admin = buildAdminPort(input);
   const path = values["admin.commandURL"];
-  const { plain, secure } = metricsPorts(input);
+  const { plain, secure } = buildMetricsPorts(input);
   return {
     /** The port for `/commands`, `/metrics`, `/health` and `/ready`. */
     admin,
@@ -45,7 +45,7 @@ function isSamePlainPort(admin: HttpPort, metrics: HttpPort | undefined): boolea
 }
 
 /** With TLS, the admin port uses the same stores as TLS between servers (JettyAdminServer). */
-function adminPort(input: ConfigInput): HttpPort | undefined {
+function buildAdminPort(input: ConfigInput): HttpPort | undefined {
   const { values } = input;
   const port = values["admin.serverPort"], host = values["admin.serverAddress"];
   const onlyTls = values["admin.forceHttps"];
@@ -67,14 +67,14 @@ function adminPort(input: ConfigInput): HttpPort | undefined {
   if (needsCertificate && !onlyTls) {
     const message =
       "Clients of the HTTP port need no certificate if they connect without TLS. Set admin.forceHttps=true to require TLS";
-    input.notices.push(notice(message, { key: "admin.needClientAuth" }));
+    input.notices.push(makeWarning(message, { key: "admin.needClientAuth" }));
   }
   const use = { takesPlain: !onlyTls, clientAuth: needsCertificate ? "need" : "none" } as const;
   const key = onlyTls ? "admin.forceHttps" : "admin.portUnification";
   return { ...plain, tls: buildHttpTls(input, key, "ssl.quorum.", use) };
 }
 
-function metricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: HttpPort } {
+function buildMetricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: HttpPort } {
   const { values } = input;
   if (values["metricsProvider.className"] !== prometheusProvider) return {};
   const host = chooseHost(values["metricsProvider.httpHost"], input);

@@ -69,7 +69,7 @@ const propertyPattern = /\$\{([^{}]*)\}/g;
  * @param named The value of `java.security.auth.login.config`. Java allows properties in it, a `file:` URL,
  *   and a second `=` before it.
  */
-export function jaasPath(named: string, propertyOf: JavaProperties): string {
+export function resolveJaasPath(named: string, propertyOf: JavaProperties): string {
   const path = named.replace(/^=/, "").replace(propertyPattern, (all, name) => propertyOf(name) ?? all);
   const [, inUrl] = /^file:(?:\/\/(?:localhost)?(?=\/))?(.*)/is.exec(path) ?? [];
   try {
@@ -86,30 +86,30 @@ export function parseJaas(text: string, propertyOf: JavaProperties = () => undef
   const sections = new Map<string, LoginModule[]>();
   while (!tokens.isAtEnd) {
     const { line } = tokens;
-    const name = tokens.word("a section's name");
+    const name = tokens.expectWord("a section's name");
     if (sections.has(name)) throw new LineError(line, `section ${name} appears twice`);
-    tokens.symbol("{");
+    tokens.expectSymbol("{");
     const modules: LoginModule[] = [];
     while (!tokens.take("}")) modules.push(readModule(tokens));
     if (modules.length === 0) throw new LineError(tokens.line, `section ${name} has no login module`);
-    tokens.symbol(";");
+    tokens.expectSymbol(";");
     sections.set(name, modules);
   }
   return sections;
 }
 
 function readModule(tokens: Tokens): LoginModule {
-  const module = tokens.word("a login module or }");
+  const module = tokens.expectWord("a login module or }");
   const { line } = tokens;
-  const flag = tokens.word("required, requisite, sufficient or optional");
+  const flag = tokens.expectWord("required, requisite, sufficient or optional");
   if (!flags.has(flag.toLowerCase())) {
     throw new LineError(line, "expected required, requisite, sufficient or optional after the login module");
   }
   const options = new Map<string, string>();
   while (!tokens.take(";")) {
-    const key = tokens.word("an option or ;");
-    tokens.symbol("=");
-    options.set(key, tokens.word("a value; values with digits or signs must be in double quotes"));
+    const key = tokens.expectWord("an option or ;");
+    tokens.expectSymbol("=");
+    options.set(key, tokens.expectWord("a value; values with digits or signs must be in double quotes"));
   }
   return { module, options };
 }
@@ -151,18 +151,18 @@ class Tokens {
     return true;
   }
 
-  symbol(sign: string): void {
-    if (!this.take(sign)) throw this.#unexpected(sign);
+  expectSymbol(sign: string): void {
+    if (!this.take(sign)) throw this.#makeUnexpectedTokenError(sign);
   }
 
-  word(expected: string): string {
-    if (this.#next.kind !== "word") throw this.#unexpected(expected);
+  expectWord(expected: string): string {
+    if (this.#next.kind !== "word") throw this.#makeUnexpectedTokenError(expected);
     const { text } = this.#next;
     this.#next = this.#read();
     return text;
   }
 
-  #unexpected(expected: string): LineError {
+  #makeUnexpectedTokenError(expected: string): LineError {
     const { kind, text, line } = this.#next;
     // Do not print a word or an unknown symbol: it may be part of a password.
     const found = kind === "end" ? "the end of the file" : signs.has(text) ? `"${text}"` : "something else";
@@ -176,12 +176,12 @@ class Tokens {
     const line = this.#line;
     if (this.#at >= this.#text.length) return { kind: "end", text: "", line };
     if (this.#text.startsWith("/*", this.#at)) throw new LineError(line, "a comment is not closed");
-    const word = this.#text[this.#at] === '"' ? this.#string() : this.#match(wordPattern);
+    const word = this.#text[this.#at] === '"' ? this.#readString() : this.#match(wordPattern);
     if (word !== undefined) return { kind: "word", text: word, line };
     return { kind: "symbol", text: this.#text[this.#at++], line };
   }
 
-  #string(): string {
+  #readString(): string {
     const quoted = this.#match(stringPattern);
     if (quoted === undefined) throw new LineError(this.#line, "a string is not closed on its line");
     return unescape(quoted.slice(1, -1)).replace(propertyPattern, (_all, name: string) => {

@@ -1,6 +1,6 @@
 import { type ConfigFiles, readText } from "./config_file.ts";
 import type { ConfigProblem } from "./config_error.ts";
-import { type ConfigNotice, notice } from "./config_input.ts";
+import { type ConfigNotice, makeWarning } from "./config_input.ts";
 import type { ConfigEntry } from "./entries.ts";
 import { directoryOf, type EnvFiles, envFilesVariable, type Environment, readEnvFiles } from "./env_files.ts";
 import { prometheusProvider } from "./key_rows/monitoring.ts";
@@ -171,7 +171,7 @@ class FlagReader implements JavaFlags {
   #reportMonitoring(flag: string, where: string): void {
     const message =
       `Zoon has no JMX and loads no Java agents. For Prometheus set metricsProvider.className=${prometheusProvider}`;
-    addOnce(this.notices, notice(message, { line: where, flag }));
+    addOnce(this.notices, makeWarning(message, { line: where, flag }));
   }
 
   /** Reports a word that cannot be fully evaluated, unless only Java uses it, like `-Xmx$(…)`. */
@@ -213,7 +213,7 @@ class FlagReader implements JavaFlags {
   #warn(part: string, line: string): void {
     addOnce(
       this.notices,
-      notice("Zoon cannot evaluate part of the JVM flags, and ignores it", { line, part }),
+      makeWarning("Zoon cannot evaluate part of the JVM flags, and ignores it", { line, part }),
     );
   }
 }

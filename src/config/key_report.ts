@@ -1,14 +1,14 @@
 import { findClosestWord } from "../base/nearest.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { ConfigProblem } from "./config_error.ts";
-import { type ConfigNotice, notice } from "./config_input.ts";
+import { type ConfigNotice, makeWarning } from "./config_input.ts";
 import type { ConfigEntry } from "./entries.ts";
 import { isSuperUserKey } from "./sasl.ts";
 import type { KeyRow, Refusal } from "./key_row.ts";
 import {
   findKeyFamily,
   findKnownKey,
-  guardsAccess,
+  hasSecurityPrefix,
   type KnownKey,
   knownKeys,
   type KnownValues,
@@ -72,7 +72,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   for (const entry of entries) {
     const key = findKnownKey(entry.key);
     if (entry.replaces !== undefined) {
-      notices.push(notice("A key is set twice: the last line counts", {
+      notices.push(makeWarning("A key is set twice: the last line counts", {
         key: entry.key,
         line: entry.where,
         ignored: entry.replaces,
@@ -82,11 +82,11 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       const row = rows[key];
       if (row.isIgnored?.(entry.value)) {
         const fields = { key, value: entry.value, expected: row.expected };
-        notices.push(notice("A key has a value that is ignored", fields));
+        notices.push(makeWarning("A key has a value that is ignored", fields));
       }
       const leftOut = row.listUnusedItems?.(entry.value) ?? [];
       if (leftOut.length > 0) {
-        notices.push(notice("Zoon ignores these obsolete values", { key, values: leftOut.join(", ") }));
+        notices.push(makeWarning("Zoon ignores these obsolete values", { key, values: leftOut.join(", ") }));
       }
       if (row.isMissed === undefined || !row.isMissed(values[key])) continue;
       if (row.refusal !== undefined) problems.push(describeRefusal(entry, row.refusal));
@@ -105,7 +105,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       if (family === "unused") unused.push(name);
       if (family !== undefined) continue;
       const meant = guessIntendedKey(entry.key);
-      (guardsAccess(entry.key) ? unknownGuards : unknown).push(
+      (hasSecurityPrefix(entry.key) ? unknownGuards : unknown).push(
         meant === undefined ? name : `${name} (${meant}?)`,
       );
       if (meant === undefined) continue;
@@ -122,13 +122,17 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   }
   if (unused.length > 0) {
     notices.push(
-      notice("These keys of Apache ZooKeeper have no effect in Zoon", { keys: unused.join(", ") }),
+      makeWarning("These keys of Apache ZooKeeper have no effect in Zoon", { keys: unused.join(", ") }),
     );
   }
   if (unknown.length > 0) {
-    notices.push(notice("These are not keys of zoo.cfg and have no effect", { keys: unknown.join(", ") }));
+    notices.push(
+      makeWarning("These are not keys of zoo.cfg and have no effect", { keys: unknown.join(", ") }),
+    );
   }
-  if (unknownGuards.length > 0) notices.push(notice(unknownGuardKeys, { keys: unknownGuards.join(", ") }));
+  if (unknownGuards.length > 0) {
+    notices.push(makeWarning(unknownGuardKeys, { keys: unknownGuards.join(", ") }));
+  }
   return { problems, notices, misspelt };
 }
 
@@ -139,9 +143,9 @@ function describeRefusal(entry: ConfigEntry, { protection, instead }: Refusal): 
 /** True if a misspelling leaves a protection off: `meant` is a security key, and `value` would enable it. */
 function losesProtection(meant: string, value: string): boolean {
   const row = rows[meant];
-  if (row?.demands === undefined) return false;
+  if (row?.asksForProtection === undefined) return false;
   const { success, data } = row.schema().safeParse(value);
-  return !success || row.demands(data);
+  return !success || row.asksForProtection(data);
 }
 
 /**

@@ -29,7 +29,7 @@ export interface KeyRow<T> extends ValueType<T> {
    * For a key that protects the server: true if a value asks for that. If such a key is misspelt, the server
    * refuses to start.
    */
-  demands?(value: T): boolean;
+  asksForProtection?(value: T): boolean;
   /** Apache reads the key from `-D` flags only, not from zoo.cfg. */
   readonly isJavaOnly?: true;
   /** Apache reads the key from zoo.cfg only, not from `-D` flags (QuorumPeerConfig.parseProperties). */
@@ -37,15 +37,15 @@ export interface KeyRow<T> extends ValueType<T> {
 }
 
 /** A key that has an effect. */
-export function setting<T>(
+export function defineSetting<T>(
   type: KeyRow<T>,
   facts: { readonly default: NoInfer<T>; readonly about: string },
 ): KeyRow<T> & { readonly default: T };
-export function setting<T>(
+export function defineSetting<T>(
   type: KeyRow<T>,
   facts: { readonly defaultText?: string; readonly about: string },
 ): KeyRow<T>;
-export function setting<T>(type: KeyRow<T>, facts: Partial<KeyRow<T>>): KeyRow<T> {
+export function defineSetting<T>(type: KeyRow<T>, facts: Partial<KeyRow<T>>): KeyRow<T> {
   return { ...type, ...facts };
 }
 
@@ -57,31 +57,31 @@ export function describeApacheOnlyKeys<Rows extends Record<string, object>>(abou
 }
 
 /** A key that has no effect here. @param asksNothing Apache's default, which needs no warning. */
-export function noEffect<T>(type: ValueType<T>, asksNothing?: T): KeyRow<T> {
+export function defineNoEffectKey<T>(type: ValueType<T>, asksNothing?: T): KeyRow<T> {
   return { ...type, isMissed: (value) => value !== asksNothing };
 }
 
 /** A key for a feature that is always on in Zoon. */
-export function alwaysOnKey<T>(type: ValueType<T>): KeyRow<T> {
+export function defineAlwaysOnKey<T>(type: ValueType<T>): KeyRow<T> {
   return { ...type, isMissed: () => false };
 }
 
 /** A key that asks for protection which Zoon does not have. */
-export function refusedKey<T>(type: ValueType<T>, refusal: Refusal, asksNothing?: T): KeyRow<T> {
-  return { ...protectiveKey(noEffect(type, asksNothing), asksNothing), refusal };
+export function defineRefusedKey<T>(type: ValueType<T>, refusal: Refusal, asksNothing?: T): KeyRow<T> {
+  return { ...defineSecurityKey(defineNoEffectKey(type, asksNothing), asksNothing), refusal };
 }
 
 /** A key that protects the server unless its value is `off`. */
-export function protectiveKey<T>(type: KeyRow<T>, off?: T): KeyRow<T> {
-  return { ...type, demands: (value) => value !== off };
+export function defineSecurityKey<T>(type: KeyRow<T>, off?: T): KeyRow<T> {
+  return { ...type, asksForProtection: (value) => value !== off };
 }
 
 /** A key that Apache reads only from `-D` flags. Here it works in zoo.cfg, too. */
-export function javaOnly<T>(type: KeyRow<T>): KeyRow<T> {
+export function markJavaOnly<T>(type: KeyRow<T>): KeyRow<T> {
   return { ...type, isJavaOnly: true };
 }
 
 /** A key that Apache reads only from zoo.cfg. Here it works as a `-D` flag, too. */
-export function fileOnly<T>(type: KeyRow<T>): KeyRow<T> {
+export function markFileOnly<T>(type: KeyRow<T>): KeyRow<T> {
   return { ...type, isFileOnly: true };
 }

@@ -138,7 +138,7 @@ const guardPrefix =
   /^(?:(?:metricsProvider\.)?ssl|sasl|(?:quorum|enforce)\.auth|kerberos|authProvider|(?:Digest|SASL|X509)AuthenticationProvider)\./i;
 
 /** True if a key, known or unknown, has a security prefix such as `ssl.`. */
-export function guardsAccess(key: string): boolean {
+export function hasSecurityPrefix(key: string): boolean {
   return guardPrefix.test(withoutPrefix(key));
 }
 
@@ -155,7 +155,7 @@ export function isAboutSecurity(name: string): boolean {
 export function findKeyFamily(key: string): "unused" | "clients" | undefined {
   const bare = withoutPrefix(key);
   // A later release may add a security key with the same prefix, so such keys must match exactly.
-  const isGuard = guardsAccess(bare);
+  const isGuard = hasSecurityPrefix(bare);
   for (const [beginning, isUnused] of Object.entries(families)) {
     if (isGuard ? bare === beginning : bare.startsWith(beginning)) return isUnused ? "unused" : "clients";
   }

@@ -1,7 +1,7 @@
 import type { ServerConfig } from "./server_config.ts";
 
 /** @returns Each port of a server and the setting that defines it, for messages. */
-export function namedPorts(
+export function listPortsWithSettings(
   { client, tls, ensemble, serverId, http }: ServerConfig,
 ): readonly (readonly [name: string, port: number])[] {
   const own = ensemble?.membership.servers.find(({ id }) => id === serverId);
@@ -22,6 +22,8 @@ export function namedPorts(
 }
 
 /** @returns The settings that make this server listen on the given port, for messages. */
-export function settingsOfPort(config: ServerConfig, port: number): readonly string[] {
-  return [...new Set(namedPorts(config).filter(([, number]) => number === port).map(([name]) => name))];
+export function findSettingsForPort(config: ServerConfig, port: number): readonly string[] {
+  return [
+    ...new Set(listPortsWithSettings(config).filter(([, number]) => number === port).map(([name]) => name)),
+  ];
 }

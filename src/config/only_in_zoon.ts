@@ -4,7 +4,7 @@
  * replaces it. This file finds such lines.
  */
 import { maskIfSecret } from "./config_error.ts";
-import { type ConfigNotice, notice } from "./config_input.ts";
+import { type ConfigNotice, makeWarning } from "./config_input.ts";
 import { type ConfigEntry, isReadByApache } from "./entries.ts";
 import type { KeyRow } from "./key_row.ts";
 import { findKnownKey, isJavaOnly, knownKeys, withoutPrefix } from "./keys.ts";
@@ -28,7 +28,7 @@ export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[
     if (!isJavaFlag && isJavaOnly(key)) flags.push(`-D${key}=${value}`);
     else {
       const form = isJavaOnly(name) ? `-D${name}=… in SERVER_JVMFLAGS` : `${name}=… in zoo.cfg`;
-      notices.push(notice(onlyInZoon, {
+      notices.push(makeWarning(onlyInZoon, {
         setting: `${isJavaFlag ? "-D" : ""}${key}=${maskIfSecret(key, value)}`,
         line: where,
         remedy: `remove it, or write it as ${form}, which both read`,
@@ -39,5 +39,5 @@ export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[
   const message =
     "Apache ZooKeeper ignores these keys in zoo.cfg. If its servers share this ensemble or ever open this " +
     "data, start them with the same values in SERVER_JVMFLAGS";
-  return [...notices, notice(message, { flags: flags.join(" ") })];
+  return [...notices, makeWarning(message, { flags: flags.join(" ") })];
 }

@@ -2,16 +2,16 @@
  * The configuration of a server, built from the values of its keys. A key's type, default and text are its
  * row in `key_rows/`.
  */
-import { findPlaintextMembers, plainPortWarning } from "../quorum/membership.ts";
+import { findPlaintextMembers, formatPlaintextPortWarning } from "../quorum/membership.ts";
 import { buildAuth } from "./auth_config.ts";
-import { clientAddress } from "./client_address.ts";
+import { resolveClientAddress } from "./client_address.ts";
 import { ConfigError, maskIfSecret } from "./config_error.ts";
 import {
   type ConfigInput,
   findEntry,
   makeMissingKeyProblem,
+  makeWarning,
   noteUnused,
-  notice,
   refuse,
 } from "./config_input.ts";
 import { buildEnsemble } from "./ensemble_config.ts";
@@ -62,16 +62,18 @@ export function buildServerConfig(input: ConfigInput) {
     const message = "This server does not use TLS with other servers, so these keys have no effect";
     noteUnused(input, (key) => key.startsWith("ssl.quorum."), message);
   }
-  const client = clientAddress(input, membership, "client");
-  const tls = buildTls(input, clientAddress(input, membership, "secureClient"));
+  const client = resolveClientAddress(input, membership, "client");
+  const tls = buildTls(input, resolveClientAddress(input, membership, "secureClient"));
   if (tls?.port !== undefined && values.clientPort === undefined) {
     for (const member of findPlaintextMembers(membership)) {
-      notices.push(notice("A port is open to everybody", { reason: plainPortWarning(member) }));
+      notices.push(
+        makeWarning("A port is open to everybody", { reason: formatPlaintextPortWarning(member) }),
+      );
     }
   }
   if (client === undefined && tls?.port === undefined) {
     const { where, key, rule } = makeMissingKeyProblem(input, "clientPort", "2181");
-    notices.push(notice(noClients, { cause: `${where}: ${key} ${rule}` }));
+    notices.push(makeWarning(noClients, { cause: `${where}: ${key} ${rule}` }));
   }
   const minSessionTimeoutMs = timeoutOrDefault(values.minSessionTimeout, 2 * tickMs);
   const maxSessionTimeoutMs = timeoutOrDefault(values.maxSessionTimeout, 20 * tickMs);
@@ -126,7 +128,7 @@ export function buildServerConfig(input: ConfigInput) {
     /** Log who changed what. */
     audit: values["audit.enable"],
     /** Every key that is set, with its value as written, to show to operators. Secrets are masked. */
-    settings: shownSettings(input),
+    settings: listSettingsForDisplay(input),
     /** This server's zone, so that ClickHouse can prefer a nearby server. Not reported if undefined. */
     availabilityZone: values.availabilityZone,
     /** Features that are hidden from ClickHouse. */
@@ -176,7 +178,7 @@ function timeoutOrDefault(given: number | undefined, otherwise: number): number 
   return given === undefined || given === -1 ? otherwise : given;
 }
 
-function shownSettings({ entries }: ConfigInput): Readonly<Record<string, string>> {
+function listSettingsForDisplay({ entries }: ConfigInput): Readonly<Record<string, string>> {
   // An unknown key may be a misspelt secret key. If it has no value, it may itself be part of a secret.
   return Object.fromEntries(
     entries.filter(({ key, value }) => value !== "" || isKnown(key))

@@ -33,7 +33,7 @@ export function resolveText(value: Value): string | undefined {
 
 export interface ShellScriptHost {
   /** @returns The value of an environment variable; undefined if it is not set. */
-  variable(name: string): string | undefined;
+  getEnvironmentVariable(name: string): string | undefined;
   /** @returns undefined if there is no such file. @throws If it cannot be read. */
   readText(path: string): string | undefined;
   isDirectory(path: string): boolean;
@@ -83,7 +83,7 @@ export class ShellScript {
     const text = this.#host.readText(path);
     if (text === undefined) return false;
     try {
-      this.#enter(parseShell(text), path, isCertain);
+      this.#runFileOrFunction(parseShell(text), path, isCertain);
     } catch (error) {
       if (!(error instanceof LineError)) throw error;
       this.#where = `${path}:${error.line}`;
@@ -95,14 +95,14 @@ export class ShellScript {
   /** @returns undefined if the variable is not set. */
   valueOf(name: string): Value | undefined {
     if (!this.#values.has(name)) {
-      const text = this.#host.variable(name);
+      const text = this.#host.getEnvironmentVariable(name);
       if (text !== undefined) this.#values.set(name, [{ text, where: name }]);
       else if (presetVariable.test(name)) return [this.#makePiece(`$${name}`, "unknown")];
     }
     return this.#values.get(name);
   }
 
-  #enter(body: Statement, path: string, isCertain: boolean): void {
+  #runFileOrFunction(body: Statement, path: string, isCertain: boolean): void {
     if (this.#calls++ >= callsMax) return void this.unread.push(this.#makePiece("a recursion", "unknown"));
     const caller = this.#call;
     this.#call = { path, continues: true };
@@ -154,10 +154,10 @@ export class ShellScript {
     const values = words.map((word) => this.#expand(word));
     const name = resolveText(values[0]);
     const body = this.#functions.get(name ?? "");
-    if (body !== undefined) this.#enter({ kind: "list", body }, this.#call.path, false);
+    if (body !== undefined) this.#runFileOrFunction({ kind: "list", body }, this.#call.path, false);
     else if (name === "." || name === "source") this.#include(values[1] ?? [], words[1]);
-    else if (name === "[" || name === "[[") return this.#test(words.slice(1, -1), name === "[[");
-    else if (name === "test") return this.#test(words.slice(1), false);
+    else if (name === "[" || name === "[[") return this.#evaluateTest(words.slice(1, -1), name === "[[");
+    else if (name === "test") return this.#evaluateTest(words.slice(1), false);
     else if (name === "true" || name === "false" || name === ":") return name !== "false";
     else if (name === "return") this.#call.continues = this.#isCertain ? false : undefined;
     // A conditional `exit` is ignored: if it ran, no server would start.
@@ -241,8 +241,8 @@ export class ShellScript {
   }
 
   /** @param isBash True for `[[`, which does not split words. */
-  #test(words: readonly string[], isBash: boolean): Truth {
-    if (words[0] === "!" && words.length > 1) return not(this.#test(words.slice(1), isBash));
+  #evaluateTest(words: readonly string[], isBash: boolean): Truth {
+    if (words[0] === "!" && words.length > 1) return not(this.#evaluateTest(words.slice(1), isBash));
     const texts = words.map((word) => {
       const text = resolveText(this.#expand(word));
       const isOneWord = /^"[^"]*"$/.test(word) || (isBash ? /^[^*?[]*$/ : /^[^\s*?[]+$/).test(text ?? "");

@@ -1,4 +1,4 @@
-import { type ConfigInput, notice } from "./config_input.ts";
+import { type ConfigInput, makeWarning } from "./config_input.ts";
 import type { KnownKey } from "./keys.ts";
 
 /** Settings of txn log and snapshots. */
@@ -11,7 +11,7 @@ export function buildStorage(input: ConfigInput) {
   for (const directory of new Set([dataDir, dataLogDir])) {
     if (isRelative(directory)) {
       notices.push(
-        notice("This path is relative. If that is intended, write ./ before it", { path: directory }),
+        makeWarning("This path is relative. If that is intended, write ./ before it", { path: directory }),
       );
     }
   }
@@ -61,7 +61,7 @@ export function buildStorage(input: ConfigInput) {
 /** Raises a value to its minimum, with a notice, as Apache does. */
 function raiseToMinimum(input: ConfigInput, key: KnownKey, value: number, minimum: number): number {
   if (value >= minimum) return value;
-  input.notices.push(notice("A value is too small; the minimum is used", { key, value, minimum }));
+  input.notices.push(makeWarning("A value is too small; the minimum is used", { key, value, minimum }));
   return minimum;
 }
 

@@ -112,7 +112,7 @@ export function buildTls(input: ConfigInput, address: ClientAddress | undefined)
   const report = (rule: string) => void input.problems.push({ ...entry, rule: subject + rule });
   const shared = buildTlsSettings(input, "ssl.", report);
   if (shared === undefined) return undefined;
-  const settings = withSingleUsage(values, "ssl.", shared);
+  const settings = addSingleUsageStores(values, "ssl.", shared);
   const { trustStore } = settings;
   const clientAuth = values["ssl.clientAuth"];
   if (trustStore === undefined && clientAuth !== "none") {
@@ -151,7 +151,7 @@ export function buildQuorumTls(input: ConfigInput): QuorumTlsConfig | undefined 
   return {
     dials,
     takesPlain,
-    ...withSingleUsage(values, "ssl.quorum.", settings),
+    ...addSingleUsageStores(values, "ssl.quorum.", settings),
     clientAuth: values["ssl.quorum.clientAuth"],
     checksNames,
     // As in Apache, `clientHostnameVerification` has no effect without `hostnameVerification`.
@@ -193,7 +193,7 @@ function buildTlsSettings(
   report: (rule: string) => undefined,
 ): Omit<TlsSettings, "clientAuth"> | undefined {
   const values: ConfigInput["values"] & SharedValues = input.values;
-  const keyStore = storeFile(values, `${prefix}keyStore`);
+  const keyStore = readStoreSettings(values, `${prefix}keyStore`);
   if (keyStore === undefined) {
     return report(`needs this server's key and certificate: add ${prefix}keyStore.location=FILE`);
   }
@@ -213,7 +213,7 @@ function buildTlsSettings(
     prefix,
     keyStore,
     revokedPath: checksRevoked === false ? undefined : revokedPath,
-    trustStore: storeFile(values, `${prefix}trustStore`),
+    trustStore: readStoreSettings(values, `${prefix}trustStore`),
     versions: (input.whereOf.has(versionsKey) ? undefined : values[`${prefix}protocol`]) ??
       values[versionsKey],
     cipherSuites: values[`${prefix}ciphersuites`],
@@ -224,13 +224,13 @@ function buildTlsSettings(
  * Applies the keys that give each side of a handshake its own store (X509Util of 3.10). The side that accepts
  * has `keyStore` and `server.trustStore`; the side that dials has `client.keyStore` and `trustStore`.
  */
-function withSingleUsage<Shared extends DialStores>(
+function addSingleUsageStores<Shared extends DialStores>(
   values: KnownValues,
   prefix: "ssl." | "ssl.quorum.",
   shared: Shared,
 ): Shared & { readonly dialStores?: DialStores } {
-  const clientKeys = storeFile(values, `${prefix}client.keyStore`);
-  const trustedClients = storeFile(values, `${prefix}server.trustStore`);
+  const clientKeys = readStoreSettings(values, `${prefix}client.keyStore`);
+  const trustedClients = readStoreSettings(values, `${prefix}server.trustStore`);
   if (clientKeys === undefined && trustedClients === undefined) return shared;
   return {
     ...shared,
@@ -243,7 +243,7 @@ function withSingleUsage<Shared extends DialStores>(
 type StoreKey<Key = KnownKey> = Key extends `${infer Store}.passwordPath` ? Store : never;
 
 /** @returns The store with these keys; undefined if it has no file. */
-export function storeFile(values: KnownValues, key: StoreKey): StoreFile | undefined {
+export function readStoreSettings(values: KnownValues, key: StoreKey): StoreFile | undefined {
   const path = values[`${key}.location`];
   if (!path) return undefined;
   const password = values[`${key}.password`] ?? "";

@@ -94,7 +94,7 @@ export const flag: ValueType<boolean> = {
  * `yes` or `no`, of which Apache reacts to `only`. With other words it uses the default, and many
  * published configurations have `true` in such places, so they are accepted. Their result is undefined.
  */
-export function word(only: "yes" | "no"): ValueType<boolean | undefined> {
+export function yesOrNo(only: "yes" | "no"): ValueType<boolean | undefined> {
   return {
     schema: () =>
       z.pipe(z.string(), z.transform((text) => text === "yes" || (text === "no" ? false : undefined))),

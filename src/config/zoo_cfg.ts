@@ -14,7 +14,7 @@ import type { ConfigInput, ConfigNotice } from "./config_input.ts";
 import { type ConfigFiles, readEntries, readText } from "./config_file.ts";
 import { type ConfigEntry, lastOfEachKey } from "./entries.ts";
 import type { Environment } from "./env_files.ts";
-import { jaasPath, type JavaProperties } from "./jaas.ts";
+import { type JavaProperties, resolveJaasPath } from "./jaas.ts";
 import { jaasKey } from "./jaas_file.ts";
 import { readJavaFlags } from "./java_flags.ts";
 import { reportKeys } from "./key_report.ts";
@@ -85,7 +85,9 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
     fromFile.find(({ key }) => `zookeeper.${key}` === name)?.value ?? fromJava.properties.get(name) ??
       sources.builtInProperty?.(name);
   const entries = lastOfEachKey([...order, ...overrides]).map((entry) =>
-    findKnownKey(entry.key) === jaasKey ? { ...entry, value: jaasPath(entry.value, propertyOf) } : entry
+    findKnownKey(entry.key) === jaasKey
+      ? { ...entry, value: resolveJaasPath(entry.value, propertyOf) }
+      : entry
   );
 
   const { values, whereOf, problems } = checkEntries(entries, sources);

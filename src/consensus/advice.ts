@@ -95,7 +95,7 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
   // An empty server needs no operator if the others can elect a leader without it.
   const sound = told.filter(({ state, isAcceptedKnown }) => state === "whole" && isAcceptedKnown);
   const needsEmpty = !hasQuorum(membership, sound.map(({ id }) => id));
-  const step = decide(told.filter(({ state }) => needsEmpty || state !== "empty"), isQuorum);
+  const step = chooseNextStep(told.filter(({ state }) => needsEmpty || state !== "empty"), isQuorum);
   if (missing.length > 0) {
     return {
       cause: "missing servers",
@@ -141,7 +141,7 @@ function adviseUnableToJoin(
 type Voter = DataSummary & { readonly id: ServerId; readonly mayLead: boolean };
 
 /** @returns The step that lets these voters continue with as much data as possible. */
-function decide(voters: readonly Voter[], isQuorum: boolean): Step {
+function chooseNextStep(voters: readonly Voter[], isQuorum: boolean): Step {
   const on = (action: Step["action"], some: readonly Voter[]) =>
     some.length === 0 ? wait : { action, servers: some.map(({ id }) => id) };
   const candidates = voters.filter(({ mayLead }) => mayLead).sort((one, other) => other.id - one.id);

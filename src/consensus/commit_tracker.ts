@@ -73,7 +73,7 @@ export class CommitTracker {
       this.#next?.onAck(from, zxid);
       return;
     }
-    if (!this.#tally.counts(from) && this.#next?.counts(from) !== true) return;
+    if (!this.#tally.hasVoter(from) && this.#next?.hasVoter(from) !== true) return;
     if (zxid > this.#lastProposed) {
       return effects.reject(from, `acked 0x${zxidToHex(zxid)}, which was never proposed`);
     }
@@ -114,7 +114,7 @@ export class CommitTracker {
 
   #commitReached(effects: CommitTrackerEffects): void {
     if (this.#next === null) {
-      const reached = this.#tally.reached();
+      const reached = this.#tally.zxidAckedByQuorum();
       assert(reached <= this.#lastProposed, "only proposals are committed");
       while (this.#lastCommitted < reached) effects.commit(++this.#lastCommitted);
       return;
@@ -124,9 +124,9 @@ export class CommitTracker {
   }
 
   #findQuorumZxid(): Zxid {
-    const reached = this.#tally.reached();
+    const reached = this.#tally.zxidAckedByQuorum();
     if (this.#next === null || reached < this.#nextFrom) return reached;
-    return Math.min(reached, Math.max(this.#nextFrom - 1, this.#next.reached()));
+    return Math.min(reached, Math.max(this.#nextFrom - 1, this.#next.zxidAckedByQuorum()));
   }
 
   /**
@@ -154,7 +154,7 @@ class Tally {
     this.#acked = quorum.voters.map((voter) => known?.ackedBy(voter) ?? start);
   }
 
-  counts(server: ServerId): boolean {
+  hasVoter(server: ServerId): boolean {
     return this.#quorum.voters.includes(server);
   }
 
@@ -176,7 +176,7 @@ class Tally {
     if (voter !== -1 && this.#acked[voter] > zxid) this.#acked[voter] = zxid;
   }
 
-  reached(): Zxid {
+  zxidAckedByQuorum(): Zxid {
     return this.#quorum.reachedByQuorum(this.#acked);
   }
 

@@ -176,7 +176,7 @@ export class Election {
     else if (!beats(vote, this.#proposal, (sid) => this.#membership.weightOf(sid))) return;
     this.#abstains = false;
     this.#propose(vote, nowMs);
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   /**
@@ -190,7 +190,7 @@ export class Election {
   }
 
   /** Adopts the leader that a reconfiguration designated, without an election. */
-  settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
+  adoptDesignatedLeader(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#endRound();
     this.#unfinishedWith = undefined;
     this.#state = state;
@@ -215,7 +215,7 @@ export class Election {
   }
 
   /** Sends this server's vote again while it is LOOKING, because the data sent with the vote has changed. */
-  repeat(nowMs: number): void {
+  resendVote(nowMs: number): void {
     if (this.#initial !== undefined) this.#sendToAll(nowMs);
   }
 
@@ -241,7 +241,7 @@ export class Election {
     this.#links.onUp(sid);
     this.#looking.onLinkUp(sid);
     this.#forget(sid);
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   /** The connection to `sid` broke or could not be made. */
@@ -249,7 +249,7 @@ export class Election {
     this.#links.onDown(sid, this.#voters.has(sid));
     this.#looking.onLinkDown(sid);
     this.#forget(sid);
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   /** The leader that has fallen silent, if any: see {@link onSilent}. */
@@ -273,7 +273,7 @@ export class Election {
       this.#sendToAll(nowMs);
       this.#connect();
     }
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   /** A server sent its vote. The sender may be unknown here, or may not be a voter. */
@@ -331,7 +331,7 @@ export class Election {
     if (this.#observes) return;
     if (notification.zxid === untrustedZxid) return this.#onAbstention(from, notification, nowMs);
     const vote = toLookingVote(copyVote(notification));
-    if (!this.#initial!.isCandidate) return this.#onVoteWhileNoCandidate(from, vote, nowMs);
+    if (!this.#initial!.isCandidate) return this.#onVoteAsNonCandidate(from, vote, nowMs);
     const isLater = isLaterRound(vote.electionEpoch, this.#round);
     if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLooking(from, nowMs);
     // A voter that proposes nobody may still be in a later round, which this server then has to join.
@@ -360,18 +360,20 @@ export class Election {
     if (hadLeader && !isLater && !isBetter && !sameVote(vote, this.#proposalAsHeardVote())) {
       this.#sendProposal(from);
     }
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   /** A voter abstains. Its vote does not count, and nobody waits for it. */
   #onAbstention(from: ServerId, { leader, electionEpoch }: Notification, nowMs: number): void {
     this.#received.delete(from);
     this.#untrusted.add(from);
-    if (!this.#initial!.isCandidate) return this.#evaluate(nowMs);
+    if (!this.#initial!.isCandidate) return this.#decideIfQuorumAgrees(nowMs);
     if (this.#proposal.leader === from) {
       if (leader !== from) {
         // The candidate votes for a server that this one refuses. An Apache server does so in every round.
-        if (nowMs < this.#withdrewAtMs + this.#times.notificationMsMin) return this.#evaluate(nowMs);
+        if (nowMs < this.#withdrewAtMs + this.#times.notificationMsMin) {
+          return this.#decideIfQuorumAgrees(nowMs);
+        }
         this.#withdrewAtMs = nowMs;
       }
       // This server votes for one that is not a candidate any more. Votes are final within a round, so it
@@ -380,14 +382,16 @@ export class Election {
       return this.#beginRound(nowMs);
     }
     if (electionEpoch !== this.#round) this.#answerLooking(from, nowMs);
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   /** Counts a vote without adopting it. If the vote is from a later round, this server abstains again. */
-  #onVoteWhileNoCandidate(from: ServerId, vote: HeardVote, nowMs: number): void {
+  #onVoteAsNonCandidate(from: ServerId, vote: HeardVote, nowMs: number): void {
     this.#untrusted.delete(from);
     this.#received.set(from, vote);
-    if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) return this.#evaluate(nowMs);
+    if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) {
+      return this.#decideIfQuorumAgrees(nowMs);
+    }
     this.#round = vote.electionEpoch;
     this.#startVoting(this.#ownVote(), nowMs);
   }
@@ -412,7 +416,7 @@ export class Election {
       this.#round = vote.electionEpoch;
       return this.#decide(vote);
     }
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   /** Only a server that knows every txn it has acknowledged may help a leader reach a quorum. */
@@ -442,7 +446,7 @@ export class Election {
   }
 
   /** Decides for the proposal, now or later, if a quorum of this round agrees with it. */
-  #evaluate(nowMs: number): void {
+  #decideIfQuorumAgrees(nowMs: number): void {
     if (this.#initial === undefined) return;
     if (this.#abstains || !isQuorum(this.#received, this.#proposalAsHeardVote(), this.#membership.quorums)) {
       this.#agreedSinceMs = undefined;
@@ -487,7 +491,7 @@ export class Election {
     this.#hasVouched = this.#awaitsUntilMs < Infinity &&
       (isCandidate || (!this.#abstains && this.#proposal.leader === leader));
     this.#effects.decided(vote, state);
-    this.settle(state, vote);
+    this.adoptDesignatedLeader(state, vote);
   }
 
   #beginRound(nowMs: number): void {
@@ -503,7 +507,7 @@ export class Election {
     this.#repeats = 0;
     this.#propose(vote, nowMs);
     this.#connect();
-    this.#evaluate(nowMs);
+    this.#decideIfQuorumAgrees(nowMs);
   }
 
   #endRound(): void {

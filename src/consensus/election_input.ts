@@ -107,12 +107,12 @@ export class ReceivedVotes {
   }
 
   onLinkDown(server: ServerId): void {
-    this.#change(server, { isLinked: false, isCurrent: false });
+    this.#updateHeard(server, { isLinked: false, isCurrent: false });
   }
 
   /** Stops counting the last vote of `server`. */
   markOutdated(server: ServerId): void {
-    this.#change(server, { isCurrent: false });
+    this.#updateHeard(server, { isCurrent: false });
   }
 
   /**
@@ -128,7 +128,7 @@ export class ReceivedVotes {
     return Math.max(0, ...epochs.filter((epoch) => epoch < epochMax));
   }
 
-  #change(server: ServerId, changes: Partial<Heard>): void {
+  #updateHeard(server: ServerId, changes: Partial<Heard>): void {
     const heard = this.heard.get(server);
     if (heard !== undefined) this.heard.set(server, { ...heard, ...changes });
   }
@@ -144,7 +144,7 @@ export function hasQuorum({ quorums }: ElectionMembership, servers: readonly Ser
 }
 
 /** @returns The connected voters that have weight and report whole or damaged data. */
-export function dataOfVoters(
+export function collectVoterData(
   { heard, membership }: ElectionInput,
 ): { vote: Notification; data: DataSummary }[] {
   return [...heard].flatMap(([server, { vote, isLinked }]) => {

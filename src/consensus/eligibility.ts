@@ -28,9 +28,9 @@ import { type Advice, advise } from "./advice.ts";
 import { type Ballots, countBallots, isNew, summarizePastData, type Votes } from "./ballots.ts";
 import { compare, hasMoreThan, rankOf } from "./data_order.ts";
 import type { InitialVote } from "./election_host.ts";
-import { asFullyCommitted, hasAllTxns, lacksCommitted, replaces } from "./history.ts";
+import { asFullyCommitted, hasAllTxns, lacksCommitted, mayReplaceData } from "./history.ts";
 import {
-  dataOfVoters,
+  collectVoterData,
   type ElectionInput,
   hasQuorum,
   historyFromVote,
@@ -175,7 +175,7 @@ function decideCandidacy(input: ElectionInput): Candidacy {
 /** Rules 5a to 5c. */
 function hasBetterVoter(input: ElectionInput): boolean {
   const { data, state } = input;
-  const voters = dataOfVoters(input);
+  const voters = collectVoterData(input);
   const refusals = (candidate: DataSummary) =>
     voters.filter((voter) => lacksCommitted(candidate, voter.data)).length;
   return voters.some(({ vote, data: other }) => {
@@ -183,7 +183,7 @@ function hasBetterVoter(input: ElectionInput): boolean {
     if (state !== "LEADING" && compare(rankOf(data), rankOf(other)) < 0) return false;
     if (hasMoreThan(other, data)) return true;
     // Each restore of one backup may get its own epoch, and covers only the txns that its machine had.
-    if (vote.state === "LEADING" && replaces(other, data)) return true;
+    if (vote.state === "LEADING" && mayReplaceData(other, data)) return true;
     return hasAllTxns(other, data) && refusals(other) < refusals(data);
   });
 }
@@ -191,12 +191,12 @@ function hasBetterVoter(input: ElectionInput): boolean {
 /** Rule 5d. */
 function wouldHelpEraseData(input: ElectionInput): boolean {
   const { data } = input;
-  const others = dataOfVoters(input).map(({ data }) => data);
+  const others = collectVoterData(input).map(({ data }) => data);
   const best = others.filter((other) => other.state === "whole" && !lacksCommitted(other, data))
     .reduce((best, other) => compare(rankOf(other), rankOf(best)) > 0 ? other : best, data);
   return others.some((other) => {
     const had = { history: other.history, zxid: other.hadAtLeast };
-    return hasAllTxns(had, data) && !replaces(had, data) && lacksCommitted(best, other);
+    return hasAllTxns(had, data) && !mayReplaceData(had, data) && lacksCommitted(best, other);
   });
 }
 
@@ -252,7 +252,7 @@ function areAllNew(input: ElectionInput, ballots: Ballots): boolean {
 
 /** Rule 4: there was data, and an absent voter may have it. */
 function waitsForData(input: ElectionInput, ballots: Ballots): boolean {
-  return highestZxidSeen(input) > 0 && waitsForAbsent(input, ballots);
+  return highestZxidSeen(input) > 0 && waitsForAbsentVoters(input, ballots);
 }
 
 function highestZxidSeen({ data, heard }: ElectionInput): Zxid {
@@ -374,14 +374,14 @@ function refusesVote(input: ElectionInput, candidacy: Candidacy, vote: Notificat
     // A candidate behind this server loses anyway.
     if (compare(vote, rankOf(data)) < 0) return false;
     // Also keep the txns of this server that another voter knows to be committed.
-    const contained = dataOfVoters(input).map(({ data }) => data).filter((each) =>
+    const contained = collectVoterData(input).map(({ data }) => data).filter((each) =>
       !lacksCommitted(data, each)
     );
     return [data, ...contained].some((each) => lacksCommitted(candidate, each));
   }
   // A server without usable data must not choose between two histories. So it refuses a candidate that
   // another voter refuses, unless that voter abstains or has agreed.
-  const opposed = dataOfVoters(input).filter((other) =>
+  const opposed = collectVoterData(input).filter((other) =>
     other.data.state === "damaged" || (other.vote.leader !== vote.leader && !abstains(other.vote))
   );
   return [requiredHistory(data, candidacy), ...opposed.map(({ data }) => data)]
@@ -419,12 +419,12 @@ function chooseVote(
   ]);
   // Rules 3b and 3c.
   const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));
-  const isAllThereIs = !waitsForAbsent(input, ballots) &&
+  const isAllThereIs = !waitsForAbsentVoters(input, ballots) &&
     [had, ...others].every((each) => compare(best, each) >= 0);
   return isSafe || isAllThereIs ? { vote: best, fromMs: ballots.certainFromMs } : null;
 }
 
-function waitsForAbsent({ data }: ElectionInput, { isAnyAbsent }: Ballots): boolean {
+function waitsForAbsentVoters({ data }: ElectionInput, { isAnyAbsent }: Ballots): boolean {
   return isAnyAbsent && !data.isDeclaredNew;
 }
 

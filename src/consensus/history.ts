@@ -82,7 +82,7 @@ export function hasAllTxns(other: HistoryUpTo, own: DataSummary): boolean {
 }
 
 /** True if `other` has a decision that covers every txn of `own`. */
-export function replaces(other: HistoryUpTo, own: DataSummary): boolean {
+export function mayReplaceData(other: HistoryUpTo, own: DataSummary): boolean {
   return compareHistories(asFullyCommitted(own), other) === "replaces";
 }
 

@@ -180,7 +180,7 @@ export class LeaderProtocol {
     if (!isMember && this.#learners.hasTooManyNonMembers) {
       return this.#drop(learner, "too many learners are not members");
     }
-    for (const other of this.#learners.of(serverId)) {
+    for (const other of this.#learners.findByServerId(serverId)) {
       if (other.isIntroducing) this.#drop(other, "the same server connected again");
     }
     learner.serverId = serverId;
@@ -232,7 +232,7 @@ export class LeaderProtocol {
       if (!learner.isObserver) this.#accepted.add(learner.serverId);
     }
     let waits = false;
-    for (const other of this.#learners.of(learner.serverId)) {
+    for (const other of this.#learners.findByServerId(learner.serverId)) {
       if (other === learner || other.isIntroducing) continue;
       if (this.#learners.isAlive(other, nowMs)) waits = true;
       else this.#drop(other, "the same server connected again");
@@ -325,7 +325,7 @@ export class LeaderProtocol {
   get #needsAnotherEpoch(): boolean {
     if (this.#phase !== "history" || this.isWithoutFollowers) return false;
     const awaited = this.#learners.all().filter((one) => one.isIntroducing && this.#isVoter(one));
-    return !this.#mayBeginWith(this.#accepted.union(collectServerIds(awaited)));
+    return !this.#mayBeginEpochWith(this.#accepted.union(collectServerIds(awaited)));
   }
 
   #checkSilence(learner: LearnerProgress, nowMs: number): void {
@@ -347,7 +347,7 @@ export class LeaderProtocol {
     for (const learner of this.#learners.all()) {
       if (learner.phase !== "broadcast" && learner.phase !== "synced") continue;
       learner.excuseLagBeyond(ownZxid, nowMs, unchangedMs);
-      if (this.#isTooLate(learner, nowMs)) {
+      if (this.#isAckOverdue(learner, nowMs)) {
         this.#drop(learner, `it did not ack a proposal for ${this.#syncMs} ms`);
       } else {
         this.#ping(learner);
@@ -356,7 +356,7 @@ export class LeaderProtocol {
   }
 
   /** A follower that reports being sick may lag as long as a quorum commits without it. */
-  #isTooLate(learner: LearnerProgress, nowMs: number): boolean {
+  #isAckOverdue(learner: LearnerProgress, nowMs: number): boolean {
     const isInTime = (one: LearnerProgress) => one.ackLagMs(nowMs) <= this.#syncMs;
     if (learner.phase !== "broadcast" || isInTime(learner)) return false;
     return !learner.isSick || !this.#isQuorum(collectServerIds(this.#followers.filter(isInTime)));
@@ -414,7 +414,7 @@ export class LeaderProtocol {
    * have committed anything. A wait for a quorum might never end, because a voter that is being added may
    * have newer data, and cannot lead.
    */
-  #mayBeginWith(accepted: ReadonlySet<ServerId>): boolean {
+  #mayBeginEpochWith(accepted: ReadonlySet<ServerId>): boolean {
     const all = new Set(accepted).add(this.#options.self);
     const [committed, ...proposed] = this.#quorums;
     return committed.contains(all) &&
@@ -461,7 +461,7 @@ export class LeaderProtocol {
   }
 
   #maybeBeginEpoch(nowMs: number): void {
-    if (this.#phase !== "history" || this.#isWriting || !this.#mayBeginWith(this.#accepted)) return;
+    if (this.#phase !== "history" || this.#isWriting || !this.#mayBeginEpochWith(this.#accepted)) return;
     this.#dueMs = nowMs + this.#initMs;
     this.#isWriting = true;
     this.#phase = "newLeader";
@@ -496,7 +496,7 @@ export class LeaderProtocol {
   /** Without `nowMs` a non-member waits for the next {@link onTimer}. */
   #maybeSynchronize(learner: LearnerProgress, nowMs = -Infinity): void {
     if (learner.phase !== "waitSync" && learner.phase !== "queued") return;
-    const isItsTurn = !this.#isTooEarlyFor(learner) && this.#learners.tryReserveSyncSlot(learner, nowMs);
+    const isItsTurn = !this.#mustDelaySync(learner) && this.#learners.tryReserveSyncSlot(learner, nowMs);
     learner.phase = isItsTurn ? "syncing" : "queued";
     assert(
       this.#phase === "newLeader" || this.#phase === "broadcast",
@@ -514,7 +514,7 @@ export class LeaderProtocol {
    *   leaders take that zxid as proof that the epoch began. So the learner waits until a quorum has the
    *   epoch, or lacks only such learners.
    */
-  #isTooEarlyFor(learner: LearnerProgress): boolean {
+  #mustDelaySync(learner: LearnerProgress): boolean {
     if (this.#phase === "broadcast") return learner.isApache && this.#options.isUnapplied(learner.zxid);
     const needsEpoch = (one: LearnerProgress) => one.isApache && one.zxid > this.#options.lastZxid;
     if (!needsEpoch(learner)) return false;
@@ -533,7 +533,7 @@ export class LeaderProtocol {
   /** Resumes the learners that waited for another learner to finish synchronizing or to disconnect. */
   #resumeWaitingLearners(free: LearnerProgress): void {
     if (this.#isOver) return;
-    for (const learner of this.#learners.of(free.serverId)) {
+    for (const learner of this.#learners.findByServerId(free.serverId)) {
       if (learner.phase !== "waitReplace" || this.#learners.has(free)) continue;
       learner.phase = "waitSync";
       if (this.#phase !== "history") this.#maybeSynchronize(learner);
@@ -543,7 +543,9 @@ export class LeaderProtocol {
 
   /** Replaces the older connection of the same server once that connection is silent. */
   #maybeReplaceConnection(learner: LearnerProgress, nowMs: number): void {
-    const older = this.#learners.of(learner.serverId).filter((one) => one !== learner && !one.isIntroducing);
+    const older = this.#learners.findByServerId(learner.serverId).filter((one) =>
+      one !== learner && !one.isIntroducing
+    );
     if (older.some((one) => this.#learners.isAlive(one, nowMs))) return;
     for (const one of older) {
       this.#drop(one, "the same server connected again, and this connection is silent");

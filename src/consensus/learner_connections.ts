@@ -43,7 +43,7 @@ export class LearnerConnections {
   }
 
   /** The connections that claim this id. Observers without an id never match each other. */
-  of(id: ServerId): LearnerProgress[] {
+  findByServerId(id: ServerId): LearnerProgress[] {
     return id < 0 ? [] : this.all().filter((learner) => learner.serverId === id);
   }
 
@@ -69,7 +69,9 @@ export class LearnerConnections {
 
   /** True if server `id` is already following, over a connection that appears to be alive. */
   isFollowing(id: ServerId, nowMs: number): boolean {
-    return this.of(id).some((learner) => learner.phase === "synced" || this.isAlive(learner, nowMs));
+    return this.findByServerId(id).some((learner) =>
+      learner.phase === "synced" || this.isAlive(learner, nowMs)
+    );
   }
 
   /**

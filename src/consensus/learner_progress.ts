@@ -109,7 +109,7 @@ export class LearnerProgress {
   }
 
   /** @returns The learner's current ack latency, in ms; 0 if no recent proposal was timed. */
-  ackMs(nowMs: number): number {
+  ackLatencyMs(nowMs: number): number {
     const sinceMs = nowMs - this.#timedSinceMs;
     if (this.#timed !== 0) return Math.max(this.#lastAckMs, sinceMs);
     return sinceMs < this.#lastAckMs + timeouts.handOver.lagRememberedMs ? this.#lastAckMs : 0;

@@ -3,7 +3,7 @@ import { Deque } from "../base/deque.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import { decodeLeaderInfo, packetName, PacketType, type QuorumPacket } from "../protocol/quorum_packet.ts";
 import { txnHeaderBytes, txnZxidOf } from "../protocol/txn.ts";
-import { txnProblem } from "../protocol/txn_check.ts";
+import { findTxnProblem } from "../protocol/txn_check.ts";
 import { counterOf, epochMax, epochOf, makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { LoggedEntry } from "./committed_log.ts";
 import { compareHistories } from "./history.ts";
@@ -226,7 +226,7 @@ export class LearnerProtocol {
       case "info":
         return this.#onLeaderInfo(packet);
       case "sync":
-        return this.#onSyncKind(packet);
+        return this.#onFirstSyncPacket(packet);
       case "catchUp":
       case "upToDate":
         return this.#onHistory(packet);
@@ -292,7 +292,7 @@ export class LearnerProtocol {
     );
   }
 
-  #onSyncKind(packet: QuorumPacket): void {
+  #onFirstSyncPacket(packet: QuorumPacket): void {
     // DIFF, TRUNC and SNAP each name one of the leader's txns. Without a history, only that can be checked.
     const isKind = packet.type === PacketType.diff || packet.type === PacketType.trunc ||
       packet.type === PacketType.snap;
@@ -528,12 +528,12 @@ export class LearnerProtocol {
       this.#leave(`its packet for 0x${zxidToHex(zxid)} does not contain a txn with that zxid`);
       return false;
     }
-    const problem = txnProblem(bytes, start, dataEnd);
+    const problem = findTxnProblem(bytes, start, dataEnd);
     if (problem !== null) {
       this.#leave(`0x${zxidToHex(zxid)} cannot be applied: ${problem}`);
       return false;
     }
-    if (!this.#mayFollow(zxid)) {
+    if (!this.#followsWithoutGap(zxid)) {
       // During synchronization the leader would send the same txns again. A snapshot has no holes.
       const cause = this.#phase === "broadcast" ? "violation" : "needs snapshot";
       this.#leave(`it proposed 0x${zxidToHex(zxid)} after 0x${zxidToHex(this.#lastProposed)}`, cause);
@@ -544,7 +544,7 @@ export class LearnerProtocol {
   }
 
   /** True if no txn can be missing between the newest proposal and `zxid`. */
-  #mayFollow(zxid: Zxid): boolean {
+  #followsWithoutGap(zxid: Zxid): boolean {
     const before = this.#lastProposed;
     if (zxid === before + 1) return true;
     if (before === this.#repeatsUpTo && zxid <= before) return true;

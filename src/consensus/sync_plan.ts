@@ -85,7 +85,7 @@ function planWithoutSnapshot(state: SyncState, queue: JuteWriter, bytesMax: numb
     return { how: "TRUNC", zxid: max, queuedUpTo: max };
   }
   const walk = new Walk(learnerZxid, max, queue, bytesMax);
-  if (learnerZxid >= 0 && learnerZxid === committedLog.base) walk.onBase(learnerZxid);
+  if (learnerZxid >= 0 && learnerZxid === committedLog.base) walk.startAtLearnerZxid(learnerZxid);
   if (walk.last < 0 && learnerZxid < min) walkHistory(state, walk, min);
   if (walk.last >= 0 || (learnerZxid >= min && learnerZxid <= max)) walkCommitted(committedLog, count, walk);
   return walk.end();
@@ -117,8 +117,8 @@ function walkHistory(state: SyncState, walk: Walk, min: Zxid): void {
       if (walk.last < 0 && entry.zxid > state.learnerZxid) {
         // The log on disk starts after the learner's zxid, so the txns in between are unknown.
         if (history.before < 0) walk.needsSnapshot = true;
-        else if (history.before === state.learnerZxid) walk.onBase(history.before);
-        else walk.onOlder(history.before);
+        else if (history.before === state.learnerZxid) walk.startAtLearnerZxid(history.before);
+        else walk.setPrecedingZxid(history.before);
       }
       if (!walk.needsSnapshot) walk.onEntry(entry);
       if (entry.zxid >= min) break;
@@ -154,13 +154,13 @@ class Walk {
   }
 
   /** The learner has exactly the txns before the next entry. */
-  onBase(zxid: Zxid): void {
+  startAtLearnerZxid(zxid: Zxid): void {
     this.#begin(zxid, zxid);
     this.last = zxid;
   }
 
   /** Records the zxid just before the next entry. The learner may have that txn. */
-  onOlder(zxid: Zxid): void {
+  setPrecedingZxid(zxid: Zxid): void {
     this.last = zxid;
   }
 

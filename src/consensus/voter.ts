@@ -129,7 +129,7 @@ export class Voter {
     if (!this.#election.isRoundUnfinished) this.#progress = noProgress;
     this.#phase = "looking";
     this.#beginElection(this.eligibility(nowMs), nowMs);
-    this.review(nowMs);
+    this.reviewEligibility(nowMs);
   }
 
   /** The role has ended. */
@@ -145,7 +145,7 @@ export class Voter {
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#progress = noProgress;
     this.#onSettled();
-    this.#election.settle(state, vote);
+    this.#election.adoptDesignatedLeader(state, vote);
   }
 
   /** The leader's epoch is established. */
@@ -160,7 +160,7 @@ export class Voter {
   setMembership(membership: ElectionMembership, nowMs: number): void {
     this.#membership = membership;
     this.#election.setMembership(membership, nowMs);
-    if (this.#phase === "looking") this.review(nowMs);
+    if (this.#phase === "looking") this.reviewEligibility(nowMs);
   }
 
   /** There is a new connection. The server sends its vote again. */
@@ -172,34 +172,34 @@ export class Voter {
   onLinkDown(server: ServerId, nowMs: number): void {
     this.#received.onLinkDown(server);
     this.#election.onLinkDown(server, nowMs);
-    this.review(nowMs);
+    this.reviewEligibility(nowMs);
   }
 
   onTimer(nowMs: number): void {
     this.#election.onTimer(nowMs);
-    this.review(nowMs);
+    this.reviewEligibility(nowMs);
   }
 
   onNotification(from: ServerId, vote: Notification, nowMs: number): void {
     if (!this.#host.isMember(from)) return this.#election.onNotification(from, vote, nowMs);
     this.#received.onVote(from, vote, this.#makeElectionInput(nowMs));
     this.#counted.delete(from);
-    this.review(nowMs, from);
+    this.reviewEligibility(nowMs, from);
     // Servers do not announce that they found a leader, so this vote is stale in the next election.
     if (this.#phase === "settled") this.#received.markOutdated(from);
   }
 
   /** Records the last zxid seen by a client that this server refused. */
   onClient(seenZxid: Zxid, nowMs: number): void {
-    if (this.#noteZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.review(nowMs);
+    if (this.#noteZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.reviewEligibility(nowMs);
   }
 
   /** Acts on the eligibility. Call it if {@link VoterHost.self} changed. @param from Who just voted. */
-  review(nowMs: number, from?: ServerId): void {
+  reviewEligibility(nowMs: number, from?: ServerId): void {
     const eligibility = this.eligibility(nowMs);
     const { candidacy, votes, votesFor, highestZxidSeen } = eligibility;
     this.#noteZxidSeen(highestZxidSeen, nowMs);
-    if (this.#phase === "looking") this.#follow(eligibility, nowMs);
+    if (this.#phase === "looking") this.#updateElection(eligibility, nowMs);
     else if (
       this.#election.state === "LEADING" && (candidacy === "forfeits" || candidacy === "left behind")
     ) {
@@ -218,11 +218,11 @@ export class Voter {
     const { state, hadAtLeast } = this.#host.self().data;
     if (state !== "empty" || hadAtLeast > 0) return false;
     this.#host.noteZxidSeen(zxid);
-    this.#election.repeat(nowMs);
+    this.#election.resendVote(nowMs);
     return true;
   }
 
-  #follow(eligibility: Eligibility, nowMs: number): void {
+  #updateElection(eligibility: Eligibility, nowMs: number): void {
     const [{ candidacy, own }, last] = [eligibility, this.#own!];
     // Apache's servers have already counted a new server's vote, so a new server stays in its round.
     const bootstraps = candidacy === "bootstraps" && !last.isCandidate;

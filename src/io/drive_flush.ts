@@ -4,7 +4,7 @@
  * the C library.
  */
 import { constants } from "node:os";
-import { loadCall, loadCallSource } from "./libc.ts";
+import { loadLibcFunction, makeLoaderSource } from "./libc.ts";
 
 /** The `fcntl` command F_FULLFSYNC of macOS. */
 export const fullFsync = 51;
@@ -22,7 +22,7 @@ const unsupported: readonly number[] = [
 /** Calls `fcntl` with one command. */
 export class DriveFlush {
   readonly #command: number;
-  readonly #call = loadCall("fcntl");
+  readonly #call = loadLibcFunction("fcntl");
   #thread: Worker | null = null;
   /** Callbacks of the pending calls, in the order in which the thread answers. */
   readonly #waiting: ((error: Error | null) => void)[] = [];
@@ -32,20 +32,20 @@ export class DriveFlush {
   }
 
   /** Flushes the drive's cache synchronously. @throws {Error} If that fails; its `code` names the errno. */
-  now(descriptor: number): void {
+  flushSync(descriptor: number): void {
     const error = makeFlushError(this.#call?.(descriptor, this.#command));
     if (error !== null) throw error;
   }
 
   /** Flushes the drive's cache on a thread. The descriptor must stay open until `done` is called. */
-  later(descriptor: number, done: (error: Error | null) => void): void {
+  flushAsync(descriptor: number, done: (error: Error | null) => void): void {
     this.#thread ??= this.#startThread();
     if (this.#waiting.push(done) === 1) this.#thread.ref();
     this.#thread.postMessage(descriptor);
   }
 
   #startThread(): Worker {
-    const source = `const call = ${loadCallSource("fcntl")};
+    const source = `const call = ${makeLoaderSource("fcntl")};
       self.onmessage = ({ data }) => postMessage(call?.(data, ${this.#command}));`;
     const thread = new Worker(URL.createObjectURL(new Blob([source])));
     thread.onmessage = ({ data: errno }) => {

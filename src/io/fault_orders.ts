@@ -9,7 +9,7 @@ import { CuttableNetwork } from "./network/cuttable_network.ts";
 import { FsyncDelay } from "./slow_disk.ts";
 
 /** @returns The same environment, with a disk and a peer network whose faults are controlled by stdin. */
-export function withFaultOrders(world: ServerEnvironment): ServerEnvironment {
+export function withFaultInjection(world: ServerEnvironment): ServerEnvironment {
   const delay = new FsyncDelay();
   let peers: CuttableNetwork | undefined;
   let isCut = false;
@@ -23,7 +23,7 @@ export function withFaultOrders(world: ServerEnvironment): ServerEnvironment {
   process.stdin.unref?.();
   return {
     ...world,
-    disk: delay.slow(world.disk),
+    disk: delay.wrapDiskWithDelay(world.disk),
     peerNetwork: (memberHosts) => {
       peers = new CuttableNetwork(world.peerNetwork?.(memberHosts) ?? world.network);
       peers.setCut(isCut);

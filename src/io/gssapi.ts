@@ -78,7 +78,7 @@ function load(): void {
 }
 
 /** @returns A copy of what the library wrote into a buffer. Frees the library's memory. */
-function takeBytes({ struct }: Buffer): Uint8Array {
+function copyAndFreeBuffer({ struct }: Buffer): Uint8Array {
   const length = Number(struct[0]);
   const bytes = length === 0
     ? new Uint8Array(0)
@@ -88,12 +88,12 @@ function takeBytes({ struct }: Buffer): Uint8Array {
 }
 
 /** @throws {GssError} If `status` is an error. Its message has the library's own text. */
-function check(status: number, minor: Memory, what: string): void {
+function checkStatus(status: number, minor: Memory, what: string): void {
   if ((status & errorMask) === 0) return;
   const words = [[status, 1], [Number(minor[0] & 0xffffffffn), 2]].map(([code, kind]) => {
     const message = new Buffer();
     gss.gss_display_status(cell(), code, kind, 0n, cell(), message.struct);
-    return new TextDecoder().decode(takeBytes(message));
+    return new TextDecoder().decode(copyAndFreeBuffer(message));
   });
   throw new GssError(`${what}: ${words.filter((word) => word !== "").join(", ")}`);
 }
@@ -106,16 +106,16 @@ function importName(principal: string): Memory {
   const [minor, name] = [cell(), cell()];
   const input = new Buffer(text.encode(principal));
   const status = gss.gss_import_name(minor, input.struct, principalName.struct, name);
-  check(status, minor, `principal ${principal}`);
+  checkStatus(status, minor, `principal ${principal}`);
   return name;
 }
 
 /** @returns A name as text. Frees the library's memory. */
-function takeName(name: Memory): string {
+function formatAndFreeName(name: Memory): string {
   const shown = new Buffer();
   gss.gss_display_name(cell(), name[0], shown.struct, 0n);
   gss.gss_release_name(cell(), name);
-  return new TextDecoder().decode(takeBytes(shown));
+  return new TextDecoder().decode(copyAndFreeBuffer(shown));
 }
 
 /** A principal, and where its key comes from. */
@@ -127,7 +127,7 @@ interface Identity {
   readonly cache?: string;
 }
 
-function acquire({ principal, keyTab, cache = principal }: Identity, usage: number): Memory {
+function acquireCredential({ principal, keyTab, cache = principal }: Identity, usage: number): Memory {
   const [minor, credential] = [cell(), cell()];
   const name = importName(principal);
   const settings = keyTab === undefined
@@ -150,7 +150,7 @@ function acquire({ principal, keyTab, cache = principal }: Identity, usage: numb
     0n,
   );
   gss.gss_release_name(cell(), name);
-  check(status, minor, `principal ${principal}${keyTab === undefined ? "" : ` in ${keyTab}`}`);
+  checkStatus(status, minor, `principal ${principal}${keyTab === undefined ? "" : ` in ${keyTab}`}`);
   return credential;
 }
 
@@ -177,15 +177,15 @@ abstract class Context implements GssContext {
   wrap(message: Uint8Array): Uint8Array {
     const [minor, input, output] = [cell(), new Buffer(message), new Buffer()];
     const status = gss.gss_wrap(minor, this.context[0], 0, 0, input.struct, 0n, output.struct);
-    check(status, minor, "cannot wrap a message");
-    return takeBytes(output);
+    checkStatus(status, minor, "cannot wrap a message");
+    return copyAndFreeBuffer(output);
   }
 
   unwrap(token: Uint8Array): Uint8Array {
     const [minor, input, output] = [cell(), new Buffer(token), new Buffer()];
     const status = gss.gss_unwrap(minor, this.context[0], input.struct, output.struct, 0n, 0n);
-    check(status, minor, "a login message failed its integrity check");
-    return takeBytes(output);
+    checkStatus(status, minor, "a login message failed its integrity check");
+    return copyAndFreeBuffer(output);
   }
 
   close(): void {
@@ -220,10 +220,10 @@ class AcceptingContext extends Context {
       0n,
       0n,
     );
-    const reply = takeBytes(output);
-    check(status, minor, "Kerberos refuses the client");
+    const reply = copyAndFreeBuffer(output);
+    checkStatus(status, minor, "Kerberos refuses the client");
     this.isEstablished = (status & continueNeeded) === 0;
-    if (name[0] !== 0n) this.peer = takeName(name);
+    if (name[0] !== 0n) this.peer = formatAndFreeName(name);
     return reply;
   }
 }
@@ -260,8 +260,8 @@ export class InitiatingContext extends Context {
       0n,
       lifetime,
     );
-    const next = takeBytes(output);
-    check(status, minor, `no ticket for ${this.peer}`);
+    const next = copyAndFreeBuffer(output);
+    checkStatus(status, minor, `no ticket for ${this.peer}`);
     this.isEstablished = (status & continueNeeded) === 0;
     this.lifetimeSeconds = Number(lifetime[0] & 0xffffffffn);
     return next;
@@ -282,9 +282,9 @@ export class InitiatingContext extends Context {
  */
 export function kerberosAcceptor(identity: Identity): () => GssContext {
   load();
-  const credential = acquire(identity, forAccepting);
+  const credential = acquireCredential(identity, forAccepting);
   // The library adds the system's realm to a principal without one.
-  const [, realm = ""] = /@([^@]*)$/.exec(takeName(importName(identity.principal))) ?? [];
+  const [, realm = ""] = /@([^@]*)$/.exec(formatAndFreeName(importName(identity.principal))) ?? [];
   return () => new AcceptingContext(credential, realm);
 }
 
@@ -303,6 +303,8 @@ export function kerberosInitiator(
   cache?: string,
 ): InitiatingContext {
   load();
-  const credential = principal === undefined ? cell() : acquire({ principal, keyTab, cache }, forInitiating);
+  const credential = principal === undefined
+    ? cell()
+    : acquireCredential({ principal, keyTab, cache }, forInitiating);
   return new InitiatingContext(credential, target);
 }

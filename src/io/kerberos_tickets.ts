@@ -38,7 +38,10 @@ const marginSeconds = 5;
 const tickets = new Map<string, { readonly ready: Promise<void>; goodUntilMs: number }>();
 
 /** Makes this server's side of a login to another server. */
-export function kerberosPeer(target: string, { principal, keyTab }: KerberosSection): GssClientContext {
+export function createPeerLoginContext(
+  target: string,
+  { principal, keyTab }: KerberosSection,
+): GssClientContext {
   let context: InitiatingContext | null = null;
   return {
     get isEstablished() {
@@ -85,7 +88,7 @@ function ensureTicket(order: string): Promise<void> {
   if (known !== undefined && performance.now() < known.goodUntilMs) return known.ready;
   // Cache the pending request, so that logins which begin before the ticket arrives share it.
   const ticket = { goodUntilMs: Infinity, ready: Promise.resolve() };
-  ticket.ready = askThread(order).then((lifetimeSeconds) => {
+  ticket.ready = fetchTicketOnThread(order).then((lifetimeSeconds) => {
     ticket.goodUntilMs = performance.now() + 1000 * Math.max(0, lifetimeSeconds / 2 - marginSeconds);
   }, (error) => {
     tickets.delete(order);
@@ -95,7 +98,7 @@ function ensureTicket(order: string): Promise<void> {
   return ticket.ready;
 }
 
-function askThread(order: string): Promise<number> {
+function fetchTicketOnThread(order: string): Promise<number> {
   return new Promise((resolve, reject) => {
     // A thread needs a program file, and the binary has only one: this program, with the hidden command.
     const thread = new Worker(Bun.main, { argv: [ticketCommand, order] });

@@ -23,12 +23,14 @@ export type LibcCall = (...values: (number | Uint8Array)[]) => number;
 type CallName = keyof typeof argumentsOf;
 
 /** @returns Undefined if the library cannot be loaded. */
-export function loadCall(name: CallName): LibcCall | undefined {
+export function loadLibcFunction(name: CallName): LibcCall | undefined {
   return load(describe(name));
 }
 
-/** @returns JavaScript source that another thread can evaluate to get the result of {@link loadCall}. */
-export function loadCallSource(name: CallName): string {
+/**
+ * @returns JavaScript source that another thread can evaluate to get the result of {@link loadLibcFunction}.
+ */
+export function makeLoaderSource(name: CallName): string {
   return `(${load})(${JSON.stringify(describe(name))})`;
 }
 

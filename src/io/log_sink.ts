@@ -61,7 +61,9 @@ export function createLogger(
 
 /** Tabs between the fields, for tools that read the log of Apache's Slf4jAuditLogger. */
 function formatAuditLine(fields: Readonly<Record<string, string>>): string {
-  return `audit: ${Object.entries(fields).map(([key, value]) => `${key}=${oneLine(value)}`).join("\t")}`;
+  return `audit: ${
+    Object.entries(fields).map(([key, value]) => `${key}=${escapeControlCharacters(value)}`).join("\t")
+  }`;
 }
 
 const levelColors: Readonly<Record<LogLevel, string>> = {
@@ -77,7 +79,7 @@ function paint(hasColor: boolean, color: string, text: string): string {
 }
 
 function formatLogEvent(hasColor: boolean, message: string, fields: LogFields): string {
-  let text = oneLine(message);
+  let text = escapeControlCharacters(message);
   for (const [key, value] of Object.entries(fields)) {
     if (value !== undefined) text += ` ${paint(hasColor, dim, `${key}=`)}${formatFieldValue(value)}`;
   }
@@ -106,7 +108,7 @@ function formatFieldValue(value: string | number | bigint | boolean | null): str
 /**
  * Escapes control characters, which paths and clients' texts may contain, so that an event stays one line.
  */
-function oneLine(text: string): string {
+function escapeControlCharacters(text: string): string {
   return text.replace(/[\x00-\x1f\x7f]/g, (char) => JSON.stringify(char).slice(1, -1));
 }
 

@@ -5,7 +5,7 @@
  * If the thread cannot start, as at a limit of tasks, the server goes on with the two calls.
  */
 import type { JSCallback, Pointer } from "bun:ffi";
-import { type LibcCall, loadCall, loadCallSource } from "./libc.ts";
+import { type LibcCall, loadLibcFunction, makeLoaderSource } from "./libc.ts";
 
 /**
  * Largest write for this thread. Its bytes are copied, and a larger copy costs more than a second wake-up.
@@ -74,9 +74,9 @@ export class LogThread {
 
   #start(): void {
     const semaphore = new Uint8Array(new SharedArrayBuffer(32));
-    const post = loadCall("sem_post");
-    if (post === undefined || loadCall("sem_init")?.(semaphore, 0, 0) !== 0) return;
-    const source = `const wait = ${loadCallSource("sem_wait")};
+    const post = loadLibcFunction("sem_post");
+    if (post === undefined || loadLibcFunction("sem_init")?.(semaphore, 0, 0) !== 0) return;
+    const source = `const wait = ${makeLoaderSource("sem_wait")};
       if (wait) self.onmessage = ({ data }) => (${runWriteLoop})(data, wait);`;
     let worker: Worker;
     try {
@@ -86,7 +86,7 @@ export class LogThread {
     }
     const { JSCallback } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
     this.#onSuccess = new JSCallback(() => {
-      if (this.#running !== null) return this.#answer(null);
+      if (this.#running !== null) return this.#completeWrite(null);
       this.#running = { worker, shared, post };
       worker.unref();
     }, { threadsafe: true });
@@ -96,15 +96,15 @@ export class LogThread {
       bytes: new Uint8Array(new SharedArrayBuffer(bytesMax)),
       onSuccess: this.#onSuccess.ptr!,
     };
-    worker.onmessage = ({ data }) => this.#answer(data);
+    worker.onmessage = ({ data }) => this.#completeWrite(data);
     worker.onerror = () => {
       this.#running = null;
-      this.#answer({ isWritten: true });
+      this.#completeWrite({ isWritten: true });
     };
     worker.postMessage(shared);
   }
 
-  #answer(failure: WriteFailure): void {
+  #completeWrite(failure: WriteFailure): void {
     const done = this.#done;
     this.#done = null;
     done?.(failure);

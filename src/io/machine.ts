@@ -12,7 +12,7 @@ import { limitGarbage } from "./process/garbage.ts";
 import { memoryLimit } from "./process/memory_limit.ts";
 import { processIdentity } from "./process/process_identity.ts";
 import { kerberosAcceptor } from "./gssapi.ts";
-import { kerberosPeer } from "./kerberos_tickets.ts";
+import { createPeerLoginContext } from "./kerberos_tickets.ts";
 import { processStatus } from "./process_info.ts";
 import { SystemClock } from "./system_clock.ts";
 import { systemHasher } from "./system_hasher.ts";
@@ -23,7 +23,7 @@ import type { TlsIdentity } from "./tls/tls_identity.ts";
  * The parts of this machine that the main process and the workers use alike.
  * @param identity For TLS on the client ports.
  */
-export function machine(
+export function createMachineEnvironment(
   config: ServerConfig,
   logger: Logger,
   identity: TlsIdentity | undefined,
@@ -44,7 +44,7 @@ export function machine(
     absolutePath: (path) => resolve(path),
     hasher: systemHasher,
     kerberos: kerberosAcceptor,
-    kerberosClient: kerberosPeer,
+    kerberosClient: createPeerLoginContext,
     random,
     logger,
     process: processStatus,

@@ -88,7 +88,7 @@ type Done = (error: Error | null, result?: unknown) => void;
 /** @returns The callback for an fsync. It calls `done` once the drive has the data. */
 function withDriveFlush(descriptor: number, done: Done): Done {
   if (driveFlush === null) return done;
-  return (error) => error === null ? driveFlush.later(descriptor, done) : done(error);
+  return (error) => error === null ? driveFlush.flushAsync(descriptor, done) : done(error);
 }
 
 /** The machine's file system. */
@@ -110,7 +110,7 @@ export const nodeDisk: Disk = {
       const descriptor = openSync(path, "r");
       try {
         fsyncSync(descriptor);
-        driveFlush?.now(descriptor);
+        driveFlush?.flushSync(descriptor);
       } finally {
         closeSync(descriptor);
       }
@@ -121,11 +121,11 @@ export const nodeDisk: Disk = {
     const end: Done = (error, result) =>
       error ? done(makeDiskError(error, pathOf(call), verbs[call.op])) : done(null, result);
     if ("file" in call) (call.file as NodeFile).start(call, end);
-    else startOnPath(call, end);
+    else startPathCall(call, end);
   },
 };
 
-function startOnPath(call: Extract<FileCall, { path: string }>, done: Done): void {
+function startPathCall(call: Extract<FileCall, { path: string }>, done: Done): void {
   const { path } = call;
   switch (call.op) {
     case "list":
@@ -224,7 +224,7 @@ class NodeFile implements DiskFile {
   fsync(): void {
     attempt(this.path, verbs.fsync, () => {
       fdatasyncSync(this.#descriptor);
-      driveFlush?.now(this.#descriptor);
+      driveFlush?.flushSync(this.#descriptor);
     });
   }
 

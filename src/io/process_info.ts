@@ -9,10 +9,10 @@ import { readSystemFile } from "./process/system_file.ts";
 export const buildCommit: string = process.env.ZOON_COMMIT ?? "";
 
 /** Time of that commit, as `2026-11-21 01:17 UTC`; `source` when it runs from source. */
-export const buildDate: string = utcMinutes(process.env.ZOON_COMMIT_DATE ?? "");
+export const buildDate: string = formatUtcTime(process.env.ZOON_COMMIT_DATE ?? "");
 
 /** @param iso A date with time and zone; anything else gives `source`. */
-export function utcMinutes(iso: string): string {
+export function formatUtcTime(iso: string): string {
   const time = Date.parse(iso);
   return Number.isNaN(time) ? "source" : `${new Date(time).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }

@@ -1,7 +1,7 @@
 import type { Logger } from "../base/log.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../server/server.ts";
-import { machine } from "./machine.ts";
+import { createMachineEnvironment } from "./machine.ts";
 import { ExpiryWarnings } from "./tls/expiry_warnings.ts";
 import type { WorkersOptions } from "./workers/start_with_workers.ts";
 
@@ -31,13 +31,18 @@ export async function serve(
   const { tls, ensemble, http: ports } = config;
   // The code for TLS, HTTP and workers is loaded only where it is wanted, as it makes a start slower.
   const identity = tls && new (await import("./tls/tls_identity.ts")).TlsIdentity(tls, logger, certificates);
-  const here = machine(config, logger, identity);
+  const here = createMachineEnvironment(config, logger, identity);
   const peers = ensemble?.tls &&
-    (await import("./network/peer_network.ts")).securePeers(ensemble, config.serverId!, logger, certificates);
+    (await import("./network/peer_network.ts")).prepareTlsPeerNetwork(
+      ensemble,
+      config.serverId!,
+      logger,
+      certificates,
+    );
   const http = (ports.admin ?? ports.metrics ?? ports.secureMetrics) &&
     new (await import("./network/http_ports.ts")).HttpPorts(ports, logger, certificates);
   const healthy: ServerEnvironment = { ...here, peerNetwork: peers, certificates, stopAsked, onRole };
-  const world = takesFaults ? (await import("./fault_orders.ts")).withFaultOrders(healthy) : healthy;
+  const world = takesFaults ? (await import("./fault_orders.ts")).withFaultInjection(healthy) : healthy;
   const server = workers === undefined
     ? await startServer(config, world)
     : await (await import("./workers/start_with_workers.ts")).startWithWorkers(config, world, workers);

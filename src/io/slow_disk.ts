@@ -22,27 +22,27 @@ export class FsyncDelay {
   }
 
   /** @returns A wrapper around the disk that adds this delay. */
-  slow(disk: Disk): Disk {
+  wrapDiskWithDelay(disk: Disk): Disk {
     return {
       ...disk,
-      open: (path, mode) => this.#slowFile(disk.open(path, mode)),
-      fsyncDirectory: (path) => this.#block(() => disk.fsyncDirectory(path)),
-      start: (call, done) => disk.start(call, hasFsync(call) ? this.#hold(done) : done),
+      open: (path, mode) => this.#wrapFile(disk.open(path, mode)),
+      fsyncDirectory: (path) => this.#fsyncAndSleep(() => disk.fsyncDirectory(path)),
+      start: (call, done) => disk.start(call, hasFsync(call) ? this.#delayCallback(done) : done),
     };
   }
 
-  #slowFile(file: DiskFile): DiskFile {
+  #wrapFile(file: DiskFile): DiskFile {
     const fsync = file.fsync.bind(file);
-    file.fsync = () => this.#block(fsync);
+    file.fsync = () => this.#fsyncAndSleep(fsync);
     return file;
   }
 
-  #block(fsync: () => void): void {
+  #fsyncAndSleep(fsync: () => void): void {
     fsync();
     if (this.#delayMs > 0) Bun.sleepSync(this.#delayMs);
   }
 
-  #hold(done: CallDone): CallDone {
+  #delayCallback(done: CallDone): CallDone {
     return (error) => {
       this.#held.push({ endedMs: performance.now(), report: () => done(error) });
       this.#reportDue();

@@ -6,7 +6,7 @@ import { closeSync, openSync, readdirSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { join, toNamespacedPath } from "node:path";
 import type { SystemLock } from "../storage/data_lock.ts";
-import { type LibcCall, loadCall } from "./libc.ts";
+import { type LibcCall, loadLibcFunction } from "./libc.ts";
 
 /**
  * On Windows a directory cannot be locked. This file in it is held open, and the system deletes it
@@ -29,7 +29,7 @@ export function takeSystemLock(directory: string): SystemLock {
   const { dev, ino } = statSync(directory, { bigint: true });
   const key = `${dev}:${ino}`;
   if (held.has(key)) return { release() {} };
-  const take = process.platform === "win32" ? holdFile : flockDirectory;
+  const take = process.platform === "win32" ? lockByOpenHandle : flockDirectory;
   let lock = take(directory);
   for (let waited = 0; lock === "taken" && waited < waitMs; waited += retryMs) {
     Bun.sleepSync(retryMs);
@@ -49,7 +49,7 @@ let flock: LibcCall | undefined;
 
 /** Needs no file, so it works on a full disk, too. */
 function flockDirectory(directory: string): SystemLock {
-  flock ??= loadCall("flock");
+  flock ??= loadLibcFunction("flock");
   if (flock === undefined) return "no ffi";
   let descriptor: number;
   try {
@@ -66,7 +66,7 @@ function flockDirectory(directory: string): SystemLock {
 
 const [genericWrite, sharedWithNobody, openAlways, deleteOnClose] = [0x40000000, 0, 4, 0x04000000];
 
-function holdFile(directory: string): SystemLock {
+function lockByOpenHandle(directory: string): SystemLock {
   const { dlopen } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
   const { CreateFileW, CloseHandle } = dlopen("kernel32.dll", {
     CreateFileW: { args: ["ptr", "u32", "u32", "u64", "u32", "u32", "u64"], returns: "i64" },

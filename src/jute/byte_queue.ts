@@ -48,7 +48,7 @@ export class ByteQueue {
       this.#length -= taken;
       this.#start += taken;
       if (taken < part.length) return;
-      chunks.give(this.#chunks.shift()!);
+      chunks.returnChunk(this.#chunks.shift()!);
       this.#start = 0;
     }
     this.#room = 0;

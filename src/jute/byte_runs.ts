@@ -28,7 +28,7 @@ export function copyWords(
 }
 
 /** Like {@link copyWords}, for any number of bytes. Each buffer comes with its DataView. */
-export function copyRun(
+export function copyByteRange(
   source: Uint8Array,
   sourceView: DataView,
   start: number,
@@ -51,7 +51,13 @@ export function copyLong(source: DataView, start: number, target: DataView, at: 
  * True if `count` bytes at `one[start]` and at `other[at]` are equal. Compares from the end, where paths
  * differ.
  */
-export function isSameRun(one: DataView, start: number, other: DataView, at: number, count: number): boolean {
+export function areByteRangesEqual(
+  one: DataView,
+  start: number,
+  other: DataView,
+  at: number,
+  count: number,
+): boolean {
   let left = count;
   for (; left >= 4; left -= 4) {
     if (one.getInt32(start + left - 4, true) !== other.getInt32(at + left - 4, true)) return false;

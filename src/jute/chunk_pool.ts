@@ -34,13 +34,13 @@ export class ChunkPool {
   }
 
   /** Takes a chunk back. Nobody may use its bytes afterwards, not even through an older view. */
-  give(chunk: Chunk): void {
+  returnChunk(chunk: Chunk): void {
     const { length } = chunk.bytes;
     const log2 = computeSizeClass(length);
     if (log2 > largestLog2 || length !== 1 << log2) return;
     this.#free[log2].push(chunk);
     this.#freeBytes += length;
-    while (this.#freeBytes > this.freeBytesMax) this.#pop(this.#fullestLog2());
+    while (this.#freeBytes > this.freeBytesMax) this.#pop(this.#findFullestSizeClass());
   }
 
   #pop(log2: number): Chunk | undefined {
@@ -50,7 +50,7 @@ export class ChunkPool {
   }
 
   /** The size class that holds the most memory. It is shrunk first, so the pool adapts to the load. */
-  #fullestLog2(): number {
+  #findFullestSizeClass(): number {
     const bytes = this.#free.map(({ length }, log2) => length * 2 ** log2);
     return bytes.indexOf(Math.max(...bytes));
   }

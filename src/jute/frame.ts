@@ -163,7 +163,7 @@ export class FrameSplitter {
     let at = start;
     while (end - at >= 4 || (this.#long !== null && at < end)) {
       if (this.#long !== null) {
-        at = this.#addToLong(bytes, at, end);
+        at = this.#addToLongFrame(bytes, at, end);
         if (this.#stopped) break;
         continue;
       }
@@ -196,7 +196,7 @@ export class FrameSplitter {
   }
 
   /** @returns The start of the first byte that does not belong to the long frame. */
-  #addToLong(bytes: Uint8Array, start: number, end: number): number {
+  #addToLongFrame(bytes: Uint8Array, start: number, end: number): number {
     const long = this.#long!;
     const to = Math.min(end, start + long.left);
     long.frame.add(bytes, start, to);

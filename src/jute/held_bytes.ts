@@ -39,7 +39,7 @@ export class HeldBytes {
 
   #move(next: Chunk): void {
     next.bytes.set(this.bytes.subarray(this.start, this.end));
-    chunks.give(this.#chunk);
+    chunks.returnChunk(this.#chunk);
     this.#chunk = next;
     this.end = this.length;
     this.start = 0;
@@ -51,7 +51,7 @@ export class HeldBytes {
     if (start < this.end) return;
     this.start = 0;
     this.end = 0;
-    chunks.give(this.#chunk);
+    chunks.returnChunk(this.#chunk);
     this.#chunk = empty;
   }
 }

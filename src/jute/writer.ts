@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import type { SharedBytes } from "../base/shared_bytes.ts";
-import { copyRun, LastView } from "./byte_runs.ts";
+import { copyByteRange, LastView } from "./byte_runs.ts";
 import { chunkBytesMin, type ChunkPool, newChunk } from "./chunk_pool.ts";
 import { JuteError } from "./reader.ts";
 
@@ -65,7 +65,7 @@ export class JuteWriter {
     const isPooled = this.#pool !== null && size >= chunkBytesMin && 2 * size <= this.bytesMax;
     const { bytes, dataView } = isPooled ? this.#pool.take(size) : newChunk(size);
     if (this.length > 0) bytes.set(this.view());
-    this.#pool?.give({ bytes: this.bytes, dataView: this.dataView });
+    this.#pool?.returnChunk({ bytes: this.bytes, dataView: this.dataView });
     this.bytes = bytes;
     this.dataView = dataView;
   }
@@ -158,7 +158,7 @@ export class JuteWriter {
 
   /** Writes `count` bytes of `source`, from `start` on, without a length. */
   rawRange(source: Uint8Array, start: number, count: number): void {
-    if (count > 48) return this.rawRun(source, lastSource.of(source), start, count);
+    if (count > 48) return this.rawRangeWithView(source, lastSource.of(source), start, count);
     this.reserve(count);
     const target = this.bytes;
     let to = this.length;
@@ -167,15 +167,15 @@ export class JuteWriter {
   }
 
   /** Like {@link rawRange}, for callers that have a view of the source. */
-  rawRun(source: Uint8Array, view: DataView, start: number, count: number): void {
+  rawRangeWithView(source: Uint8Array, view: DataView, start: number, count: number): void {
     this.reserve(count);
-    copyRun(source, view, start, count, this.bytes, this.dataView, this.length);
+    copyByteRange(source, view, start, count, this.bytes, this.dataView, this.length);
     this.length += count;
   }
 
   /** Writes the content of another writer, without a length. */
   rawFromWriter(other: JuteWriter): void {
-    this.rawRun(other.bytes, other.dataView, 0, other.length);
+    this.rawRangeWithView(other.bytes, other.dataView, 0, other.length);
   }
 
   /** Writes a buffer: length and bytes. The length of null is -1. */

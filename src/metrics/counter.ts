@@ -2,7 +2,7 @@
  * What all metrics have in common. A share is what one has recorded, as plain data that can be sent as JSON.
  */
 export interface Metric<Share = unknown> {
-  share(): Share;
+  exportValues(): Share;
   /** Adds the values that another process has recorded. */
   add(share: Share): void;
   reset(): void;
@@ -12,7 +12,7 @@ export interface Metric<Share = unknown> {
 export class Counter implements Metric<number> {
   value = 0;
 
-  share(): number {
+  exportValues(): number {
     return this.value;
   }
 
@@ -52,7 +52,7 @@ export class SizeRange implements Metric<Sizes> {
     if (bytes > this.maximum) this.maximum = bytes;
   }
 
-  share(): Sizes {
+  exportValues(): Sizes {
     return { ...this };
   }
 

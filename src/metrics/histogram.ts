@@ -33,7 +33,7 @@ export class Summary {
   }
 
   /** @returns The recorded values, for another process to merge with {@link add}. */
-  share(): SummaryShare {
+  exportValues(): SummaryShare {
     return { count: this.count, sum: this.sum, least: this.#least, greatest: this.#greatest };
   }
 
@@ -83,14 +83,14 @@ const bucketCount = exactEnd + 25 * bucketsPerDoubling;
 
 /**
  * A {@link Summary} with quantiles. They are rounded to whole numbers below 64, and up to 3 % too high above.
- * They cover all values, or only the recent ones if {@link age} is called. Count, sum, least and greatest
- * always cover all.
+ * They cover all values, or only the recent ones if {@link beginPeriod} is called. Count, sum, least and
+ * greatest always cover all.
  */
 export class Histogram extends Summary {
   readonly #buckets: Float64Array = new Float64Array(bucketCount);
   #sumOfSquares = 0;
   /**
-   * For each recent call of {@link age}, oldest first: what was recorded before it, as in
+   * For each recent call of {@link beginPeriod}, oldest first: what was recorded before it, as in
    * {@link SummaryShare.buckets}.
    */
   #periods: (readonly number[])[] = [];
@@ -102,9 +102,9 @@ export class Histogram extends Summary {
     this.#buckets[findBucket(value)] += times;
   }
 
-  override share(): SummaryShare {
+  override exportValues(): SummaryShare {
     const buckets = listFilledBuckets(this.#buckets);
-    return { ...super.share(), sumOfSquares: this.#sumOfSquares, buckets };
+    return { ...super.exportValues(), sumOfSquares: this.#sumOfSquares, buckets };
   }
 
   override add(share: SummaryShare): void {
@@ -115,7 +115,7 @@ export class Histogram extends Summary {
   }
 
   /** Begins a new period. @param periodsKept Number of ended periods that still count for quantiles. */
-  age(periodsKept: number): void {
+  beginPeriod(periodsKept: number): void {
     if (this.count === 0) return;
     const newest = this.#buckets.slice();
     for (const period of this.#periods) addTo(newest, period, -1);
@@ -156,7 +156,7 @@ export class Histogram extends Summary {
    * @param edges Lower ends of the ranges, in rising order. A value at an edge counts in the range below it.
    * @returns The number of values in each range. The last range has no upper end.
    */
-  countsBetween(edges: readonly number[]): number[] {
+  countValuesBetween(edges: readonly number[]): number[] {
     const result = edges.map(() => 0);
     for (const [bucket, count] of this.#buckets.entries()) {
       if (count === 0) continue;

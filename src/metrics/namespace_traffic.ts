@@ -69,8 +69,8 @@ export class TreeTraffic {
   }
 
   /** @returns The recorded values, for another process to merge with {@link add}. */
-  share(direction: Direction): [name: string, SummaryShare][] {
-    return Array.from(this.summaries(direction), ([name, summary]) => [name, summary.share()]);
+  exportValues(direction: Direction): [name: string, SummaryShare][] {
+    return Array.from(this.summaries(direction), ([name, summary]) => [name, summary.exportValues()]);
   }
 
   /** Adds the values that another process has recorded. */

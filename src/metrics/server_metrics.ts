@@ -181,10 +181,10 @@ export class ServerMetrics {
   }
 
   /** @returns The metrics of a worker process, to be added to those of its server. */
-  share(): MetricsShare {
+  exportValues(): MetricsShare {
     return {
-      metrics: this.#sharedMetrics.map((metric) => metric.share()),
-      reads: this.traffic.share("reads"),
+      metrics: this.#sharedMetrics.map((metric) => metric.exportValues()),
+      reads: this.traffic.exportValues("reads"),
     };
   }
 
@@ -197,11 +197,11 @@ export class ServerMetrics {
   /** Copies the current metrics of `other`. */
   copy(other: ServerMetrics): void {
     const theirs = other.#statistics;
-    for (const [index, metric] of this.#statistics.entries()) metric.add(theirs[index].share());
+    for (const [index, metric] of this.#statistics.entries()) metric.add(theirs[index].exportValues());
     this.authFailed.add(other.authFailed.value);
     this.pendingHandshakes.add(other.pendingHandshakes.value);
     for (const direction of ["reads", "writes"] as const) {
-      this.traffic.add(direction, other.traffic.share(direction));
+      this.traffic.add(direction, other.traffic.exportValues(direction));
     }
     for (const [key, count] of other.quotaExceeded.values) this.quotaExceeded.add(key, count);
   }

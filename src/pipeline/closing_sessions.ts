@@ -49,7 +49,10 @@ export class ClosingSessions {
     this.#newestZxid = zxid;
   }
 
-  /** Txn `zxid` closes the session. @param parents The parents that were passed to {@link recordChildDeletion}. */
+  /**
+   * Txn `zxid` closes the session. @param parents The parents that were passed to {@link
+   * recordChildDeletion}.
+   */
   add(session: SessionId, zxid: Zxid, parents: readonly ZnodeRef[]): void {
     this.#sessions.add(session);
     this.#txns.push({ zxid, session, parents });

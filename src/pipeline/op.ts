@@ -38,7 +38,7 @@ export interface ReadContext {
    *
    * @param bytes The work, given as the size of a reply that would take the same time.
    */
-  addWork(bytes: number): void;
+  chargeTimeSlice(bytes: number): void;
   /** A request is refused because it, or its reply, is too large. */
   onTooLarge(reason: string): void;
   /** Sets a watch. @returns 0, or the error of the read if watches have no memory left. */

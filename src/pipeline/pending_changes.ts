@@ -30,7 +30,7 @@ const sparePathMax = 1024;
 export class PendingChanges {
   readonly #tree: DataTree;
   /** A hash table by path; each bucket is a linked list. */
-  #buckets: (PendingZnode | null)[] = emptyBuckets(bucketsAtFirst);
+  #buckets: (PendingZnode | null)[] = makeEmptyBuckets(bucketsAtFirst);
   #size = 0;
   /**
    * Every pending znode once, with the zxid of a txn that changed it. When that txn is applied, the znode is
@@ -112,7 +112,7 @@ export class PendingChanges {
   }
 
   /** Must be called before txn `zxid` changes fields of `znode`. */
-  touch(znode: PendingZnode, zxid: Zxid): void {
+  markChanged(znode: PendingZnode, zxid: Zxid): void {
     if (this.#undo !== null && !this.#undo.has(znode)) {
       this.#undo.set(znode, znode.isPending ? znode.copy() : null);
     }
@@ -127,7 +127,7 @@ export class PendingChanges {
     // A pending txn may have deleted a znode at this path.
     const znode = this.#lookup(hash, view, start, length) ??
       this.#allocateZnode(hash, bytes, view, start, length);
-    this.touch(znode, zxid);
+    this.markChanged(znode, zxid);
     znode.exists = true;
     znode.contentCrc = null;
     this.#removeFromOwner(znode);
@@ -163,13 +163,13 @@ export class PendingChanges {
   }
 
   #markDeleted(znode: PendingZnode, zxid: Zxid): void {
-    this.touch(znode, zxid);
+    this.markChanged(znode, zxid);
     znode.exists = false;
     this.updateDigest(znode);
   }
 
   #recordChildDeletion(parent: PendingZnode, zxid: Zxid): void {
-    this.touch(parent, zxid);
+    this.markChanged(parent, zxid);
     parent.numChildren--;
     parent.pzxid = zxid;
     this.updateDigest(parent);
@@ -290,7 +290,7 @@ export class PendingChanges {
 
   /** Forgets all pending txns: they will not be applied. */
   clear(): void {
-    this.#buckets = emptyBuckets(bucketsAtFirst);
+    this.#buckets = makeEmptyBuckets(bucketsAtFirst);
     this.#size = 0;
     this.#queue.clear();
     this.#queuedZxids.clear();
@@ -416,7 +416,7 @@ export class PendingChanges {
   }
 
   #grow(): void {
-    const buckets = emptyBuckets(this.#buckets.length * 2);
+    const buckets = makeEmptyBuckets(this.#buckets.length * 2);
     for (const first of this.#buckets) {
       for (let znode = first; znode !== null;) {
         const { next } = znode;
@@ -434,6 +434,6 @@ export class PendingChanges {
   }
 }
 
-function emptyBuckets(count: number): (PendingZnode | null)[] {
+function makeEmptyBuckets(count: number): (PendingZnode | null)[] {
   return new Array<PendingZnode | null>(count).fill(null);
 }

@@ -1,5 +1,5 @@
 import { decodeText } from "../jute/reader.ts";
-import { copyWords, isSameRun } from "../jute/byte_runs.ts";
+import { areByteRangesEqual, copyWords } from "../jute/byte_runs.ts";
 import { type JuteWriter, setLongNumber } from "../jute/writer.ts";
 import { type Acl, openAcl } from "../protocol/acl.ts";
 import { ownerKind, type OwnerRules } from "../protocol/create_mode.ts";
@@ -99,7 +99,7 @@ export class PendingZnode {
   }
 
   /** @returns The Stat as clients see it: see `ZnodeStore.writeStat`. */
-  clientStat(rules: OwnerRules): Stat {
+  toClientStat(rules: OwnerRules): Stat {
     const view = this.#view;
     const { owner, numChildren } = this;
     return {
@@ -157,7 +157,8 @@ export class PendingZnode {
   }
 
   hasPath(view: DataView, start: number, length: number): boolean {
-    return length === this.pathLength && isSameRun(this.#view, statPersistedBytes, view, start, length);
+    return length === this.pathLength &&
+      areByteRangesEqual(this.#view, statPersistedBytes, view, start, length);
   }
 
   /** @returns True if this znode is a descendant of `top`. */
@@ -165,7 +166,7 @@ export class PendingZnode {
     const length = top.pathLength;
     if (length === 1) return this.pathLength > 1;
     return this.pathLength > length && this.#bytes[statPersistedBytes + length] === slash &&
-      isSameRun(this.#view, statPersistedBytes, top.#view, statPersistedBytes, length);
+      areByteRangesEqual(this.#view, statPersistedBytes, top.#view, statPersistedBytes, length);
   }
 
   crcOfPath(): number {
@@ -175,7 +176,7 @@ export class PendingZnode {
   /** Writes the path as a jute string. */
   writePath(writer: JuteWriter): void {
     writer.int(this.pathLength);
-    writer.rawRun(this.#bytes, this.#view, statPersistedBytes, this.pathLength);
+    writer.rawRangeWithView(this.#bytes, this.#view, statPersistedBytes, this.pathLength);
   }
 
   /** Copies the fields of another pending znode with the same path. */

@@ -11,7 +11,7 @@ import {
   writeMultiError,
   writeMultiHeader,
 } from "../protocol/multi_header.ts";
-import { findMultiOp, multi, skimParts } from "./ops/multi.ts";
+import { findMultiOp, multi, validateAndCountParts } from "./ops/multi.ts";
 import type { Preparation, WriteOp, WriteOrigin } from "./preparation.ts";
 import { partHeaderBytes } from "./txn_parts.ts";
 
@@ -131,7 +131,7 @@ export class PlainMulti {
     const start = request.position;
     const txnStart = txn.length;
     let count = 0;
-    if (this.#failure !== null) op.skim!(request);
+    if (this.#failure !== null) op.validateAndSkip!(request);
     else {
       preparation.txnType = type;
       parts.beginPart();
@@ -218,7 +218,7 @@ export function findKeeperWrites(op: WriteOp, body: JuteReader): readonly number
   if (op !== multi) return isKeeperWrite(op.code) ? [op.code] : [];
   const { position } = body;
   const types: number[] = [];
-  skimParts(body, ({ code }) => {
+  validateAndCountParts(body, ({ code }) => {
     if (isKeeperWrite(code)) types.push(code);
   });
   body.position = position;

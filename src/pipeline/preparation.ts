@@ -49,7 +49,7 @@ export interface WriteOp {
    *
    * @throws {JuteError} If it cannot be decoded or is not allowed in a multi.
    */
-  skim?(body: JuteReader): void;
+  validateAndSkip?(body: JuteReader): void;
   /**
    * Skips the request. Absent if it never creates ephemerals (QuorumZooKeeperServer.checkUpgradeSession).
    *
@@ -267,7 +267,7 @@ export class Preparation {
   exceedsQuota(znodes: number, bytes: number): boolean {
     if (!this.settings.enforceQuota) return false;
     const { text } = this.path;
-    if (!this.tree.quotas.exceeds(text, znodes, bytes)) return false;
+    if (!this.tree.quotas.wouldExceedQuota(text, znodes, bytes)) return false;
     this.quotaExceededAt = text;
     return true;
   }

@@ -1,4 +1,4 @@
-import { isSameRun } from "../jute/byte_runs.ts";
+import { areByteRangesEqual } from "../jute/byte_runs.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { RequestPath } from "./request_path.ts";
 
@@ -32,7 +32,7 @@ export class RemovedSubtrees {
     for (const { path } of this.#removed) {
       const top = path.byteLength;
       if (length < top || (length > top && view.getUint8(start + top) !== slash)) continue;
-      if (isSameRun(view, start, path, 0, top)) return true;
+      if (areByteRangesEqual(view, start, path, 0, top)) return true;
     }
     return false;
   }

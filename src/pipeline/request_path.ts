@@ -88,7 +88,7 @@ export class RequestPath {
   /** Writes the path as a jute string. */
   write(writer: JuteWriter): void {
     writer.int(this.length);
-    writer.rawRun(this.bytes, this.view, this.start, this.length);
+    writer.rawRangeWithView(this.bytes, this.view, this.start, this.length);
   }
 
   /**

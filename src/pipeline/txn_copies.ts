@@ -1,6 +1,6 @@
 import { Deque } from "../base/deque.ts";
 import type { CommittedLog } from "../consensus/committed_log.ts";
-import { copyRun } from "../jute/byte_runs.ts";
+import { copyByteRange } from "../jute/byte_runs.ts";
 import { type Chunk, chunks, newChunk } from "../jute/chunk_pool.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
@@ -32,7 +32,7 @@ export class TxnCopies {
     this.#lastZxid = zxid;
     this.start = this.end;
     this.end += count;
-    copyRun(source, view, start, count, this.bytes, this.#chunk.dataView, this.start);
+    copyByteRange(source, view, start, count, this.bytes, this.#chunk.dataView, this.start);
   }
 
   /**
@@ -42,6 +42,6 @@ export class TxnCopies {
   onApplied(zxid: Zxid, kept: CommittedLog | undefined): void {
     const unusedUpTo = Math.min(zxid, kept?.base ?? zxid);
     const full = this.#full;
-    while (full.length > 0 && full.peek()!.lastZxid <= unusedUpTo) chunks.give(full.shift()!.chunk);
+    while (full.length > 0 && full.peek()!.lastZxid <= unusedUpTo) chunks.returnChunk(full.shift()!.chunk);
   }
 }

@@ -91,7 +91,7 @@ export function encodeConnectResponse(writer: JuteWriter, response: ConnectRespo
 }
 
 /** @returns The reply if the session is unknown, expired or closing, or the password is wrong. */
-export function invalidSessionResponse(readOnly: boolean | null): ConnectResponse {
+export function makeInvalidSessionResponse(readOnly: boolean | null): ConnectResponse {
   return { timeoutMs: 0, sessionId: noSession, password: new Uint8Array(16), readOnly };
 }
 

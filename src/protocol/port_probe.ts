@@ -18,7 +18,7 @@ export const probeName = "trial.zoon.invalid";
 const probeId = 2 ** 52;
 
 export interface PortProbe {
-  request(): Uint8Array;
+  encodeRequest(): Uint8Array;
   /** True if the bytes received so far show that the port has accepted the probe and answered it. */
   isAnswer(bytes: Uint8Array): boolean;
 }
@@ -32,12 +32,12 @@ const isLoginAnswer = (bytes: Uint8Array) => decodeQuorumAuth(bytes).kind === "p
 /** A probe for each kind of port. */
 export const portProbes = {
   client: {
-    request: () => encode(`srvr${probeName}`),
+    encodeRequest: () => encode(`srvr${probeName}`),
     isAnswer: (bytes) => /^(?:Zookeeper version|This ZooKeeper instance)/.test(decode(bytes)),
   },
   /** A server answers each vote from a non-member with its own vote. */
   election: {
-    request() {
+    encodeRequest() {
       const vote = { leader: probeId, zxid: 0, electionEpoch: 0, peerEpoch: 0, version: 1, configText: null };
       const out = new JuteWriter(128);
       out.buffer(encodeNotification({ state: "LOOKING", ...vote }));
@@ -47,7 +47,7 @@ export const portProbes = {
   },
   /** Only a leader answers. Stop there: its next packets would carry all of its data. */
   quorum: {
-    request() {
+    encodeRequest() {
       const info = new JuteWriter(64), out = new JuteWriter(128);
       info.longNumber(probeId);
       info.int(learnerProtocolVersion);
@@ -59,7 +59,8 @@ export const portProbes = {
     isAnswer: (bytes) => bytes[0] === 0 && bytes[3] === PacketType.leaderInfo,
   },
   HTTP: {
-    request: () => encode(`GET /commands/ruok HTTP/1.1\r\nHost: ${probeName}\r\nConnection: close\r\n\r\n`),
+    encodeRequest: () =>
+      encode(`GET /commands/ruok HTTP/1.1\r\nHost: ${probeName}\r\nConnection: close\r\n\r\n`),
     // The second pattern is Zoon's reply if `admin.commandURL` has moved the commands to another path.
     isAnswer: (bytes) => /"command" *: *"ruok"|There is nothing at \/commands/.test(decode(bytes)),
   },
@@ -70,7 +71,7 @@ export const portProbes = {
  * its election port.
  */
 export const loginProbe: PortProbe = {
-  request: () => Uint8Array.of(...handshake(), ...login()),
+  encodeRequest: () => Uint8Array.of(...handshake(), ...login()),
   isAnswer: isLoginAnswer,
 };
 

@@ -131,7 +131,7 @@ export class QuorumPacket {
   }
 
   /** Points this object at the packet at `start`. For {@link PacketSplitter} only. */
-  place(bytes: Uint8Array, start: number, dataLength: number, end: number): void {
+  pointAt(bytes: Uint8Array, start: number, dataLength: number, end: number): void {
     this.bytes = bytes;
     this.type = int32At(bytes, start);
     this.zxid = int32At(bytes, start + 4) * 0x100000000 + (int32At(bytes, start + 8) >>> 0);
@@ -229,7 +229,7 @@ export class PacketSplitter {
         if (packetEnd < 0) return at;
         const start = at;
         at = packetEnd;
-        this.#packet.place(bytes, start, int32At(bytes, start + 12), packetEnd);
+        this.#packet.pointAt(bytes, start, int32At(bytes, start + 12), packetEnd);
         handler.onPacket(this.#packet);
       }
     } catch (thrown) {
@@ -246,7 +246,7 @@ export class PacketSplitter {
    */
   #findPacketEnd(bytes: Uint8Array, at: number, end: number): number {
     if (end - at < headBytes) return -1;
-    let next = at + headBytes + checkedLength(int32At(bytes, at + 12), this.#dataBytesMax);
+    let next = at + headBytes + validateFieldLength(int32At(bytes, at + 12), this.#dataBytesMax);
     if (next - at > this.packetBytesMax) throw new JuteError(`unreasonable packet of ${next - at} bytes`);
     if (end - next < 4) return -1;
     const ids = int32At(bytes, next);
@@ -256,7 +256,7 @@ export class PacketSplitter {
     const idsEnd = Math.min(next + limits.authIdBytesMax + 8 * ids, at + this.packetBytesMax);
     for (let field = 0; field < 2 * ids; field++) {
       if (end - next < 4) return -1;
-      next += 4 + checkedLength(int32At(bytes, next), limits.authIdBytesMax);
+      next += 4 + validateFieldLength(int32At(bytes, next), limits.authIdBytesMax);
       if (next > idsEnd) throw new JuteError("unreasonably long ids");
       if (next > end) return -1;
     }
@@ -264,7 +264,7 @@ export class PacketSplitter {
   }
 }
 
-function checkedLength(length: number, max: number): number {
+function validateFieldLength(length: number, max: number): number {
   if (length < -1 || length > max) throw new JuteError(`unreasonable length ${length}`);
   return Math.max(length, 0);
 }

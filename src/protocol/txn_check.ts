@@ -12,7 +12,7 @@ const reader = new JuteReader();
  *
  * @returns What is wrong; null for a good entry.
  */
-export function txnProblem(bytes: Uint8Array, start: number, end: number): string | null {
+export function findTxnProblem(bytes: Uint8Array, start: number, end: number): string | null {
   if (end - start < txnHeaderBytes) return "it is too short for a txn";
   const type = txnTypeOf(bytes, start);
   reader.reset(bytes, start + txnHeaderBytes, end);

@@ -63,7 +63,7 @@ export function parseMemberLines<Line extends MemberLine>(
     } else if (kind === "group") {
       if (groupLines.has(number)) problems.push({ line, rule: `describes group ${number} a second time` });
       groupLines.set(number, line);
-      for (const member of splitDroppingEnd(value, ":")) {
+      for (const member of splitWithoutTrailingEmpty(value, ":")) {
         const id = parseId(member);
         if (id === undefined) {
           problems.push({ line, rule: "must be server ids separated by colons, such as 1:2:3" });
@@ -121,7 +121,7 @@ const form =
  * @returns The server, or the rule that the text breaks.
  */
 export function parseServer(id: ServerId, text: string, multiAddress: boolean): EnsembleMember | string {
-  const [serverPart, ...clientParts] = splitDroppingEnd(text, ";").map((part) => part.trim());
+  const [serverPart, ...clientParts] = splitWithoutTrailingEmpty(text, ";").map((part) => part.trim());
   if (clientParts.length > 2) return form;
   const clients = clientParts.map((part) => part === "" ? undefined : parseClient(part));
   if (clients.some((each, at) => each === undefined && clientParts[at] !== "")) return form;
@@ -130,7 +130,7 @@ export function parseServer(id: ServerId, text: string, multiAddress: boolean): 
   if (client !== undefined && client.port !== 0 && client.port === secureClient?.port) {
     return "must have different ports for clients with and without TLS";
   }
-  const addressTexts = splitDroppingEnd(serverPart, "|");
+  const addressTexts = splitWithoutTrailingEmpty(serverPart, "|");
   if (addressTexts.length > 1 && !multiAddress) {
     return "names several addresses, which needs multiAddress.enabled=true";
   }
@@ -169,7 +169,7 @@ function parseClient(text: string): ClientAddress | undefined {
 }
 
 /** Like String.split in Java: drops empty parts at the end. */
-function splitDroppingEnd(text: string, separator: string): string[] {
+function splitWithoutTrailingEmpty(text: string, separator: string): string[] {
   const parts = text.split(separator);
   while (parts.length > 1 && parts[parts.length - 1] === "") parts.pop();
   return parts;

@@ -1,4 +1,4 @@
-import { bracketIpv6, ipv6Groups } from "../base/host.ts";
+import { bracketIpv6, parseIpv6Groups } from "../base/host.ts";
 import { Hierarchical } from "./hierarchical.ts";
 import { Majority } from "./majority.ts";
 import type { Quorum, ServerId } from "./quorum.ts";
@@ -113,7 +113,7 @@ export function isWildcard(host: string): boolean {
 export function comparableHost(host: string): string {
   const lower = host.toLowerCase();
   const [address, ...zone] = lower.split("%");
-  const groups = ipv6Groups(address);
+  const groups = parseIpv6Groups(address);
   return groups === undefined
     ? lower
     : [groups.map((group) => group.toString(16)).join(":"), ...zone].join("%");
@@ -125,14 +125,14 @@ export function comparableHost(host: string): string {
  *   servers, groups and weights has no meaning. (QuorumMaj.toString, QuorumHierarchical.toString)
  */
 export function formatMembership(membership: Membership): string {
-  return [...membershipLines(membership), `version=${membership.version.toString(16)}`].join("\n");
+  return [...formatMembershipLines(membership), `version=${membership.version.toString(16)}`].join("\n");
 }
 
 /**
  * @returns The lines of {@link formatMembership} without the version: the content of a dynamic configuration
  *   file.
  */
-export function membershipLines(membership: Membership): string[] {
+export function formatMembershipLines(membership: Membership): string[] {
   const lines = membership.servers.map((server) => `server.${server.id}=${formatServerLine(server)}`);
   if (membership.groups === undefined) return lines;
   const members = new Map<number, ServerId[]>();
@@ -183,7 +183,7 @@ export function findPlaintextMembers({ servers }: Membership): EnsembleMember[] 
 }
 
 /** @returns The warning about a member that {@link findPlaintextMembers} found. */
-export function plainPortWarning({ id, client }: EnsembleMember): string {
+export function formatPlaintextPortWarning({ id, client }: EnsembleMember): string {
   return `server.${id} opens port ${
     client!.port
   } for clients without TLS, and other members have no such port. ` +

@@ -6,7 +6,7 @@ import { escapeValue, withoutKeys } from "./properties.ts";
 const replaced: ReadonlySet<string> = new Set(["dynamicConfigFile", "peerType", "standaloneEnabled"]);
 
 /** @returns The lines of a zoo.cfg that make a server the only member of its ensemble, with a vote. */
-export function onlyMemberLines(member: EnsembleMember): string[] {
+export function formatOnlyMemberLines(member: EnsembleMember): string[] {
   return [
     `server.${member.id}=${escapeValue(formatServerLine({ ...member, observer: false }))}`,
     "standaloneEnabled=false",
@@ -16,5 +16,5 @@ export function onlyMemberLines(member: EnsembleMember): string[] {
 /** @returns The content of a zoo.cfg with that server as the only member. All other settings stay. */
 export function withOnlyMember(zooCfg: string, member: EnsembleMember): string {
   const kept = withoutKeys(zooCfg, (key) => isMemberKey(key) || replaced.has(key));
-  return `${kept}${onlyMemberLines(member).join("\n")}\n`;
+  return `${kept}${formatOnlyMemberLines(member).join("\n")}\n`;
 }

@@ -79,7 +79,7 @@ export function reconfigure(
     ? applyMembershipChange(request, state, version)
     : parseNewMembership(request.newMembers, version);
   if (typeof next === "string") return { refused: "bad arguments", reason: next };
-  const problem = membershipProblem(next, state);
+  const problem = findMembershipProblem(next, state);
   if (problem !== undefined) return { refused: "bad arguments", reason: problem };
 
   const synced = new Set(votersOf(next).map(({ id }) => id).filter((id) => state.isSynced(id)));
@@ -116,7 +116,7 @@ function applyMembershipChange(
     servers.delete(id);
   }
   for (const text of splitItems(joining, ",")) {
-    const server = parseJoining(text, multiAddress);
+    const server = parseJoiningServer(text, multiAddress);
     if (typeof server === "string") return `"${text}" ${server}`;
     // If all other lines have a client port, a line without one is a mistake. Apache always refuses it.
     if (!hasClientPort(server) && lastSeen.servers.every(({ client }) => client !== undefined)) {
@@ -140,7 +140,7 @@ function splitItems(list: string | null, separator: "," | "="): string[] {
 }
 
 /** Reads `server.N=…`. Apache only requires that the key ends with the id. */
-function parseJoining(text: string, multiAddress: boolean): EnsembleMember | string {
+function parseJoiningServer(text: string, multiAddress: boolean): EnsembleMember | string {
   const [key, value, ...rest] = splitItems(text, "=");
   if (value === undefined || rest.length > 0) return "must look like server.N=host:port:port;clientPort";
   const id = parseId(key.slice(key.lastIndexOf(".") + 1));
@@ -172,7 +172,7 @@ function isWildcardOrLoopback(host: string): boolean {
   return isWildcard(host) || host === "localhost" || host.startsWith("127.") || host === "0:0:0:0:0:0:0:1";
 }
 
-function membershipProblem(next: Membership, state: ReconfigState): string | undefined {
+function findMembershipProblem(next: Membership, state: ReconfigState): string | undefined {
   const voters = votersOf(next).length;
   const least = state.standaloneEnabled ? 2 : 1;
   if (voters < least) {

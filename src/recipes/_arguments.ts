@@ -1,5 +1,10 @@
 /** Checks the arguments of recipes at run time, for programs in plain JavaScript. */
-import { aclProblem, type Check, findOptionValueProblem, pathTypeProblem } from "../client/arguments.ts";
+import {
+  type Check,
+  findAclTypeProblem,
+  findOptionValueProblem,
+  findPathTypeProblem,
+} from "../client/arguments.ts";
 import { badArguments } from "../client/errors.ts";
 import { pathProblem } from "../protocol/path.ts";
 import { Sessions } from "./sessions.ts";
@@ -12,7 +17,7 @@ export interface OptionChecks {
 }
 
 /** Option checks for recipes whose only option is an ACL. */
-export const aclOption: OptionChecks = { checks: { acl: aclProblem } };
+export const aclOption: OptionChecks = { checks: { acl: findAclTypeProblem } };
 
 /** @throws {BadArgumentsError} If `problem` is not null. */
 export function refuse(op: string, path: string | null, problem: string | null): void {
@@ -34,11 +39,11 @@ export function checkRecipe(
   { source, path, options, isLasting = false }: RecipeArguments,
   { checks, foreign }: OptionChecks = { checks: {} },
 ): void {
-  refuse(op, null, sourceProblem(source, isLasting) ?? pathTypeProblem(path));
+  refuse(op, null, findSourceProblem(source, isLasting) ?? findPathTypeProblem(path));
   refuse(op, path, pathProblem(path) ?? findOptionValueProblem(options, checks, foreign));
 }
 
-function sourceProblem(source: unknown, isLasting: boolean): string | null {
+function findSourceProblem(source: unknown, isLasting: boolean): string | null {
   if (source instanceof Sessions) {
     return isLasting ? null : "this recipe ends with its session: pass sessions.client, not the Sessions";
   }

@@ -51,7 +51,7 @@ export class Holding implements Lock, SessionLeaseHost {
   get signal(): AbortSignal {
     if (this.#controller === null) {
       this.#controller = new AbortController();
-      if (this.#why !== null) this.#controller.abort(this.#error());
+      if (this.#why !== null) this.#controller.abort(this.#findNotHeldError());
       else this.#node.watchNow();
     }
     return this.#controller.signal;
@@ -59,7 +59,12 @@ export class Holding implements Lock, SessionLeaseHost {
 
   multi(): Transaction {
     const onGone = () => this.onLeaseEnd("deleted");
-    return new GuardedTransaction(this.#session.zk.multi(), [this.path], () => this.#error(), onGone);
+    return new GuardedTransaction(
+      this.#session.zk.multi(),
+      [this.path],
+      () => this.#findNotHeldError(),
+      onGone,
+    );
   }
 
   release(): Promise<void> {
@@ -80,14 +85,14 @@ export class Holding implements Lock, SessionLeaseHost {
     if (this.#why !== null) return;
     this.#why = why;
     this.#session.lease.delete(this);
-    this.#controller?.abort(this.#error());
+    this.#controller?.abort(this.#findNotHeldError());
   }
 
   /**
    * @returns Why the lock is no longer held; null if it is. The error is created on demand, since most locks
    *   are just released.
    */
-  #error(): ZkError | null {
+  #findNotHeldError(): ZkError | null {
     if (this.#why === null) return null;
     return this.#why === "released"
       ? new NotHeldError(this.path, "it was released")

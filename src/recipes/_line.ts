@@ -75,13 +75,13 @@ export function parsePlace(name: string): Place | null {
  * @returns The digits at the end of a write lock's name; null for other names. Mutexes of kazoo have the same
  *   names.
  */
-export function writerNumber(name: string): string | null {
+export function parseWriterSequence(name: string): string | null {
   return /(?:__WRIT__|__lock__)(\d{10}|-\d{9,10})$/.exec(name)?.[1] ?? null;
 }
 
 /** @returns True for a mutex, whose holder has the lock exclusively until its znode is deleted. */
 function isMutex(name: string): boolean {
-  return parsePlace(name)?.claim === "exclusive" && writerNumber(name) === null;
+  return parsePlace(name)?.claim === "exclusive" && parseWriterSequence(name) === null;
 }
 
 /** The participants ahead in the line that a participant must wait for. */
@@ -99,7 +99,7 @@ export interface Before {
  *
  * @returns Null if `own` is not among the names.
  */
-export function placesBefore(names: readonly string[], own: string): Before | null {
+export function findBlockersAhead(names: readonly string[], own: string): Before | null {
   const me = names.includes(own) ? parsePlace(own) : null;
   if (me === null) return null;
   let count = 0;
@@ -189,17 +189,21 @@ export interface Line {
  * @returns The znode that holds the lock; null if it is not free, and the caller does not wait.
  * @throws {ZkError} @throws The reason of the deadline.
  */
-export async function takeTurn(line: Line, deadline: LockDeadline, waits: boolean): Promise<OwnNode | null> {
+export async function acquireInLine(
+  line: Line,
+  deadline: LockDeadline,
+  waits: boolean,
+): Promise<OwnNode | null> {
   const { session, parent, claim } = line;
-  if (!waits && !isFree(await deadline.race(session.freshChildren(parent)), claim)) return null;
+  if (!waits && !isFree(await deadline.race(session.syncAndListChildren(parent)), claim)) return null;
   for (;;) {
     deadline.check();
     using node = new OwnNode(session, parent, line.node);
     const names = await deadline.race(node.create());
-    const isFirst = placesBefore(names, node.name)?.count === 0;
+    const isFirst = findBlockersAhead(names, node.name)?.count === 0;
     if (isFirst || waits && await waitUntilFirst(line, node, names, deadline)) {
       // During a long wait the session may have expired without the client knowing it yet.
-      await deadline.race(session.lease.ensure());
+      await deadline.race(session.lease.ensureTimeLeft());
       node.hadTurn = true;
       return node.keep();
     }
@@ -224,7 +228,7 @@ async function waitUntilFirst(
   node.watch(() => {});
   try {
     for (;;) {
-      const before = placesBefore(names, node.name);
+      const before = findBlockersAhead(names, node.name);
       if (before === null) return false;
       const { count, last: name, secondLast } = before;
       if (name === null) return true;
@@ -248,7 +252,7 @@ async function waitUntilFirst(
         if (node.isGone) return false;
         // List again after a write lock, which may have become a read lock, and after a lost connection,
         // which may have hidden events.
-        if (isDeleted && writerNumber(name) === null && lease.lossCount === lossCount) return true;
+        if (isDeleted && parseWriterSequence(name) === null && lease.lossCount === lossCount) return true;
       }
       names = await deadline.race(session.children(parent));
     }

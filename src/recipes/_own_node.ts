@@ -193,7 +193,7 @@ export class OwnNode implements EndingNode, Disposable {
           continue;
         }
       }
-      if (this.#isNumbered) this.#checkNumber();
+      if (this.#isNumbered) this.#checkSequenceNumbersLeft();
       return await listed.then(({ children }) => children, () => this.#session.children(this.#parent));
     }
   }
@@ -202,7 +202,7 @@ export class OwnNode implements EndingNode, Disposable {
    * Once the parent's counter is used up, Apache repeats 2147483647 and negative numbers. They give no order,
    * so fail as a Zoon server does.
    */
-  #checkNumber(): void {
+  #checkSequenceNumbersLeft(): void {
     const number = Number(this.name.slice(this.#stem.length));
     if (sequenceNumbersLeft(number) > 0) return;
     const reason = `it has no sequence numbers left: ${sequenceRemedy}`;

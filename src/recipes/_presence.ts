@@ -17,7 +17,7 @@ import { OwnNode } from "./_own_node.ts";
 import type { RecipeSession } from "./_session.ts";
 import { RecipeStatus } from "./_status.ts";
 import { LockLostError, type LossReason } from "./errors.ts";
-import { hasNextSession, inAnySession, type SessionSource } from "./sessions.ts";
+import { hasNextSession, retryAcrossSessions, type SessionSource } from "./sessions.ts";
 
 /** The kind of znode. A sequential one is ephemeral, and has a number after its name. */
 export type PresenceMode = "ephemeral" | "sequential" | "persistent";
@@ -98,7 +98,7 @@ export class Presence {
     const before = this.#data;
     this.#data = data;
     try {
-      await inAnySession(this.#source, async (session) => {
+      await retryAcrossSessions(this.#source, async (session) => {
         await this.#creating;
         const path = this.#node?.path ?? this.path;
         // A missing znode gets the data when it is created again.
@@ -124,7 +124,7 @@ export class Presence {
 
   /** Creates the znode in the present session, and follows the state of that session. */
   #join(): Promise<void> {
-    return inAnySession(this.#source, async (session) => {
+    return retryAcrossSessions(this.#source, async (session) => {
       await this.#createUntilDone(session);
       // If the session has ended meanwhile, `connected()` throws the reason.
       if (session.isOver) await session.zk.connected();
@@ -214,7 +214,7 @@ export class Presence {
   async #deletePersistent(): Promise<void> {
     await this.#creating;
     try {
-      await inAnySession(
+      await retryAcrossSessions(
         this.#source,
         (session) => session.retryUntilAnswered(() => session.zk.delete(this.path)),
       )

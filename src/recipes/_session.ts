@@ -180,7 +180,7 @@ export class RecipeSession {
    *
    * @returns Names of a znode's children; none if it is missing.
    */
-  freshChildren(path: string): Promise<string[]> {
+  syncAndListChildren(path: string): Promise<string[]> {
     // Both must go over one connection, since the next server may lag behind. If it breaks, both are
     // repeated.
     return this.retryUntilAnswered(() =>

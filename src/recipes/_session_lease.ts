@@ -91,7 +91,7 @@ export class SessionLease {
   add(host: SessionLeaseHost): void {
     this.#users.add(host);
     if (this.#stopListening === null) this.#listen();
-    this.#armTimer(Math.min(this.#dueMs(), this.#stopMs(host)));
+    this.#armTimer(Math.min(this.#dueMs(), this.#graceStartMs(host)));
   }
 
   /**
@@ -147,7 +147,7 @@ export class SessionLease {
    *
    * @throws {ZkError} The session has ended.
    */
-  async ensure(): Promise<void> {
+  async ensureTimeLeft(): Promise<void> {
     while (this.endMs - this.#clock.monotonicMs() <= restShare * this.#zk.sessionTimeoutMs) {
       await this.#zk.connected();
       await this.confirm().catch((error: unknown) => {
@@ -206,11 +206,11 @@ export class SessionLease {
     this.#timer = null;
     this.#timerAtMs = Infinity;
     const nowMs = this.#clock.monotonicMs();
-    this.#notifyLeaseEnd("disconnected", (host) => this.#stopMs(host) <= nowMs);
+    this.#notifyLeaseEnd("disconnected", (host) => this.#graceStartMs(host) <= nowMs);
     if (this.#users.size === 0) return this.#stop();
     if (this.#zk.state === "connected" && this.#dueMs() <= nowMs) this.#confirmSoon();
     let nextMs = this.#dueMs() > nowMs ? this.#dueMs() : nowMs + confirmShare * this.#zk.sessionTimeoutMs;
-    for (const host of this.#users) nextMs = Math.min(nextMs, this.#stopMs(host));
+    for (const host of this.#users) nextMs = Math.min(nextMs, this.#graceStartMs(host));
     this.#armTimer(nextMs);
   };
 
@@ -227,7 +227,7 @@ export class SessionLease {
     return this.#confirmedMs + confirmShare * this.#zk.sessionTimeoutMs;
   }
 
-  #stopMs({ graceMs }: SessionLeaseHost): number {
+  #graceStartMs({ graceMs }: SessionLeaseHost): number {
     return graceMs === Infinity ? Infinity : this.endMs - graceMs;
   }
 

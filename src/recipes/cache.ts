@@ -30,7 +30,7 @@ import { Readers } from "./_inbox.ts";
 import { busyPauseMs, checkMs, type RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 import { RecipeStatus } from "./_status.ts";
-import { hasNextSession, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
+import { hasNextSession, retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe } from "./_arguments.ts";
 
 /**
@@ -164,7 +164,7 @@ export class Cache implements AsyncDisposable {
    */
   sync(options: WaitOptions = {}): Promise<void> {
     return withDeadline(this.#session.clock, options, "cache", this.path, async () => {
-      await inAnySession(this.#source, (session) => session.zk.sync(this.path));
+      await retryAcrossSessions(this.#source, (session) => session.zk.sync(this.path));
       await this.whenCurrent();
     });
   }
@@ -284,7 +284,7 @@ export class Cache implements AsyncDisposable {
         // If the znode is not cached, it may have been unreadable until now.
         return this.#read(path, !this.#nodes.has(path));
       case "NodeDeleted":
-        return this.#drop(path);
+        return this.#removeSubtree(path);
       case "PersistentWatchRemoved":
         // The program has removed all watches at this path.
         this.#isWatching = false;
@@ -323,18 +323,20 @@ export class Cache implements AsyncDisposable {
       if (listed !== null) {
         const { children, stat } = await listed;
         const present = new Set(children);
-        for (const name of this.children(path)) if (!present.has(name)) this.#drop(childPath(path, name));
+        for (const name of this.children(path)) {
+          if (!present.has(name)) this.#removeSubtree(childPath(path, name));
+        }
         for (const name of children) this.#toRead.set(childPath(path, name), true);
         if (path === this.path) this.#listedZxid = stat.pzxid;
         this.#refused.delete(path);
       }
     } catch (error) {
-      if (error instanceof NoNodeError) this.#drop(path);
+      if (error instanceof NoNodeError) this.#removeSubtree(path);
       else if (error instanceof ThrottledOpError || error instanceof SessionMovedError) {
         await session.pause(busyPauseMs);
         this.#read(path, withChildren);
       } else if (session.isRefusal(error) && (this.#isOpen || path !== this.path)) {
-        this.#leaveOut(path, error);
+        this.#omitUnreadable(path, error);
       } else this.#onFailure(session, error as ZkError);
     }
     this.#reading.delete(path);
@@ -343,7 +345,7 @@ export class Cache implements AsyncDisposable {
   }
 
   /** A server has refused to read this znode. Its children have ACLs of their own, so they stay. */
-  #leaveOut(path: string, error: ZkError): void {
+  #omitUnreadable(path: string, error: ZkError): void {
     const isNew = !this.#refused.has(path);
     this.#refused.set(path, error);
     if (!isNew) return;
@@ -418,8 +420,8 @@ export class Cache implements AsyncDisposable {
   }
 
   /** The znode and its descendants were deleted. */
-  #drop(path: string): void {
-    for (const name of this.#children.get(path) ?? []) this.#drop(childPath(path, name));
+  #removeSubtree(path: string): void {
+    for (const name of this.#children.get(path) ?? []) this.#removeSubtree(childPath(path, name));
     this.#refused.delete(path);
     this.#remove(path);
   }

@@ -7,7 +7,7 @@ import { readWatched } from "./_next_event.ts";
 import type { RecipeSession } from "./_session.ts";
 import { RecipeStatus } from "./_status.ts";
 import { InvalidDataError } from "./errors.ts";
-import { inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
+import { retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, refuse } from "./_arguments.ts";
 import { isFunction } from "../client/arguments.ts";
 
@@ -139,7 +139,7 @@ export class Config<T> implements AsyncDisposable {
     const { clock } = sessionOf(this.#source);
     using deadline = new Deadline(clock, { signal: this.#closing.signal }, "config", this.path);
     try {
-      await inAnySession(this.#source, (session) => this.#followInSession(session, deadline, opened));
+      await retryAcrossSessions(this.#source, (session) => this.#followInSession(session, deadline, opened));
     } catch (error) {
       if (!this.#isOpen) failed(error);
       else if (!this.#closing.signal.aborted) this.#status.reportStop(error as ZkError, this.#readers.isRead);

@@ -6,7 +6,7 @@ import { type AclOption, Recipe } from "./_recipe.ts";
 import type { RecipeSession } from "./_session.ts";
 import { InvalidDataError } from "./errors.ts";
 import { type OptionChecks, refuse } from "./_arguments.ts";
-import { aclProblem, isNumber, isOneOf } from "../client/arguments.ts";
+import { findAclTypeProblem, isNumber, isOneOf } from "../client/arguments.ts";
 
 /**
  * How a counter's number is stored: `text` as kazoo's `Counter` does (`42`), `int32` as Curator's
@@ -21,7 +21,7 @@ export interface CounterOptions extends AclOption {
 }
 
 const counterOptions: OptionChecks = {
-  checks: { format: isOneOf("text", "int32", "int64"), acl: aclProblem },
+  checks: { format: isOneOf("text", "int32", "int64"), acl: findAclTypeProblem },
 };
 
 /** Longest wait before an addition is tried again after another client changed the number, in ms. */

@@ -73,7 +73,7 @@ export class DoubleBarrier extends Recipe {
    */
   async #waitForPreviousRound(session: RecipeSession, deadline: Deadline): Promise<void> {
     for (;;) {
-      const names = await deadline.race(session.freshChildren(this.path));
+      const names = await deadline.race(session.syncAndListChildren(this.path));
       if (!names.includes(readyName)) return;
       const [member] = listMembers(names);
       if (member === undefined) await deadline.race(session.remove(this.#ready));

@@ -18,9 +18,9 @@ import type { RecipeSession } from "./_session.ts";
 import { LockLostError } from "./errors.ts";
 import { type HoldOptions, type Lock, type LockOptions, retryUnderLock } from "./lock.ts";
 import { LineLock } from "./mutex.ts";
-import { hasNextSession, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
+import { hasNextSession, retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, type OptionChecks, refuse } from "./_arguments.ts";
-import { aclProblem, isFlag, isFunction, isNumber, isOneOf, isText } from "../client/arguments.ts";
+import { findAclTypeProblem, isFlag, isFunction, isNumber, isOneOf, isText } from "../client/arguments.ts";
 
 /** Options of an {@linkcode Election}. */
 export interface ElectionOptions extends HoldOptions {
@@ -42,7 +42,7 @@ export interface ElectionOptions extends HoldOptions {
 const electionOptions: OptionChecks = {
   checks: {
     id: isText,
-    acl: aclProblem,
+    acl: findAclTypeProblem,
     layout: isOneOf("selector", "latch", "kazoo"),
     graceMs: isNumber,
     strict: isFlag,
@@ -96,7 +96,7 @@ export class Election {
    */
   async campaign(options: WaitOptions = {}): Promise<Lock> {
     const rest = trackRemainingWait(sessionOf(this.#source).clock, options);
-    const term = await inAnySession(
+    const term = await retryAcrossSessions(
       this.#source,
       ({ zk }) => new LineLock(zk, this.path, this.#options, this.#role).acquire(rest()),
     );
@@ -132,7 +132,7 @@ export class Election {
   /** @returns All candidates, the leader first. @throws {WaitTimeoutError} */
   candidates(options: WaitOptions = {}): Promise<Candidate[]> {
     const list = () =>
-      inAnySession(this.#source, async (session) => {
+      retryAcrossSessions(this.#source, async (session) => {
         const places = parseLine(await session.children(this.path));
         const found = await Promise.all(places.map(async ({ name }) => {
           const path = childPath(this.path, name);

@@ -6,7 +6,7 @@ import { follow } from "./_follow.ts";
 import { Presence } from "./_presence.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import type { Cache } from "./cache.ts";
-import { inAnySession, type SessionSource } from "./sessions.ts";
+import { retryAcrossSessions, type SessionSource } from "./sessions.ts";
 import { isName, refuse } from "./_arguments.ts";
 
 /** A member of a {@linkcode Group}. */
@@ -78,8 +78,8 @@ export class Group extends Recipe<SessionSource> {
   /** @returns The current members that this client may read, by id. @throws {WaitTimeoutError} */
   members(options: WaitOptions = {}): Promise<Member[]> {
     return this.within("list", options, () =>
-      inAnySession(this.source, async (session) => {
-        const ids = (await session.freshChildren(this.path)).sort();
+      retryAcrossSessions(this.source, async (session) => {
+        const ids = (await session.syncAndListChildren(this.path)).sort();
         const members = await Promise.all(ids.map(async (id) => {
           const node = await session.read(childPath(this.path, id)).catch((error: unknown) => {
             if (!(error instanceof NoAuthError)) throw error;

@@ -6,7 +6,14 @@ import type { WaitOptions } from "./_deadline.ts";
 import type { Claim, Layout } from "./_line.ts";
 import { SelfDeadlockError } from "./errors.ts";
 import { checkRecipe, type OptionChecks, refuse } from "./_arguments.ts";
-import { aclProblem, dataProblem, isFlag, isFunction, isNumber, isOneOf } from "../client/arguments.ts";
+import {
+  findAclTypeProblem,
+  findDataProblem,
+  isFlag,
+  isFunction,
+  isNumber,
+  isOneOf,
+} from "../client/arguments.ts";
 
 /**
  * A lock that this client holds. It can be lost, so check `signal` or `held` before work that only its holder
@@ -73,8 +80,8 @@ export interface LockOptions extends HoldOptions {
 
 const lockOptions: OptionChecks = {
   checks: {
-    data: dataProblem,
-    acl: aclProblem,
+    data: findDataProblem,
+    acl: findAclTypeProblem,
     layout: isOneOf("curator", "kazoo"),
     graceMs: isNumber,
     strict: isFlag,

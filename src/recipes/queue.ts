@@ -197,7 +197,7 @@ export class Queue extends Recipe {
       const entry = await session.read(path);
       // If the item is missing, another consumer has finished it meanwhile.
       if (entry === null) continue;
-      await session.lease.ensure();
+      await session.lease.ensureTimeLeft();
       deadline.check();
       return new ClaimedItem(session, claim.keep(), path, entry);
     }

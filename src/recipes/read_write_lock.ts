@@ -3,7 +3,7 @@ import type { ZooKeeper } from "../client/zookeeper.ts";
 import { nodeName, parentPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { Holding } from "./_held_lock.ts";
-import { labelOf, LockDeadline, writerNumber } from "./_line.ts";
+import { labelOf, LockDeadline, parseWriterSequence } from "./_line.ts";
 import { formatNodeName, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
 import { NotHeldError } from "./errors.ts";
@@ -51,7 +51,7 @@ export class ReadWriteLock {
   async downgrade(writeLock: Lock, options: WaitOptions = {}): Promise<Lock> {
     refuse("lock", this.path, isText(writeLock?.path, "the path of the lock from write.acquire()"));
     const writer = nodeName(writeLock.path);
-    const number = writerNumber(writer);
+    const number = parseWriterSequence(writer);
     if (number === null || parentPath(writeLock.path) !== this.path) {
       const reason = `${writeLock.path} is not a write lock of ${this.path}`;
       throw badArguments("lock", this.path, reason);
@@ -68,7 +68,7 @@ export class ReadWriteLock {
     // If the write lock's znode still exists after this one was created, nobody else had the lock in between.
     const names = await deadline.race(reader.create());
     if (!names.includes(writer)) throw lost();
-    await deadline.race(session.lease.ensure());
+    await deadline.race(session.lease.ensureTimeLeft());
     // Keep the write lock's token. Tokens must rise from holder to holder, and the new znode's could be
     // higher than those of clients that already wait.
     const readLock = new Holding(session, reader.keep(), this.#options, writeLock.token);

@@ -4,7 +4,7 @@ import { badArguments } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { checkHoldOptions, Holding } from "./_held_lock.ts";
-import { type Claim, labelOf, type Line, LockDeadline, takeTurn } from "./_line.ts";
+import { acquireInLine, type Claim, labelOf, type Line, LockDeadline } from "./_line.ts";
 import { watchChildren } from "./_next_event.ts";
 import { type NodeLabel, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
@@ -45,11 +45,13 @@ export class Semaphore extends Lockable {
     const node = { label: labelOf("curator", "lock"), acl: this.options.acl };
     const line: Line = { session, parent: childPath(this.path, "locks"), claim: "exclusive", node };
     using deadline = new LockDeadline(session, this.path, options);
-    if (!waits && (await deadline.race(session.freshChildren(this.#leases))).length >= this.holdersMax) {
+    if (
+      !waits && (await deadline.race(session.syncAndListChildren(this.#leases))).length >= this.holdersMax
+    ) {
       return null;
     }
     // Only the first client in line waits for a free place, so that a release wakes one client.
-    const turn = await takeTurn(line, deadline, waits);
+    const turn = await acquireInLine(line, deadline, waits);
     if (turn === null) return null;
     try {
       return await this.#takePlace(session, deadline, waits);
@@ -80,7 +82,7 @@ export class Semaphore extends Lockable {
       using node = new OwnNode(session, this.#leases, { label: leaseLabel, data, acl });
       const present = await deadline.race(node.create());
       const names = waits ? await this.#waitForFreePlace(session, present, deadline) : present;
-      await deadline.race(session.lease.ensure());
+      await deadline.race(session.lease.ensureTimeLeft());
       if (names.length <= this.holdersMax && names.includes(node.name)) {
         return new Holding(session, node.keep(), this.options);
       }

@@ -14,7 +14,7 @@ import {
 } from "./_service_instance.ts";
 import type { RecipeSession } from "./_session.ts";
 import { Cache } from "./cache.ts";
-import { inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
+import { retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
 import { isName, refuse } from "./_arguments.ts";
 import {
   type Check,
@@ -79,7 +79,7 @@ const instanceChecks: Readonly<Record<keyof ServiceInstance, Check>> = {
 };
 
 /** @param registration What `register()` takes. */
-function registrationProblem(registration: unknown): string | null {
+function findRegistrationProblem(registration: unknown): string | null {
   const { name, address } = (registration ?? {}) as Partial<Registration>;
   if (typeof registration !== "object" || typeof address !== "string") {
     return 'a service needs a name and an address: { name: "api", address: "10.0.0.7", port: 8080 }';
@@ -88,7 +88,7 @@ function registrationProblem(registration: unknown): string | null {
 }
 
 /** @param changes What `update()` takes. */
-function updateProblem(changes: Partial<ServiceInstance>, instance: ServiceInstance): string | null {
+function findUpdateProblem(changes: Partial<ServiceInstance>, instance: ServiceInstance): string | null {
   const fixed = (["name", "id", "serviceType"] as const)
     .find((field) => (changes?.[field] ?? instance[field]) !== instance[field]);
   return fixed === undefined
@@ -123,7 +123,7 @@ export class Services extends Recipe<SessionSource> {
 
   /** Registers an instance. Its default id is a UUID, and its `serviceType` says how long it stays. */
   async register(registration: Registration, options: WaitOptions = {}): Promise<RegisteredService> {
-    refuse("register", this.path, registrationProblem(registration));
+    refuse("register", this.path, findRegistrationProblem(registration));
     const session = sessionOf(this.source);
     let instance = applyChanges({
       name: registration.name,
@@ -152,7 +152,7 @@ export class Services extends Recipe<SessionSource> {
         return presence.signal;
       },
       update: async (changes, limits = {}) => {
-        refuse("update", presence.path, updateProblem(changes, instance));
+        refuse("update", presence.path, findUpdateProblem(changes, instance));
         const before = instance;
         const after = instance = applyChanges(instance, changes);
         const write = () =>
@@ -169,8 +169,8 @@ export class Services extends Recipe<SessionSource> {
 
   /** @returns Names of all services that have been registered, sorted. @throws {WaitTimeoutError} */
   names(options: WaitOptions = {}): Promise<string[]> {
-    const list = async (session: RecipeSession) => (await session.freshChildren(this.path)).sort();
-    return this.within("list", options, () => inAnySession(this.source, list));
+    const list = async (session: RecipeSession) => (await session.syncAndListChildren(this.path)).sort();
+    return this.within("list", options, () => retryAcrossSessions(this.source, list));
   }
 
   /** Watches the instances of a service. There may be none at first. @throws {WaitTimeoutError} */

@@ -114,7 +114,7 @@ export function hasNextSession(source: SessionSource, { zk }: RecipeSession): bo
  *
  * @throws The error of `work`, if there is no other session.
  */
-export async function inAnySession<T>(
+export async function retryAcrossSessions<T>(
   source: SessionSource,
   work: (session: RecipeSession) => Promise<T>,
 ): Promise<T> {

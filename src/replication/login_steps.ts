@@ -49,7 +49,7 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
       const result = decodeQuorumAuth(this.bytes);
       if (result.kind === "more") return;
       if (result.kind === "bad") return this.fail(`sent ${result.reason}`);
-      if (result.kind === "other") return this.onOther();
+      if (result.kind === "other") return this.onNonLoginPacket();
       this.bytes = this.bytes.slice(result.size);
       this.onPacket(result);
     }
@@ -88,7 +88,7 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
 
   protected abstract onPacket(packet: Packet): void;
   /** Called when something other than a login packet arrives. */
-  protected abstract onOther(): void;
+  protected abstract onNonLoginPacket(): void;
 }
 
 /** The connecting side, which logs in. */
@@ -122,7 +122,7 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
     });
   }
 
-  protected onOther(): void {
+  protected onNonLoginPacket(): void {
     this.fail(`does not let servers log in, ${remedy}`);
   }
 
@@ -201,12 +201,12 @@ export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
   }
 
   protected onEnd(): void {
-    if (this.#hasBegun || this.bytes.length > 0 || !this.#rules.isRequired) return this.onOther();
+    if (this.#hasBegun || this.bytes.length > 0 || !this.#rules.isRequired) return this.onNonLoginPacket();
     this.finish();
     this.end.left();
   }
 
-  protected onOther(): void {
+  protected onNonLoginPacket(): void {
     if (this.#hasBegun) this.fail("did not finish its login");
     else if (this.#rules.isRequired) {
       this.fail("did not log in, which quorum.auth.serverRequireSasl requires");

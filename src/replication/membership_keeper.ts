@@ -208,7 +208,7 @@ export class MembershipKeeper {
     if (!this.isChanging) return;
     this.#lastSeen = this.#committed;
     this.#isLastSeenKept = true;
-    this.#keepLastSeen(this.#files?.withdraw());
+    this.#persistLastSeen(this.#files?.withdraw());
   }
 
   /**
@@ -296,10 +296,10 @@ export class MembershipKeeper {
     if (membership.version === this.#lastSeen.version && this.#isLastSeenKept) return;
     this.#lastSeen = membership;
     this.#isLastSeenKept = true;
-    this.#keepLastSeen(this.#files?.propose(membership));
+    this.#persistLastSeen(this.#files?.propose(membership));
   }
 
-  #keepLastSeen(work: DiskWork | undefined): void {
+  #persistLastSeen(work: DiskWork | undefined): void {
     if (work === undefined) return;
     const membership = this.#lastSeen;
     this.#options.write(work, true, (error) => {

@@ -9,7 +9,7 @@ import type { PortSharing } from "../base/network.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { Access } from "../auth/access.ts";
 import { Preparation } from "../pipeline/preparation.ts";
-import { createsTtl } from "../pipeline/ttl_creation.ts";
+import { allowsTtlCreation } from "../pipeline/ttl_creation.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
 import { type Zxid, zxidOrNone } from "../protocol/zxid.ts";
 import { SessionIds, type SessionIdShare } from "../session/session_ids.ts";
@@ -231,7 +231,7 @@ export class ServerCore {
     const { tree } = this.config;
     return new Preparation(this.tree, this.access, {
       ownerRules: this.#ownerRules,
-      createsTtl: createsTtl(tree, this.tree),
+      createsTtl: allowsTtlCreation(tree, this.tree),
       enforceQuota: tree.enforceQuota,
       closeSessionTxn: tree.closeSessionTxn,
       containerNeverUsedMs: tree.containers.neverUsedMs,

@@ -80,9 +80,11 @@ export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | un
     },
     connectionExpirySets: () => groupConnectionsByExpiry(options),
     globalSessions: () => tree.sessions,
-    sessionExpirySets: () => sortByWallTime(clients.global.sets(), clock),
+    sessionExpirySets: () => sortByWallTime(clients.global.groupIdsByDeadline(), clock),
     localSessionExpirySets: () =>
-      clients.opensLocal || hub.isReadOnly ? sortByWallTime(clients.local.sets(), clock) : undefined,
+      clients.opensLocal || hub.isReadOnly
+        ? sortByWallTime(clients.local.groupIdsByDeadline(), clock)
+        : undefined,
     *ephemeralsBySession() {
       for (const session of tree.ephemerals.sessions()) yield [session, tree.ephemerals.of(session)];
     },

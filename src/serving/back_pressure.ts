@@ -107,9 +107,9 @@ export class WaitQueues {
     serveQueue(this.time, flow);
     let areAllTried = true;
     if (this.commits.size > 0 && !flow.isFull) {
-      flow.shareAmong(this.commits.size);
+      flow.divideRequestLimit(this.commits.size);
       areAllTried = serveQueue(this.commits, flow);
-      flow.endShares();
+      flow.stopDividingRequestLimit();
     }
     return !areAllTried || this.time.size > 0 ||
       memoryQueues.some((name) => this[name].size > 0 && memory.hasRoom(name));
@@ -179,15 +179,15 @@ export class BackPressure {
   admits(bytes: Uint8Array, start: number, end: number): boolean {
     const kind = findOp(int32At(bytes, start + 4))?.kind;
     let reason: WaitReason | null = null;
-    if (kind === "read") reason = this.#reasonForRead(bytes, start, end);
+    if (kind === "read") reason = this.#findReadWaitReason(bytes, start, end);
     else if (kind === "write") {
       const { flow, queues } = this.#host;
-      if (!flow.bulk.admits(this, end - start, this.#isNextIn(queues.bulk))) reason = "bulkWrite";
+      if (!flow.bulk.admits(this, end - start, this.#isFirstInQueue(queues.bulk))) reason = "bulkWrite";
     }
     return this.#admitOrWait(reason);
   }
 
-  #reasonForRead(bytes: Uint8Array, start: number, end: number): WaitReason | null {
+  #findReadWaitReason(bytes: Uint8Array, start: number, end: number): WaitReason | null {
     const { requests } = this.#connection;
     const { memory, queues } = this.#host;
     const mayBeFull = memory.mayRepliesBeFull;
@@ -204,14 +204,14 @@ export class BackPressure {
     const hasWaited = queues.replyMemory.has(this) || queues.kernelMemory.has(this);
     const usesSharedCopy = (hasWaited || queues.replyMemory.size === 0) &&
       requests.estimateCopies(bytes, start, end) <= limits.smallReplyBytesMax;
-    return this.#reasonForMemory(usesSharedCopy ? "kernelMemory" : "replyMemory");
+    return this.#findMemoryWaitReason(usesSharedCopy ? "kernelMemory" : "replyMemory");
   }
 
-  #reasonForMemory(name: MemoryQueue): WaitReason | null {
-    return this.#isNextIn(this.#host.queues[name]) && this.#host.memory.hasRoom(name) ? null : name;
+  #findMemoryWaitReason(name: MemoryQueue): WaitReason | null {
+    return this.#isFirstInQueue(this.#host.queues[name]) && this.#host.memory.hasRoom(name) ? null : name;
   }
 
-  #isNextIn(queue: ReadonlySet<BackPressure>): boolean {
+  #isFirstInQueue(queue: ReadonlySet<BackPressure>): boolean {
     return queue.size === 0 || queue.values().next().value === this;
   }
 
@@ -227,7 +227,7 @@ export class BackPressure {
     const { requests, memory } = this.#connection;
     if (this.#slice.isOver(this.#host.flow, requestBytes)) this.waitFor("timeSlice");
     else if (requests.pendingCount > 0 || memory.unsent > 0) {
-      const reason = this.#reasonAtLimits(requests.isFull);
+      const reason = this.#findLimitWaitReason(requests.isFull);
       if (reason !== null) this.waitFor(reason);
     }
     return this.#reason === null;
@@ -239,7 +239,7 @@ export class BackPressure {
     const all = this.#host.memory;
     const bytes = this.#splitter.arrivingBytes;
     if (bytes > limits.smallRequestBytesMax && memory.admitted === 0 && isConnected) {
-      if (this.#admitOrWait(this.#reasonForMemory("requestMemory"))) {
+      if (this.#admitOrWait(this.#findMemoryWaitReason("requestMemory"))) {
         memory.setAdmitted(bytes);
         this.#splitter.reserveFrame();
       }
@@ -260,7 +260,7 @@ export class BackPressure {
   }
 
   /** Ends the wait for `reason`, if any. The connection resumes at the end of this event-loop turn. */
-  onEnded(reason: WaitReason): void {
+  endWait(reason: WaitReason): void {
     if (this.#reason === reason) this.#setReason("timeSlice");
   }
 
@@ -270,13 +270,13 @@ export class BackPressure {
     this.waitFor("earlierWrite");
     return () => {
       this.#awaitsEarlierWrite = false;
-      this.onEnded("earlierWrite");
+      this.endWait("earlierWrite");
     };
   }
 
   /** The number of the socket's unsent bytes has changed. */
   afterOutput(): void {
-    if (this.#connection.memory.unsent === 0) this.onEnded("slowReader");
+    if (this.#connection.memory.unsent === 0) this.endWait("slowReader");
     else if (this.#isSlow) this.waitFor("slowReader");
   }
 
@@ -327,10 +327,10 @@ export class BackPressure {
     if (connection.isHeld) return "leader";
     if (this.#awaitsEarlierWrite) return "earlierWrite";
     if (this.#host.leases.isWaiting(connection)) return "lease";
-    return this.#reasonAtLimits(!connection.requests.hasRoom);
+    return this.#findLimitWaitReason(!connection.requests.hasRoom);
   }
 
-  #reasonAtLimits(hasManyPending: boolean): WaitReason | null {
+  #findLimitWaitReason(hasManyPending: boolean): WaitReason | null {
     const { requests } = this.#connection;
     if (this.#isSlow) return "slowReader";
     if (hasManyPending) return requests.isLongReadDue ? "longRead" : "ownRequests";

@@ -9,7 +9,7 @@ import { JuteReader } from "../jute/reader.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
 import type { MultiReadLimits, WriteOp } from "../pipeline/op.ts";
-import { createsTtl } from "../pipeline/ttl_creation.ts";
+import { allowsTtlCreation } from "../pipeline/ttl_creation.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
@@ -118,7 +118,7 @@ export class ClientHub implements DatabaseEffects {
     this.multiReadLimits = config.limits.multiRead;
     this.keeperZnodes = new KeeperZnodes({
       abilities: () => ({
-        createsTtl: createsTtl(config.tree, this.tree),
+        createsTtl: allowsTtlCreation(config.tree, this.tree),
         takesKeeperWrites: this.#role?.takesKeeperWrites === true,
         disabled: config.disabledKeeperFeatures,
       }),
@@ -248,9 +248,9 @@ export class ClientHub implements DatabaseEffects {
   }
 
   /** Proposes a write that comes from the server, not a client. @returns False if it cannot do so now. */
-  submitOwn(op: WriteOp, body: JuteReader): boolean {
+  submitInternalWrite(op: WriteOp, body: JuteReader): boolean {
     this.turn.begin();
-    return this.#role?.submitOwn?.(op, body) === true;
+    return this.#role?.submitInternalWrite?.(op, body) === true;
   }
 
   /** Refuses new clients and disconnects the others. Their sessions live on. */

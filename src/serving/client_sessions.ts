@@ -143,7 +143,7 @@ export class ClientSessions {
   }
 
   /** Attaches a held connection to its session again, under the new role. */
-  adopt(connection: Connection): void {
+  adoptHeldSession(connection: Connection): void {
     if (!connection.isConnected || connection.session!.isLocal) return;
     const { id, timeoutMs } = connection.session!;
     // An upgraded local session may still get its createSession txn. Any other missing session is lost.

@@ -14,7 +14,7 @@ import {
   type ConnectRequest,
   decodeConnectRequest,
   findUnsupportedFraming,
-  invalidSessionResponse,
+  makeInvalidSessionResponse,
 } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { noSession, type SessionId, sessionPassword } from "../protocol/session_id.ts";
@@ -306,7 +306,7 @@ export class Connection
     if (setting !== undefined) {
       // ClickHouse logs the protocol version of this reply, and then retries without compression.
       this.host.admission.onKeeperProtocol(this, setting);
-      this.#output.writeConnectResponse(invalidSessionResponse(false));
+      this.#output.writeConnectResponse(makeInvalidSessionResponse(false));
       return this.end();
     }
     let request: ConnectRequest;
@@ -345,7 +345,7 @@ export class Connection
   /** The client cannot continue its session: says so and ends the connection. */
   onSessionInvalid(): void {
     if (this.#phase !== "connecting") return;
-    this.#output.writeConnectResponse(invalidSessionResponse(this.#connectRequest!.readOnly));
+    this.#output.writeConnectResponse(makeInvalidSessionResponse(this.#connectRequest!.readOnly));
     this.end();
   }
 
@@ -415,8 +415,8 @@ export class Connection
     }
   }
 
-  addWork(bytes: number): void {
-    this.#slice.addWork(bytes);
+  chargeTimeSlice(bytes: number): void {
+    this.#slice.addCost(bytes);
   }
 
   // Sending output and ending the connection.
@@ -459,7 +459,7 @@ export class Connection
   /** A lease renewal was answered. The output is sent now, or has to wait again. */
   onLeaseAnswered(): void {
     this.#output.queue();
-    this.backPressure.onEnded("lease");
+    this.backPressure.endWait("lease");
   }
 
   countRequestBytes(): void {
@@ -540,7 +540,7 @@ export class Connection
     if (this.#phase === "closed") return writes;
     this.isHeld = false;
     this.#output.queue();
-    this.backPressure.onEnded("leader");
+    this.backPressure.endWait("leader");
     return writes;
   }
 }

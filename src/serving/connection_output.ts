@@ -167,7 +167,7 @@ export class ConnectionOutput {
     const latencyMs = nowMs - receivedMs;
     const bytes = out.sizeFrom(at) - 4 + laterBytes;
     out.intAt(at, bytes);
-    this.#slice.addWork(bytes);
+    this.#slice.addCost(bytes);
     metrics.clientResponseSize.record(bytes);
     metrics.responseBytes.add(bytes);
     metrics.requestLatency.record(latencyMs);

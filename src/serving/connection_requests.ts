@@ -135,7 +135,7 @@ export class ConnectionRequests {
     if (code !== OpCode.auth && code !== OpCode.sasl && !host.admission.mayServe(connection.authIds)) {
       return this.#answer(xid, code, ErrorCode.sessionClosedRequireSaslAuth);
     }
-    if (op === undefined) return this.#onOwnRequest(xid, code);
+    if (op === undefined) return this.#onPingOrLogin(xid, code);
     if (this.#isNew) this.#onFirstRequest(code);
     // A local session ends without a txn.
     if (code === OpCode.closeSession && connection.session!.isLocal) {
@@ -149,11 +149,11 @@ export class ConnectionRequests {
     if (code === OpCode.multiRead && connection.isClickHouse && end - start >= longReadFromBytes) {
       return this.#onLongRead(xid, bytes.slice(start + 8, end));
     }
-    if (this.pendingCount > 0) return this.#onLaterRead(op, xid, bytes.slice(start + 8, end));
+    if (this.pendingCount > 0) return this.#queueRead(op, xid, bytes.slice(start + 8, end));
     this.#read(op, xid, host.turn.nowMs);
   }
 
-  #onLaterRead(op: ReadOp, xid: number, body: Uint8Array): void {
+  #queueRead(op: ReadOp, xid: number, body: Uint8Array): void {
     const request = this.#makeRequest(op, xid, body);
     request.replyBytes = this.#replyBytes;
     this.#wait(request);
@@ -249,7 +249,7 @@ export class ConnectionRequests {
    * The txn `zxid` of the oldest write is about to be applied. So the syncs before that write are done, even
    * if the leader was lost before it answered them: it received them before the write.
    */
-  answerBefore(write: ClientRequest, zxid: Zxid): void {
+  answerSyncsBeforeWrite(write: ClientRequest, zxid: Zxid): void {
     if (this.#pending?.peek() === write || !this.#connection.isConnected) return;
     // The client may already have seen the first zxid of the txn's epoch.
     const { tree } = this.#connection;
@@ -342,7 +342,7 @@ export class ConnectionRequests {
   }
 
   /** Answers ping, auth and sasl, which are not in the table of operations. */
-  #onOwnRequest(xid: number, code: number): void {
+  #onPingOrLogin(xid: number, code: number): void {
     if (code === OpCode.ping) return this.#answer(Xid.ping, code, ErrorCode.ok);
     if (code !== OpCode.auth && code !== OpCode.sasl) return this.#answer(xid, code, ErrorCode.unimplemented);
     const login = this.#login ??= new ClientLogin(this.#connection);
@@ -366,10 +366,10 @@ export class ConnectionRequests {
     const request = new ClientRequest(xid, code, null, body, authIds, this.#host.turn.nowMs, error);
     this.isOver = endsConnection(code, error);
     if (this.pendingCount > 0) return this.#wait(request);
-    this.#answerOwn(request);
+    this.#writeConnectionReply(request);
   }
 
-  #answerOwn(request: ClientRequest): void {
+  #writeConnectionReply(request: ClientRequest): void {
     const { code, error } = request;
     const { tree, session } = this.#connection;
     if (error === ErrorCode.sessionMoved) return this.#connection.end();
@@ -394,7 +394,7 @@ export class ConnectionRequests {
     this.pendingReplyBytes += request.replyBytes;
     if (request.op?.kind === "read") this.#pendingReads++;
     const { flow, admission } = this.#host;
-    flow.onPending(1);
+    flow.adjustPendingCount(1);
     const bytes = request.bytes = this.#requestBytes;
     if (request.op?.kind === "write") flow.bulk.window.onSent(bytes, request.receivedMs);
     admission.onPendingBytes(bytes, 1);
@@ -408,7 +408,7 @@ export class ConnectionRequests {
     if (request.op?.kind === "read") this.#pendingReads--;
     this.pendingReplyBytes -= request.replyBytes;
     this.heldBytes -= request.body?.length ?? 0;
-    this.#host.flow.onPending(-1);
+    this.#host.flow.adjustPendingCount(-1);
     this.#host.admission.onPendingBytes(request.bytes, -1);
   }
 
@@ -422,7 +422,7 @@ export class ConnectionRequests {
       pending.shift();
       this.#stopWaiting(next);
       if (next.op === null) {
-        this.#answerOwn(next);
+        this.#writeConnectionReply(next);
       } else {
         this.#reader.reset(next.body!);
         const { authIds } = connection;
@@ -459,7 +459,9 @@ export class ConnectionRequests {
       if (out.sizeFrom(at) > limits.apacheReplyBytesMax && error === ErrorCode.ok) {
         error = this.#onLargeReply();
       }
-      if (error === ErrorCode.marshallingError && this.#connection.isClickHouse) error = this.#onNoReply();
+      if (error === ErrorCode.marshallingError && this.#connection.isClickHouse) {
+        error = this.#onReplyBuildFailed();
+      }
       if (error !== ErrorCode.ok) output.failReply(at, error);
       latencyMs = output.endReply(at, op.code, xid, zxid, receivedMs);
     }
@@ -467,7 +469,7 @@ export class ConnectionRequests {
   }
 
   /** @returns The error for a reply that cannot be built. MARSHALLINGERROR would end ClickHouse's session. */
-  #onNoReply(): ErrorCode {
+  #onReplyBuildFailed(): ErrorCode {
     this.#connection.onTooLarge(
       `its reply would exceed ${this.#host.budget.replyBytesMax} bytes, or it cannot be decoded`,
     );

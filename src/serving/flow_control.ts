@@ -51,7 +51,7 @@ export class FlowControl {
   }
 
   /** Requests were taken or answered. */
-  onPending(change: number): void {
+  adjustPendingCount(change: number): void {
     this.#pendingCount += change;
   }
 
@@ -76,13 +76,13 @@ export class FlowControl {
 
   /**
    * Gives each of the connections that are about to be resumed an equal share of the request limit, until
-   * {@link endShares}. Without shares the first few would use up the limit.
+   * {@link stopDividingRequestLimit}. Without shares the first few would use up the limit.
    */
-  shareAmong(connections: number): void {
+  divideRequestLimit(connections: number): void {
     this.#share = Math.max(1, Math.floor(this.#pendingMax / connections));
   }
 
-  endShares(): void {
+  stopDividingRequestLimit(): void {
     this.#share = Infinity;
   }
 }

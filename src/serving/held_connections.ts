@@ -87,7 +87,7 @@ export class HeldConnections {
     if (epoch !== this.#epoch && epoch !== this.#epoch + 1) {
       return this.closeAll("the leader changed more than once meanwhile");
     }
-    for (const connection of this.#held.keys()) this.#clients.adopt(connection);
+    for (const connection of this.#held.keys()) this.#clients.adoptHeldSession(connection);
     if (epoch !== this.#epoch) return this.#release();
     this.#syncing = role;
     const onSyncDone = () => this.#syncing === role && this.#release();

@@ -34,7 +34,7 @@ const portionParts = 2048;
 const headerBytes = 8;
 
 /** Reserves memory for a long read. @returns False, and reserves nothing, if the bytes do not fit. */
-function take(memory: ClientMemory, bytes: number): boolean {
+function tryReserveMemory(memory: ClientMemory, bytes: number): boolean {
   const fits = memory.longReads + bytes <= memory.bytesMaxOf("longReads");
   if (fits) memory.longReads += bytes;
   else memory.refusals.long_reads++;
@@ -95,7 +95,7 @@ export class LongRequest implements LongFrame {
   #onHeader(): void {
     const isWanted = (this.code === OpCode.multiRead || this.code === OpCode.multi) &&
       this.length <= limits.longReadBytesMax;
-    if (!isWanted || !take(this.#memory, this.length)) return;
+    if (!isWanted || !tryReserveMemory(this.#memory, this.length)) return;
     const whole = new Uint8Array(this.length);
     whole.set(this.#bytes);
     this.#bytes = whole;
@@ -121,7 +121,7 @@ export class LongRead {
   constructor(body: Uint8Array, memory: ClientMemory) {
     this.#memory = memory;
     this.#reader.reset(body);
-    this.#hold(body.length);
+    this.#reserveOrFail(body.length);
   }
 
   /** Answers the next portion of the parts. */
@@ -139,7 +139,7 @@ export class LongRead {
     if (this.#parts.problem !== null) return this.#fail(this.#parts.problem);
     this.#portions.push(reply.copy());
     this.replyBytes += reply.length;
-    this.#hold(reply.length);
+    this.#reserveOrFail(reply.length);
   }
 
   /** True while portions wait to be sent. */
@@ -158,8 +158,8 @@ export class LongRead {
     this.#portions = [];
   }
 
-  #hold(bytes: number): void {
-    if (take(this.#memory, bytes)) this.#heldBytes += bytes;
+  #reserveOrFail(bytes: number): void {
+    if (tryReserveMemory(this.#memory, bytes)) this.#heldBytes += bytes;
     else this.#fail(`large reads are limited to ${this.#memory.bytesMaxOf("longReads")} bytes in total`);
   }
 

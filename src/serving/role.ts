@@ -98,5 +98,5 @@ export interface Role extends Renewer {
    * Takes a write of the server itself, such as the deletion of an empty container.
    * @returns False if not possible now.
    */
-  submitOwn?(op: WriteOp, body: JuteReader): boolean;
+  submitInternalWrite?(op: WriteOp, body: JuteReader): boolean;
 }

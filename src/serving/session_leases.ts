@@ -70,7 +70,7 @@ const renewalsPerTimeout = 10;
 const reserveIntervals = 1.5;
 
 /** @returns When a lease ends, if `sinceMs` is the earlier of the two times in the lease rule above. */
-function leaseEnd({ timeoutMs }: Session, sinceMs: number): number {
+function computeLeaseEnd({ timeoutMs }: Session, sinceMs: number): number {
   return sinceMs + leasePart * timeoutMs;
 }
 
@@ -106,7 +106,7 @@ export class SessionLeases {
 
   /** @param askedMs A time before the leader was asked to create or continue the session. */
   onSession(connection: Connection, askedMs: number): void {
-    connection.leaseUntilMs = leaseEnd(connection.session!, askedMs);
+    connection.leaseUntilMs = computeLeaseEnd(connection.session!, askedMs);
     this.#planRenewal(connection.session!.timeoutMs);
   }
 
@@ -137,8 +137,8 @@ export class SessionLeases {
       this.#extendWithoutRenewal(connection);
       if (nowMs <= connection.leaseUntilMs) return true;
       // A client that does not ping still gets its watch events, as it would from Apache.
-      const isSilent = leaseEnd(session, session.heardMs) <= connection.leaseUntilMs;
-      if (isSilent && nowMs <= leaseEnd(session, this.#lastFollowedMs(session))) return true;
+      const isSilent = computeLeaseEnd(session, session.heardMs) <= connection.leaseUntilMs;
+      if (isSilent && nowMs <= computeLeaseEnd(session, this.#lastFollowedMs(session))) return true;
       if (this.#askedMs === null) this.#queueRenewal();
     }
     this.#waiting.add(connection);
@@ -167,7 +167,10 @@ export class SessionLeases {
   }
 
   #extend(connection: Connection, sinceMs: number): void {
-    connection.leaseUntilMs = Math.max(connection.leaseUntilMs, leaseEnd(connection.session!, sinceMs));
+    connection.leaseUntilMs = Math.max(
+      connection.leaseUntilMs,
+      computeLeaseEnd(connection.session!, sinceMs),
+    );
   }
 
   /** Makes regular renewals frequent enough for a session with this timeout. */
@@ -242,7 +245,7 @@ export class SessionLeases {
       if (session === null || session.isLocal) continue;
       this.#extendWithoutRenewal(connection);
       // While renewals are answered, only a silent client has an old lease. It gets its full timeout.
-      if (nowMs <= leaseEnd(session, this.#followedMs)) continue;
+      if (nowMs <= computeLeaseEnd(session, this.#followedMs)) continue;
       if (nowMs + intervalMs > connection.leaseUntilMs + gracePart * session.timeoutMs) {
         unconfirmed.push(connection);
       }

@@ -27,7 +27,7 @@ export class TimeSlice {
   }
 
   /** @param bytes The size of a reply, or the cost of other work as an equivalent number of bytes. */
-  addWork(bytes: number): void {
+  addCost(bytes: number): void {
     this.#work += bytes;
   }
 

@@ -1,4 +1,4 @@
-import { copyRun } from "../jute/byte_runs.ts";
+import { copyByteRange } from "../jute/byte_runs.ts";
 import { type Chunk, chunks } from "../jute/chunk_pool.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { ClientRequest } from "./client_request.ts";
@@ -33,7 +33,15 @@ export class WriteBodies {
     request.keptIn = buffer;
     request.keptAt = buffer.length;
     request.keptBytes = remaining;
-    copyRun(bytes, dataView, position, remaining, buffer.chunk.bytes, buffer.chunk.dataView, buffer.length);
+    copyByteRange(
+      bytes,
+      dataView,
+      position,
+      remaining,
+      buffer.chunk.bytes,
+      buffer.chunk.dataView,
+      buffer.length,
+    );
     buffer.length += remaining;
   }
 
@@ -43,7 +51,7 @@ export class WriteBodies {
     request.keptIn = null;
     if (--buffer.inUse > 0) return;
     if (buffer === this.#current) buffer.length = 0;
-    else chunks.give(buffer.chunk);
+    else chunks.returnChunk(buffer.chunk);
   }
 
   #bufferFor(bytes: number): BodyBuffer {

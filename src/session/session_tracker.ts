@@ -101,7 +101,7 @@ export class SessionTracker {
     session.sameLow = this.#byLow.get(session.idLow) ?? null;
     this.#byLow.set(session.idLow, session);
     this.#size++;
-    this.#place(session);
+    this.#moveToBucket(session);
     return session;
   }
 
@@ -120,7 +120,9 @@ export class SessionTracker {
   setTimeout(session: Session, timeoutMs: number, nowMs: number): void {
     session.timeoutMs = timeoutMs;
     session.heardMs = nowMs;
-    if (session.bucket !== null && this.deadlineOf(session) < session.bucket.timeMs) this.#place(session);
+    if (session.bucket !== null && this.deadlineOf(session) < session.bucket.timeMs) {
+      this.#moveToBucket(session);
+    }
   }
 
   /** @returns When the session expires if nothing more is heard from its client. */
@@ -140,7 +142,7 @@ export class SessionTracker {
     } else if (session.sameLow !== null) this.#byLow.set(session.idLow, session.sameLow);
     else this.#byLow.delete(session.idLow);
     session.sameLow = null;
-    if (session.bucket !== null) this.#unplace(session);
+    if (session.bucket !== null) this.#removeFromBucket(session);
     this.#size--;
     return true;
   }
@@ -157,9 +159,9 @@ export class SessionTracker {
     while (this.#earliestMs <= nowMs) {
       const bucket = this.#buckets.get(this.#earliestMs)!;
       for (let session = bucket.first; session !== null; session = bucket.first) {
-        this.#unplace(session);
+        this.#removeFromBucket(session);
         if (session.closing) continue;
-        if (this.deadlineOf(session) > nowMs) this.#place(session);
+        if (this.deadlineOf(session) > nowMs) this.#moveToBucket(session);
         else {
           session.closing = true;
           onExpired(session);
@@ -186,7 +188,7 @@ export class SessionTracker {
     assert(session.closing, "only the close of a closing session is retried");
     session.closing = false;
     session.heardMs = session.retriedMs = nowMs - session.timeoutMs;
-    this.#place(session);
+    this.#moveToBucket(session);
   }
 
   /**
@@ -210,7 +212,7 @@ export class SessionTracker {
   }
 
   /** The ids of open sessions by the time they expire, earliest first, as `dump` lists them. */
-  sets(): Map<number, SessionId[]> {
+  groupIdsByDeadline(): Map<number, SessionId[]> {
     const sets = new Map<number, SessionId[]>();
     for (const session of this.sessions()) {
       if (session.closing) continue;
@@ -223,8 +225,8 @@ export class SessionTracker {
   }
 
   /** Moves a session to the bucket of its deadline. */
-  #place(session: Session): void {
-    if (session.bucket !== null) this.#unplace(session);
+  #moveToBucket(session: Session): void {
+    if (session.bucket !== null) this.#removeFromBucket(session);
     const timeMs = this.deadlineOf(session);
     let bucket = this.#buckets.get(timeMs);
     if (bucket === undefined) {
@@ -238,7 +240,7 @@ export class SessionTracker {
     bucket.first = session;
   }
 
-  #unplace(session: Session): void {
+  #removeFromBucket(session: Session): void {
     const bucket = session.bucket!;
     if (session.before !== null) session.before.after = session.after;
     else bucket.first = session.after;

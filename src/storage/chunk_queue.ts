@@ -70,5 +70,5 @@ export class ChunkQueue {
 
 /** Returns all chunks of the list to the pool. */
 function recycle(list: Chunk[]): void {
-  while (list.length > 0) chunks.give(list.pop()!);
+  while (list.length > 0) chunks.returnChunk(list.pop()!);
 }

@@ -39,7 +39,7 @@ export function openDataDirs(options: DataDirsOptions): DataDirs {
     snapshots: joinPath(dataDir, versionDirectory),
     logs: joinPath(dataLogDir, versionDirectory),
   };
-  for (const directory of new Set([dirs.snapshots, dirs.logs])) prepare(options, directory);
+  for (const directory of new Set([dirs.snapshots, dirs.logs])) prepareDirectory(options, directory);
   if (dirs.snapshots !== dirs.logs) {
     refuseMisplacedFiles(disk, dirs.logs, "snapshot", "dataLogDir", "dataDir");
     refuseMisplacedFiles(disk, dirs.snapshots, "log", "dataDir", "dataLogDir");
@@ -47,7 +47,7 @@ export function openDataDirs(options: DataDirsOptions): DataDirs {
   return dirs;
 }
 
-function prepare({ disk, create }: DataDirsOptions, directory: string): void {
+function prepareDirectory({ disk, create }: DataDirsOptions, directory: string): void {
   try {
     if (!disk.exists(directory)) {
       if (!create) {

@@ -14,7 +14,7 @@ export interface LockHolder {
   /**
    * @returns An id of the directory, in one line. It differs for a copy, after a reboot, and on another host.
    */
-  placeOf(directory: string): string;
+  identifyDirectory(directory: string): string;
   /** Takes an operating system lock that ends with this process. Absent if the system has no such locks. */
   takeSystemLock?(directory: string): SystemLock;
 }
@@ -73,7 +73,7 @@ export function lockDataDir(
   logger: Logger = silentLogger,
 ): DataLock {
   const path = joinPath(dataDir, lockName);
-  const place = holder.placeOf(dataDir);
+  const place = holder.identifyDirectory(dataDir);
   const system = holder.takeSystemLock?.(dataDir);
   const lock = typeof system === "string" ? undefined : system;
   const text = [holder.identity, place, ...(lock === undefined ? [] : [systemLine])].join("\n");

@@ -28,7 +28,7 @@ import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
-import { settlePendingLogs } from "./recovery/pending_log.ts";
+import { promoteOrRemovePendingLogs } from "./recovery/pending_log.ts";
 import { type LeaderData, type OldData, TruncAndSnap } from "./trunc_and_snap.ts";
 
 /** The server that owns a {@link Database}. It is told what happens to its txns. */
@@ -128,7 +128,7 @@ export class Database {
     this.committedLog = new CommittedLog(countMax, options.budget.committedLogBytesMax);
     this.#epochs = new EpochRecord(options);
     const history = this.#history = new HistoryRecord(options, {
-      findCommitted: () =>
+      findCommittedZxid: () =>
         this.#use.name === "serving" ? Math.min(tree.lastProcessedZxid, this.log.durableZxid) : 0,
       isEpochPlanned: () => this.#epochs.hasPlans,
     });
@@ -275,7 +275,7 @@ export class Database {
     const { config, disk, dirs, trace } = this.#options;
     yield* this.#history.repair();
     if (recovered === noData) return;
-    yield* settlePendingLogs(dirs);
+    yield* promoteOrRemovePendingLogs(dirs);
     if (config.storage.forceSync) {
       yield* fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
       trace?.({ kind: "durable", zxid: recovered.lastZxid });
@@ -353,16 +353,20 @@ export class Database {
     }
     this.#stageEpoch(epoch);
     const endsNew = isCurrent && this.#isDeclaredNew;
-    this.log.add(this.#epochs.plan(name, epoch, () => isCurrent ? this.#fsyncedZxid : 0, (error) => {
-      if (isCurrent && error === null) this.#history.forgetZxidSeen();
-      if (!endsNew) done(error);
-    }));
-    if (endsNew) this.#addStep(this.#removeInitializeFiles(), (error) => done(error as DiskError | null));
+    this.log.add(
+      this.#epochs.planEpochWrite(name, epoch, () => isCurrent ? this.#fsyncedZxid : 0, (error) => {
+        if (isCurrent && error === null) this.#history.forgetZxidSeen();
+        if (!endsNew) done(error);
+      }),
+    );
+    if (endsNew) {
+      this.#queueLogStep(this.#removeInitializeFiles(), (error) => done(error as DiskError | null));
+    }
   }
 
   /** Checks that this accepted epoch can be written. The next {@link saveEpochLater} reports any error. */
   stageAcceptedEpoch(epoch: number, onStaged: () => void): void {
-    this.#addStep(this.#epochs.stageAccepted(epoch), (error) => error === null && onStaged());
+    this.#queueLogStep(this.#epochs.stageAccepted(epoch), (error) => error === null && onStaged());
   }
 
   #stageEpoch(epoch: number): void {
@@ -372,7 +376,7 @@ export class Database {
   /** Writes the next epoch's files under temporary names. The log is busy until that succeeds or fails. */
   prepareEpoch(): void {
     this.#stageEpoch(this.acceptedEpoch + 1);
-    this.#addStep(this.#epochs.awaitStaged(), () => {});
+    this.#queueLogStep(this.#epochs.awaitStaged(), () => {});
   }
 
   /** @throws {DiskError} */
@@ -461,14 +465,14 @@ export class Database {
    */
   loadLater(): Recovered {
     const recovered = this.#read();
-    this.#addStep(this.#makeDurable(recovered), (error) => {
+    this.#queueLogStep(this.#makeDurable(recovered), (error) => {
       if (error instanceof DiskError) this.#effects.onFatal(error);
     });
     return recovered;
   }
 
   /** Queues disk work behind the pending txns and epoch writes. It fails if one of those writes fails. */
-  #addStep<Result>(work: DiskWork<Result>, done: WorkDone<Result>): void {
+  #queueLogStep<Result>(work: DiskWork<Result>, done: WorkDone<Result>): void {
     let outcome: Parameters<WorkDone<Result>> = [null];
     this.log.add({
       run: (end) =>
@@ -481,11 +485,11 @@ export class Database {
   }
 
   /** Queues a TRUNC or SNAP behind the pending txns, and sets {@link isChanging} until it ends. */
-  #change<Result>(makeWork: (old: OldData) => DiskWork<Result>, done: WorkDone<Result>): void {
+  #queueTruncOrSnap<Result>(makeWork: (old: OldData) => DiskWork<Result>, done: WorkDone<Result>): void {
     assert(this.#use.name === "idle", "a leader changes data only before clients are served");
     const old = { summary: this.summary, damage: this.#damage };
     this.#use = { name: "changing", old };
-    this.#addStep(makeWork(old), (error, result) => {
+    this.#queueLogStep(makeWork(old), (error, result) => {
       this.#use = { name: "idle" };
       done(error, result);
     });
@@ -500,7 +504,7 @@ export class Database {
    *   needs a leader's snapshot.
    */
   truncate(zxid: Zxid, leader: HistoryUpTo | undefined, done: WorkDone<boolean>): void {
-    this.#change(
+    this.#queueTruncOrSnap(
       (old) => this.#truncAndSnap.truncate(zxid, old, leader),
       (error, isCut) => done(error, isCut && this.#damage === null),
     );
@@ -537,7 +541,7 @@ export class Database {
   /** Durably replaces everything on disk with the tree that came from a leader. See `trunc_and_snap.ts`. */
   replaceByTree(leader: LeaderData, done: WorkDone): void {
     assert(this.tree.lastProcessedZxid >= 0, "the tree has come from a leader");
-    this.#change((old) => this.#truncAndSnap.replace(old, leader), done);
+    this.#queueTruncOrSnap((old) => this.#truncAndSnap.replace(old, leader), done);
   }
 
   /** See {@link openHistory}. @param isPreferred Use the log even if a snapshot would be smaller. */

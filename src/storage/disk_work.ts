@@ -19,7 +19,7 @@ import {
   type FileCall,
   type ReadCall,
 } from "../base/disk.ts";
-import { callNow, readCallNow, reportCall } from "../base/file_calls.ts";
+import { runAndPassResult, runCallBlocking, runReadCallBlocking } from "../base/file_calls.ts";
 
 /** An asynchronous operation, other than a single file call, that disk work can wait for. */
 type Wait = (done: WorkDone<unknown>) => void;
@@ -47,7 +47,7 @@ export function* fileCall<const Call extends FileCall>(
 }
 
 /** @returns The call that fsyncs a directory, so that creations, renames and removals in it are durable. */
-export function fsyncNames(directory: string): FileCall {
+export function fsyncDirectoryCall(directory: string): FileCall {
   return { op: "fsyncDirectory", path: directory };
 }
 
@@ -102,17 +102,21 @@ export function runAsync<Result>(disk: Starter, work: DiskWork<Result>): Promise
 
 /** Runs disk work synchronously. @throws {StorageError} */
 export function runNow<Result>(disk: Disk, work: DiskWork<Result>): Result {
-  return runBlocking(work, (call) => callNow(disk, call));
+  return runBlocking(work, (call) => runCallBlocking(disk, call));
 }
 
 /** Like {@link runNow}, for work that changes nothing. @throws {StorageError} */
 export function readNow<Result>(disk: DiskReader, work: ReadWork<Result>): Result {
-  return runBlocking(work, (call) => readCallNow(disk, call as ReadCall));
+  return runBlocking(work, (call) => runReadCallBlocking(disk, call as ReadCall));
 }
 
 function runBlocking<Result>(work: DiskWork<Result>, make: (call: FileCall) => unknown): Result {
   let outcome = null as Parameters<WorkDone<Result>> | null;
-  runLater({ start: (call, done) => reportCall(() => make(call), done) }, work, (...end) => outcome = end);
+  runLater(
+    { start: (call, done) => runAndPassResult(() => make(call), done) },
+    work,
+    (...end) => outcome = end,
+  );
   assert(outcome !== null, "synchronous disk work waits only for file calls");
   const [error, result] = outcome;
   if (error !== null) throw error;

@@ -1,10 +1,10 @@
-import { decodeLatin1, plainBytes } from "../base/text.ts";
+import { decodeLatin1, normalizeToUtf8 } from "../base/text.ts";
 import { backupConfigPath, dynamicConfigPath, nextConfigPath } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
-import { findMember, type Membership, membershipLines } from "../quorum/membership.ts";
+import { findMember, formatMembershipLines, type Membership } from "../quorum/membership.ts";
 import { escapeValue, withoutKeys } from "../quorum/properties.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { type DiskWork, fileCall, fsyncNames } from "./disk_work.ts";
+import { type DiskWork, fileCall, fsyncDirectoryCall } from "./disk_work.ts";
 import { parentOf } from "./file_names.ts";
 import { readBytes, removeIfExists, writeAtomically } from "./small_files.ts";
 
@@ -57,7 +57,7 @@ export class DynamicConfig {
   /** Forgets the proposed membership: it will never be committed. */
   *withdraw(): DiskWork {
     if (yield* removeIfExists(nextConfigPath(this.#zooCfg))) {
-      yield fsyncNames(parentOf(this.#zooCfg));
+      yield fsyncDirectoryCall(parentOf(this.#zooCfg));
     }
   }
 
@@ -74,7 +74,7 @@ export class DynamicConfig {
 
     const { client, secureClient } = findMember(membership, this.#ownId) ?? {};
     const kept = withoutKeys(
-      decodeLatin1(plainBytes(yield* readBytes(this.#zooCfg))),
+      decodeLatin1(normalizeToUtf8(yield* readBytes(this.#zooCfg))),
       (key) =>
         isMemberKey(key) || key === "dynamicConfigFile" || key === "peerType" ||
         (client !== undefined && /^clientPort(?:Address)?$/.test(key)) ||
@@ -94,7 +94,7 @@ export class DynamicConfig {
  * ends with a newline, so that `echo server.4=… >>` adds one.
  */
 function formatDynamicConfig(membership: Membership): string {
-  return membershipLines(membership).map(escapeValue).sort().map((line) => `${line}\n`).join("");
+  return formatMembershipLines(membership).map(escapeValue).sort().map((line) => `${line}\n`).join("");
 }
 
 /** @param text Has no characters outside of ISO-8859-1. */

@@ -2,7 +2,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "./data_dirs.ts";
 import { DiskQueue, type DiskWork, fileCall, type ReadWork } from "./disk_work.ts";
 import { joinPath, listByZxidInSteps } from "./file_names.ts";
-import { findReplaced } from "./recovery/moved_files.ts";
+import { findReplacedDirectories } from "./recovery/moved_files.ts";
 import { DiskError } from "../base/disk.ts";
 
 /** Pause between two scans of the data directories, in ms: a minimum, plus some time for each file. */
@@ -53,7 +53,7 @@ export class FileSurvey {
     this.snapshotDirBytes = yield* this.#addSizes(snapshots);
     this.logDirBytes = logs === snapshots ? this.snapshotDirBytes : yield* this.#addSizes(logs);
     this.firstLoggedZxid = (yield* listByZxidInSteps(logs, "log"))[0]?.zxid ?? 0;
-    this.replacedDirectories = yield* findReplaced(this.#dirs);
+    this.replacedDirectories = yield* findReplacedDirectories(this.#dirs);
   }
 
   *#addSizes(directory: string): ReadWork<number> {

@@ -61,7 +61,7 @@ export class FsyncTimer {
   }
 
   /** Adds `ms` to the age of the calls in flight. `ms` excludes pauses of the process. */
-  onTime(ms: number): void {
+  addElapsedTime(ms: number): void {
     for (const timed of this.#inFlight) timed.ms += ms;
   }
 

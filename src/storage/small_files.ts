@@ -1,7 +1,7 @@
 /** Files that are read and written in one piece. All functions may throw a `DiskError`. */
 import { parentOf } from "./file_names.ts";
 import { DiskError, type DiskReader } from "../base/disk.ts";
-import { attempt, type DiskWork, fileCall, fsyncNames, readNow, type ReadWork } from "./disk_work.ts";
+import { attempt, type DiskWork, fileCall, fsyncDirectoryCall, readNow, type ReadWork } from "./disk_work.ts";
 
 /** Maximum length of a text file in a data directory. A longer one is damaged. */
 const textBytesMax = 64 * 1024;
@@ -61,7 +61,7 @@ export function* createFile(path: string, content: string | Uint8Array): DiskWor
 /** Renames a file, and makes the new name durable. */
 export function* renameDurably(path: string, to: string): DiskWork {
   yield { op: "rename", path, to };
-  yield fsyncNames(parentOf(to));
+  yield fsyncDirectoryCall(parentOf(to));
 }
 
 /**

@@ -42,7 +42,7 @@ import { listByZxidInSteps } from "./file_names.ts";
 import type { ServerLog, ServerLogOptions } from "./log/server_log.ts";
 import { truncateData } from "./log/truncation.ts";
 import { makeOldFilesDirName, moveAllExcept, MovedFiles, redundantEnding } from "./recovery/moved_files.ts";
-import { settlePendingLogs, writePendingLog } from "./recovery/pending_log.ts";
+import { promoteOrRemovePendingLogs, writePendingLog } from "./recovery/pending_log.ts";
 import { removeSyncMarker, writeSyncMarker } from "./recovery/sync_marker.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
@@ -144,7 +144,7 @@ export class TruncAndSnap {
     committedLog.clear(received?.zxid ?? zxid);
     log.continueAfter(received?.zxid ?? zxid);
     for (const entry of received?.txns ?? []) {
-      log.adopt(entry);
+      log.recordDurableTxn(entry);
       committedLog.appendWithoutCopy(entry);
     }
     yield* removeSyncMarker(dirs);
@@ -212,7 +212,7 @@ export class TruncAndSnap {
 
   *#forgetLaterTxns({ data, replaces }: LeaderData): DiskWork {
     const { dirs, tree } = this.#options;
-    yield* settlePendingLogs(dirs);
+    yield* promoteOrRemovePendingLogs(dirs);
     const history = data === undefined ? [] : replaces ? data.history : undefined;
     yield* this.#options.forgetTxnsAfter(tree.lastProcessedZxid, history);
   }
@@ -239,7 +239,7 @@ export class TruncAndSnap {
     if (received.txns.length > 0) yield* writePendingLog(dirs, received.zxid, received.txns);
     yield* snapshots.publishInSteps(received);
     this.#received = null;
-    yield* settlePendingLogs(dirs);
+    yield* promoteOrRemovePendingLogs(dirs);
   }
 
   #logReplacement({ summary }: OldData, { data, replaces }: LeaderData, moved: MovedFiles): void {

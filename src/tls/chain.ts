@@ -5,7 +5,7 @@ import { readCertificateFields } from "./certificate.ts";
  * @returns A certificate, then the one in `others` that signed it, then that one's signer, and so on: the
  *   order of TLS.
  */
-export function orderedChain(own: Uint8Array, others: readonly Uint8Array[]): Uint8Array[] {
+export function buildCertificateChain(own: Uint8Array, others: readonly Uint8Array[]): Uint8Array[] {
   const chain = [own];
   const left = others.filter((each) => each !== own).map((der) => ({ der, ...readCertificateFields(der) }));
   for (let last = readCertificateFields(own); chain.length <= others.length;) {

@@ -2,7 +2,7 @@ import { isSameBytes } from "../base/bytes.ts";
 import { JuteReader } from "../jute/reader.ts";
 import { readDer } from "./der.ts";
 import { toPem } from "./pem.ts";
-import { type Store, type StoreCrypto, type StoredKey, StoreError, utf16 } from "./store.ts";
+import { encodeUtf16, type Store, type StoreCrypto, type StoredKey, StoreError } from "./store.ts";
 
 /*
  * A JKS file, the older format of Java's key stores, big-endian:
@@ -27,7 +27,7 @@ export function isJks(bytes: Uint8Array): boolean {
  * @throws {StoreError | JuteError | DerError} If the password is wrong or the file is damaged.
  */
 export function readJks(file: Uint8Array, password: string, functions: StoreCrypto): Store {
-  const secret = utf16(password);
+  const secret = encodeUtf16(password);
   const end = file.length - digestBytes;
   const seal = functions.hash(
     "sha1",

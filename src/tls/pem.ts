@@ -23,7 +23,7 @@ const headerLine = /(?:Proc-Type|DEK-Info):\s*[\w,-]+/g;
  * environment variable, in JSON or in YAML may be indented, or have blanks or a written `\n` for its line
  * ends. OpenSSL refuses those, so each block is written again.
  */
-export function pemBlocks(file: string): PemBlock[] {
+export function parsePemBlocks(file: string): PemBlock[] {
   return Array.from(file.replace(/\\+[rn]/g, "\n").matchAll(block), ([, label, body]) => {
     const der = decodeBase64(body.replace(headerLine, "").replace(/^\s*[A-Za-z-]+:.*$/gm, ""));
     return { label, text: toPem(label, der, body.match(headerLine) ?? []), der };
@@ -39,5 +39,5 @@ export function toPem(label: string, der: Uint8Array, headers: readonly string[]
 
 /** @returns A PEM text reduced to its blocks, in the form that OpenSSL accepts. */
 export function tidyPem(file: string): string {
-  return pemBlocks(file).map(({ text }) => text).join("");
+  return parsePemBlocks(file).map(({ text }) => text).join("");
 }

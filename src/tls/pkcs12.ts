@@ -1,10 +1,10 @@
 /** PKCS12 stores, as OpenSSL and keytool write them (RFC 7292; PBES2 is in RFC 8018). */
 import { concatBytes } from "../base/bytes.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
-import { orderedChain } from "./chain.ts";
+import { buildCertificateChain } from "./chain.ts";
 import { toPem } from "./pem.ts";
 import { decryptRc2 } from "./rc2.ts";
-import { type Store, type StoreCrypto, type StoredKey, StoreError, utf16 } from "./store.ts";
+import { encodeUtf16, type Store, type StoreCrypto, type StoredKey, StoreError } from "./store.ts";
 
 const ids = {
   data: "1.2.840.113549.1.7.1",
@@ -85,7 +85,7 @@ export function readPkcs12(file: Uint8Array, password: string, functions: StoreC
     if (kind !== ids.keyBag && kind !== ids.encryptedKeyBag) continue;
     const own = certificates.find((each) => each.localKeyId === localKeyId && localKeyId !== "") ??
       certificates[0];
-    const chain = own === undefined ? [] : orderedChain(own.der, certificates.map(({ der }) => der));
+    const chain = own === undefined ? [] : buildCertificateChain(own.der, certificates.map(({ der }) => der));
     keys.push({
       ...(kind === ids.keyBag
         ? { key: toPem("PRIVATE KEY", value.bytes) }
@@ -115,7 +115,7 @@ function checkMac(mac: DerValue, content: Uint8Array, password: string, function
   const [algorithm, expected] = digestInfo.children;
   const hash = findHashName(algorithm.children[0].objectId);
   const length = functions.hash(hash).length;
-  const count = iterations === undefined ? 1 : boundedIterations(iterations);
+  const count = iterations === undefined ? 1 : readIterationCount(iterations);
   const key = deriveKey(
     { hash, purpose: 3, password, salt: salt.content, iterations: count, length },
     functions,
@@ -157,7 +157,7 @@ function decryptContent(content: DerValue, password: string, functions: StoreCry
     const { name, keyBytes } = oldCiphers[id.objectId] ?? {};
     if (name !== undefined) {
       const [salt, count] = parameters.children;
-      const common = { hash: "sha1", password, salt: salt.content, iterations: boundedIterations(count) };
+      const common = { hash: "sha1", password, salt: salt.content, iterations: readIterationCount(count) };
       const key = deriveKey({ ...common, purpose: 1, length: keyBytes }, functions);
       const iv = deriveKey({ ...common, purpose: 2, length: 8 }, functions);
       return name === "rc2"
@@ -189,7 +189,7 @@ function decryptPbes2(
     hash === undefined ? "sha1" : findHashName(hash),
     new TextEncoder().encode(password),
     salt.content,
-    { iterations: boundedIterations(iterations), length: keyBytes },
+    { iterations: readIterationCount(iterations), length: keyBytes },
   );
   return functions.decrypt(name, key, cipher.children[1].content, octets);
 }
@@ -200,7 +200,7 @@ function findHashName(id: string): string {
   return name;
 }
 
-function boundedIterations(value: DerValue): number {
+function readIterationCount(value: DerValue): number {
   const iterations = value.integer;
   if (iterations < 1 || iterations > iterationsMax) {
     throw new StoreError(`${iterations} iterations are not supported`);
@@ -224,7 +224,7 @@ function deriveKey(
   const diversifier = new Uint8Array(blockBytes).fill(purpose);
   const input = concatBytes([
     repeatToFillBlocks(salt, blockBytes),
-    repeatToFillBlocks(utf16(`${password}\0`), blockBytes),
+    repeatToFillBlocks(encodeUtf16(`${password}\0`), blockBytes),
   ]);
   let key = new Uint8Array();
   while (key.length < length) {

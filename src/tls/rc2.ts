@@ -26,7 +26,7 @@ const blockBytes = 8;
  * @throws {Error} If the padding is wrong, which a wrong key causes.
  */
 export function decryptRc2(key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array {
-  const words = expand(key);
+  const words = expandKey(key);
   const output = new Uint8Array(bytes.length);
   let before = iv;
   for (let at = 0; at + blockBytes <= bytes.length; at += blockBytes) {
@@ -42,7 +42,7 @@ export function decryptRc2(key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): 
 }
 
 /** @returns 64 words of 16 bits. All bits of the key count. */
-function expand(key: Uint8Array): Uint16Array {
+function expandKey(key: Uint8Array): Uint16Array {
   const bytes = new Uint8Array(128);
   bytes.set(key);
   const { length } = key;

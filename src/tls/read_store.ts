@@ -1,9 +1,9 @@
 import { decodeBase64 } from "../base/bytes.ts";
-import { plainText } from "../base/text.ts";
+import { normalizeText } from "../base/text.ts";
 import { JuteError } from "../jute/reader.ts";
 import { DerError, Tag } from "./der.ts";
 import { isJks, readJks } from "./jks.ts";
-import { type PemBlock, pemBlocks, toPem } from "./pem.ts";
+import { parsePemBlocks, type PemBlock, toPem } from "./pem.ts";
 import { isPkcs12, readPkcs12 } from "./pkcs12.ts";
 import { type Store, type StoreCrypto, StoreError } from "./store.ts";
 
@@ -31,8 +31,8 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
  */
 function decodeToPem(file: Uint8Array): string {
   if (file[0] === Tag.sequence && file[1] === 0x82) return toPem("CERTIFICATE", file);
-  const text = plainText(file);
-  return /^\s*LS0tLS1CRUdJTi/.test(text) ? plainText(decodeBase64(text)) : text;
+  const text = normalizeText(file);
+  return /^\s*LS0tLS1CRUdJTi/.test(text) ? normalizeText(decodeBase64(text)) : text;
 }
 
 /** False if the block's base64 is invalid, or lines of it are missing. */
@@ -44,7 +44,7 @@ function isComplete({ der, text }: PemBlock): boolean {
 
 /** Reads a PEM file. It may have its certificates in any order, so all of them go into the key's chain. */
 function readPem(text: string, password: string): Store {
-  const blocks = pemBlocks(text);
+  const blocks = parsePemBlocks(text);
   if (blocks.length === 0) {
     throw new StoreError(
       "the file is damaged, or its format is unknown: it is not PEM, PKCS12 or JKS. " +

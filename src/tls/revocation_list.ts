@@ -1,7 +1,7 @@
-import { decodeLatin1, plainText } from "../base/text.ts";
+import { decodeLatin1, normalizeText } from "../base/text.ts";
 import { formatDistinguishedName, readCertificateFields } from "./certificate.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
-import { pemBlocks, toPem } from "./pem.ts";
+import { parsePemBlocks, toPem } from "./pem.ts";
 import { StoreError } from "./store.ts";
 
 /** A list of revoked certificates (CRL, RFC 5280). */
@@ -34,8 +34,8 @@ const label = "X509 CRL";
  * @throws {StoreError} If there is none, or one is damaged.
  */
 export function readRevocationLists(file: Uint8Array): RevocationList[] {
-  const text = file[0] === Tag.sequence ? toPem(label, file) : plainText(file);
-  const blocks = pemBlocks(text).filter((each) => each.label === label);
+  const text = file[0] === Tag.sequence ? toPem(label, file) : normalizeText(file);
+  const blocks = parsePemBlocks(text).filter((each) => each.label === label);
   if (blocks.length === 0) {
     throw new StoreError("there is no list of revoked certificates in it (X509 CRL), as PEM or DER");
   }

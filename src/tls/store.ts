@@ -41,7 +41,7 @@ export interface StoreCrypto {
 }
 
 /** @returns The password in big-endian UTF-16, the form that JKS and PKCS12 hash. */
-export function utf16(text: string): Uint8Array {
+export function encodeUtf16(text: string): Uint8Array {
   const view = new DataView(new ArrayBuffer(text.length * 2));
   for (let at = 0; at < text.length; at++) view.setUint16(at * 2, text.charCodeAt(at));
   return new Uint8Array(view.buffer);

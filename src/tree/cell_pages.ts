@@ -121,7 +121,7 @@ export class CellPages {
       this.#classes[index] = sizeClass;
     }
     if (sizeClass.open.length === 0) this.#growClass(index, sizeClass);
-    return this.#take(sizeClass);
+    return this.#allocateInClass(sizeClass);
   }
 
   /** Frees a cell. This may move other records: see {@link CellMover}. */
@@ -137,7 +137,7 @@ export class CellPages {
     this.#pageFree[page] = (address & cellMask) + 1;
     this.#pageUsed[page]--;
     sizeClass.used--;
-    if (this.#pageOpenAt[page] === 0) this.#open(sizeClass, page);
+    if (this.#pageOpenAt[page] === 0) this.#addToOpenPages(sizeClass, page);
     const free = sizeClass.cells - sizeClass.used;
     if (free >= (sizeClass.used >>> 4) + this.#largestPageCells(sizeClass)) this.#shrinkClass(sizeClass);
   }
@@ -150,14 +150,14 @@ export class CellPages {
     this.#totalBytes = 0;
   }
 
-  #take(sizeClass: SizeClass): CellAddress {
+  #allocateInClass(sizeClass: SizeClass): CellAddress {
     const page = sizeClass.open[sizeClass.open.length - 1];
     let cell = this.#pageFree[page] - 1;
     if (cell >= 0) this.#pageFree[page] = this.#views[page].getInt32(cell * sizeClass.cellBytes, true);
     else cell = this.#pageFresh[page]++;
     sizeClass.used++;
     const used = ++this.#pageUsed[page];
-    if (used === this.#pageCells[page]) this.#close(sizeClass, page);
+    if (used === this.#pageCells[page]) this.#removeFromOpenPages(sizeClass, page);
     return (page << cellBits) | cell;
   }
 
@@ -171,7 +171,7 @@ export class CellPages {
     const page = this.#addPage(index, cellBytes, cells, pageBytes);
     sizeClass.pages.push(page);
     sizeClass.cells += cells;
-    this.#open(sizeClass, page);
+    this.#addToOpenPages(sizeClass, page);
   }
 
   /** Frees the emptiest page, if the others have room for its records. */
@@ -187,14 +187,14 @@ export class CellPages {
     const free = sizeClass.cells - sizeClass.used;
     if (free < this.#pageCells[page]) return;
 
-    if (this.#pageOpenAt[page] !== 0) this.#close(sizeClass, page);
+    if (this.#pageOpenAt[page] !== 0) this.#removeFromOpenPages(sizeClass, page);
     const { cellBytes } = sizeClass;
     const fresh = this.#pageFresh[page];
     for (let cell = 0; this.#pageUsed[page] > 0; cell++) {
       assert(cell < fresh, "a page's count of live cells is right");
       const at = cell * cellBytes;
       if (this.#views[page].getInt32(at + this.#freeFlagAt, true) === freeFlag) continue;
-      const to = this.#take(sizeClass);
+      const to = this.#allocateInClass(sizeClass);
       const target = this.#bytes[to >>> cellBits];
       target.set(this.#bytes[page].subarray(at, at + cellBytes), (to & cellMask) * cellBytes);
       this.#mover.onMoved((page << cellBits) | cell, to);
@@ -211,11 +211,11 @@ export class CellPages {
     return sizeClass.pages.length === 0 ? 0 : this.#pageCells[sizeClass.pages[sizeClass.pages.length - 1]];
   }
 
-  #open(sizeClass: SizeClass, page: number): void {
+  #addToOpenPages(sizeClass: SizeClass, page: number): void {
     this.#pageOpenAt[page] = sizeClass.open.push(page);
   }
 
-  #close(sizeClass: SizeClass, page: number): void {
+  #removeFromOpenPages(sizeClass: SizeClass, page: number): void {
     const at = this.#pageOpenAt[page] - 1;
     const last = sizeClass.open.pop()!;
     if (last !== page) {

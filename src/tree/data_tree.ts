@@ -142,8 +142,8 @@ export class DataTree {
   }
 
   /** @returns Containers and TTL znodes to be deleted: see {@link isDue}. */
-  reapCandidates(nowMs: number, neverUsedMs: number, countMax = Infinity): ReapCandidate[] {
-    return this.#derived.reapable.candidates(nowMs, neverUsedMs, countMax);
+  findReapCandidates(nowMs: number, neverUsedMs: number, countMax = Infinity): ReapCandidate[] {
+    return this.#derived.reapable.findDueZnodes(nowMs, neverUsedMs, countMax);
   }
 
   addWalker(walker: TreeWalker): void {
@@ -191,7 +191,7 @@ export class DataTree {
     this.quotas.rebuild();
     this.acls.purgeUnused();
     // The digests of the next txns may be wrong: see `TxnApplier.#raiseCversion`.
-    if (this.highestCounter?.numbersLeft === 0) this.digestAudit.awaitMatch();
+    if (this.highestCounter?.numbersLeft === 0) this.digestAudit.ignoreMismatchesUntilMatch();
     this.ensureConfigZnode();
   }
 

@@ -43,7 +43,7 @@ export class DigestAudit {
   readonly #logger: Logger;
   /** The digest stored in the loaded snapshot, kept until replay reaches its zxid. */
   #awaited: ZxidDigest | null = null;
-  /** True while mismatches are ignored: see {@link awaitMatch}. */
+  /** True while mismatches are ignored: see {@link ignoreMismatchesUntilMatch}. */
   #awaitsMatch = false;
   /**
    * The newest txn, 0 for none since the tree was created or loaded; its digest, and whether that was
@@ -109,16 +109,16 @@ export class DigestAudit {
    * @param snapshotZxid The snapshot's own zxid. If the digest is older, or has zxid 0 as in a new database,
    *   the tree counts as complete, and txns are compared from now on.
    */
-  expect(digest: ZxidDigest, snapshotZxid: Zxid): void {
+  expectSnapshotDigest(digest: ZxidDigest, snapshotZxid: Zxid): void {
     this.#awaited = digest.zxid > 0 && digest.zxid >= snapshotZxid ? digest : null;
-    this.#settle(snapshotZxid);
+    this.#checkSnapshotDigest(snapshotZxid);
   }
 
   /**
    * Differences do not count until a txn's digest matches. Either the tree came from a leader, without a
    * digest and with parts of later txns, or the leader is known to write wrong digests.
    */
-  awaitMatch(): void {
+  ignoreMismatchesUntilMatch(): void {
     this.#awaitsMatch = true;
   }
 
@@ -133,7 +133,7 @@ export class DigestAudit {
     const isLikely = version === digestVersion && this.#mismatches === 0;
     if (this.#awaited !== null || this.#awaitsMatch || (isOfHistory && !isLikely)) this.compareNewest();
     else if (isOfHistory) {
-      this.#remember(zxid, high, low);
+      this.#addToHistory(zxid, high, low);
       this.#unproven++;
     }
   }
@@ -143,14 +143,14 @@ export class DigestAudit {
     if (this.#isLookedAt) return;
     this.#isLookedAt = true;
     const zxid = this.#zxid;
-    if (this.#awaited !== null) this.#settle(zxid);
+    if (this.#awaited !== null) this.#checkSnapshotDigest(zxid);
     if (this.#awaited !== null) return;
     const { high, low } = this.#digest;
     const agrees = this.#version === digestVersion && high === this.#high && low === this.#low;
     if (!agrees) { for (; this.#unproven > 0; this.#unproven--) this.#history.pop(); }
     const isRemembered = this.#unproven > 0 && this.#history.at(this.#history.length - 1)!.zxid === zxid;
     this.#unproven = 0;
-    if (zxid % historyInterval === 0 && !isRemembered) this.#remember(zxid, high, low);
+    if (zxid % historyInterval === 0 && !isRemembered) this.#addToHistory(zxid, high, low);
     if (agrees) {
       this.#awaitsMatch = false;
       this.#agreedZxid = zxid;
@@ -181,7 +181,7 @@ export class DigestAudit {
     this.#unproven = 0;
   }
 
-  #remember(zxid: Zxid, high: number, low: number): void {
+  #addToHistory(zxid: Zxid, high: number, low: number): void {
     this.#history.push({ zxid, version: digestVersion, digest: int64FromHalves(high, low) });
     if (this.#history.length > historyLength) this.#history.shift();
   }
@@ -189,7 +189,7 @@ export class DigestAudit {
   /**
    * Compares the snapshot's digest once replay has reached its zxid. If there is no such txn, it is dropped.
    */
-  #settle(zxid: Zxid): void {
+  #checkSnapshotDigest(zxid: Zxid): void {
     const awaited = this.#awaited;
     if (awaited === null || zxid < awaited.zxid) return;
     this.#awaited = null;

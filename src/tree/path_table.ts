@@ -84,7 +84,7 @@ export class PathTable {
    * Tells how many records there will be, as far as known; 0 when all are there. While a snapshot is loaded,
    * the table then grows in few large steps.
    */
-  expect(count: number): void {
+  setExpectedCount(count: number): void {
     this.#expected = count;
     if (count > 0) return;
     this.#moveEntries(Infinity);

@@ -24,7 +24,7 @@ export function isQuotaPath(bytes: Uint8Array, start: number, length: number): b
 export function isValidQuotaWrite(path: string, text: string | null): boolean {
   const name = [limitsName, statsName].find((name) => isQuotaZnode(path, name));
   return name === undefined ||
-    (extractLimitedPath(path, name) !== "" && text !== null && isValidStatsText(text));
+    (extractQuotaTargetPath(path, name) !== "" && text !== null && isValidStatsText(text));
 }
 
 /**
@@ -78,7 +78,7 @@ export class Quotas {
    * @param countDelta 1 for a create, 0 for a setData.
    * @param bytesDelta Bytes of data that are added; may be negative.
    */
-  exceeds(path: string, countDelta: number, bytesDelta: number): boolean {
+  wouldExceedQuota(path: string, countDelta: number, bytesDelta: number): boolean {
     const limited = this.#findDeepestQuotaPath(path);
     if (limited === null) return false;
     const limits = this.#read(limited, limitsName);
@@ -103,13 +103,13 @@ export class Quotas {
 
   /** Must be called for every znode created below /zookeeper/quota: it may hold limits or usage. */
   onCreated(path: string): void {
-    if (isQuotaZnode(path, limitsName)) this.#activate(extractLimitedPath(path, limitsName));
-    else if (isQuotaZnode(path, statsName)) this.#recount(extractLimitedPath(path, statsName));
+    if (isQuotaZnode(path, limitsName)) this.#activate(extractQuotaTargetPath(path, limitsName));
+    else if (isQuotaZnode(path, statsName)) this.#recount(extractQuotaTargetPath(path, statsName));
   }
 
   /** Must be called for every znode deleted: it may hold limits. */
   onDeleted(path: string): void {
-    if (isQuotaZnode(path, limitsName)) this.#limited.delete(extractLimitedPath(path, limitsName));
+    if (isQuotaZnode(path, limitsName)) this.#limited.delete(extractQuotaTargetPath(path, limitsName));
   }
 
   /** Reads all limits and counts all usage, after a snapshot was loaded (DataTree.setupQuota). */
@@ -120,7 +120,7 @@ export class Quotas {
     const limited: string[] = [];
     forEachDescendant(this.#store, top, (ref) => {
       const path = this.#store.pathOf(ref);
-      if (isQuotaZnode(path, limitsName)) limited.push(extractLimitedPath(path, limitsName));
+      if (isQuotaZnode(path, limitsName)) limited.push(extractQuotaTargetPath(path, limitsName));
     });
     for (const path of limited) {
       this.#activate(path);
@@ -218,6 +218,6 @@ function isQuotaZnode(path: string, name: string): boolean {
 }
 
 /** @returns The path with the quota; "" for the root. */
-function extractLimitedPath(path: string, name: string): string {
+function extractQuotaTargetPath(path: string, name: string): string {
   return path.slice(quotaRoot.length, path.length - name.length);
 }

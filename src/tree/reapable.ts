@@ -75,7 +75,7 @@ export class ReapableIndex {
   }
 
   /** @returns Up to `countMax` znodes that are due. For the other parameters see {@link isDue}. */
-  candidates(nowMs: number, neverUsedMs: number, countMax: number): ReapCandidate[] {
+  findDueZnodes(nowMs: number, neverUsedMs: number, countMax: number): ReapCandidate[] {
     const store = this.#store;
     const due: ReapCandidate[] = [];
     for (const refs of [this.#containers, this.#ttls]) {

@@ -35,7 +35,7 @@ export class SharedCopies {
     const copy = new Copy(chunk, source.length, () => {
       if (this.#current.get(ref) === copy) this.#current.delete(ref);
       this.bytes -= chunk.bytes.length;
-      chunks.give(chunk);
+      chunks.returnChunk(chunk);
     });
     this.#current.set(ref, copy);
     return copy;

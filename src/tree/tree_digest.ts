@@ -47,7 +47,7 @@ export class TreeDigest {
 
   /** @returns What a znode adds to the digest: a CRC32, as an int32. */
   of(ref: ZnodeRef): number {
-    if (this.#isStale(ref)) this.#count(ref);
+    if (this.#isStale(ref)) this.#hashAndAdd(ref);
     return this.#crcs.of(ref);
   }
 
@@ -98,12 +98,12 @@ export class TreeDigest {
   #update(): void {
     for (let index = 0; index < this.#staleCount; index++) {
       const ref = this.#stale[index];
-      if (this.#isStale(ref)) this.#count(ref);
+      if (this.#isStale(ref)) this.#hashAndAdd(ref);
     }
     this.#staleCount = 0;
   }
 
-  #count(ref: ZnodeRef): void {
+  #hashAndAdd(ref: ZnodeRef): void {
     const crc = this.#store.digestOf(ref);
     this.#staleBits[ref >>> 5] &= ~(1 << (ref & 31));
     this.#crcs.set(ref, crc);

@@ -242,26 +242,26 @@ export class TreeSnapshotLoader {
 
   /** Loads the parts in their order. Yields whenever the next record is not complete. */
   *#load(): Generator<void> {
-    for (const take of [() => this.#takeSession(), () => this.#takeAcl()]) {
-      while (!this.#has(4)) yield;
+    for (const take of [() => this.#readSession(), () => this.#readAcl()]) {
+      while (!this.#hasBytes(4)) yield;
       const count = this.#view.getInt32(this.#position);
       this.#position += 4;
       for (let index = 0; index < count; index++) {
         while (!take()) yield;
       }
     }
-    while (!this.#takeZnodes()) yield;
+    while (!this.#readZnodes()) yield;
   }
 
   /**
    * @returns True at the end of the tree. Like the methods for single records, it returns false if more bytes
    *   are needed.
    */
-  #takeZnodes(): boolean {
+  #readZnodes(): boolean {
     for (;;) {
       const count = this.#prefetch();
-      if (count === 0) return this.#takeEnd();
-      for (let index = 0; index < count; index++) this.#takeZnode(this.#hashes[index]);
+      if (count === 0) return this.#readEndMarker();
+      for (let index = 0; index < count; index++) this.#readZnode(this.#hashes[index]);
     }
   }
 
@@ -287,15 +287,17 @@ export class TreeSnapshotLoader {
 
   /** @returns Bytes of the znode at `offset`; 0 if it is incomplete, or if the end marker is there. */
   #znodeSizeAt(offset: number): number {
-    if (!this.#has(offset + 4)) return 0;
+    if (!this.#hasBytes(offset + 4)) return 0;
     const pathLength = this.#lengthAt(offset);
     if (pathLength < 0) throw new JuteError("a path in a snapshot is null");
-    if (!this.#has(offset + endBytes) || this.#isEndAt(offset) || !this.#has(offset + 8 + pathLength)) {
+    if (
+      !this.#hasBytes(offset + endBytes) || this.#isEndAt(offset) || !this.#hasBytes(offset + 8 + pathLength)
+    ) {
       return 0;
     }
     const dataLength = this.#lengthAt(offset + 4 + pathLength, pathLength);
     const size = 8 + pathLength + Math.max(dataLength, 0) + znodeTailBytes;
-    return this.#has(offset + size) ? size : 0;
+    return this.#hasBytes(offset + size) ? size : 0;
   }
 
   #isEndAt(offset: number): boolean {
@@ -303,7 +305,7 @@ export class TreeSnapshotLoader {
     return at + endBytes <= this.#end && this.#view.getInt32(at) === 1 && this.#bytes[at + 4] === slash;
   }
 
-  #takeEnd(): boolean {
+  #readEndMarker(): boolean {
     if (!this.#isEndAt(0)) return false;
     if (!this.#sawRoot) throw new JuteError("a snapshot has no root");
     this.#position += endBytes;
@@ -312,16 +314,16 @@ export class TreeSnapshotLoader {
     return true;
   }
 
-  #takeSession(): boolean {
-    if (!this.#has(12)) return false;
+  #readSession(): boolean {
+    if (!this.#hasBytes(12)) return false;
     const id = this.#view.getBigInt64(this.#position);
     this.#tree.sessions.set(id, this.#view.getInt32(this.#position + 8));
     this.#position += 12;
     return true;
   }
 
-  #takeAcl(): boolean {
-    if (!this.#has(12)) return false;
+  #readAcl(): boolean {
+    if (!this.#hasBytes(12)) return false;
     const key = longAt(this.#view, this.#position);
     const count = this.#view.getInt32(this.#position + 8);
     if (count < 0) throw new JuteError("an ACL in a snapshot is null");
@@ -329,9 +331,9 @@ export class TreeSnapshotLoader {
     for (let index = 0; index < count; index++) {
       for (let field = 0; field < 2; field++) {
         if (field === 0) size += 4; // The permissions.
-        if (!this.#has(size + 4)) return false;
+        if (!this.#hasBytes(size + 4)) return false;
         size += 4 + Math.max(this.#lengthAt(size), 0);
-        if (!this.#has(size)) return false;
+        if (!this.#hasBytes(size)) return false;
       }
     }
     const at = this.#position;
@@ -342,7 +344,7 @@ export class TreeSnapshotLoader {
     return true;
   }
 
-  #takeZnode(hash: number): void {
+  #readZnode(hash: number): void {
     const tree = this.#tree;
     const bytes = this.#bytes;
     const view = this.#view;
@@ -418,7 +420,7 @@ export class TreeSnapshotLoader {
     throw new JuteError(`unreasonable length ${length} of ${field} (at most ${this.#fieldBytesMax} bytes)`);
   }
 
-  #has(size: number): boolean {
+  #hasBytes(size: number): boolean {
     if (this.#position + size <= this.#end) return true;
     this.#wanted = size;
     return false;

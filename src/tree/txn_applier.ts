@@ -369,7 +369,7 @@ export class TxnApplier {
     const now = store.cversionOf(parent);
     const cversion = parentCversion === -1 ? (now + 1) | 0 : parentCversion;
     // Apache and Zoon before 0.3 let the counter wrap in the txn and in its digest, but not in the tree.
-    if (cversion < 0) this.#digestAudit?.awaitMatch();
+    if (cversion < 0) this.#digestAudit?.ignoreMismatchesUntilMatch();
     if (cversion <= now) return;
     this.#derived.highCounters.onCounter(parent, cversion);
     this.#derived.beforeChange(parent);

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import type { Random } from "../base/random.ts";
-import { copyWords, isSameRun, LastView, wordCopyMax } from "../jute/byte_runs.ts";
+import { areByteRangesEqual, copyWords, LastView, wordCopyMax } from "../jute/byte_runs.ts";
 import { type CellAddress, type CellMover, CellPages } from "./cell_pages.ts";
 import { growArray } from "./grown.ts";
 import { hashPath } from "./path_hash.ts";
@@ -68,8 +68,8 @@ export class ZnodeRecords implements CellMover, PathRecords {
   }
 
   /** Announces how many records there will soon be, so that the hash table grows in a few large steps. */
-  expect(count: number): void {
-    this.#table.expect(count);
+  setExpectedCount(count: number): void {
+    this.#table.setExpectedCount(count);
   }
 
   clear(): void {
@@ -112,7 +112,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
   }
 
   /** @returns The record with the path `view[start, start + length)`, or 0. */
-  findIn(view: DataView, start: number, length: number): ZnodeRef {
+  findByView(view: DataView, start: number, length: number): ZnodeRef {
     return this.#table.find(hashPath(view, start, length, this.#key0, this.#key1), view, start, length);
   }
 
@@ -134,7 +134,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     const set = groupsOfStat(aclKey, statView, statStart);
     const dataAt = bytesBeforeData(pathLength, set);
     const address = this.#pages.allocate(dataAt + Math.max(dataLength, 0));
-    const ref = this.#takeSlot();
+    const ref = this.#allocateHandle();
     this.#slots[ref] = address;
     const view = this.viewOf(ref);
     const at = this.recordOffsetOf(ref);
@@ -207,23 +207,23 @@ export class ZnodeRecords implements CellMover, PathRecords {
   hasPath(ref: ZnodeRef, path: DataView, start: number, length: number): boolean {
     const view = this.viewOf(ref);
     const at = this.recordOffsetOf(ref);
-    return pathLengthIn(view, at) === length && isSameRun(view, at + pathAt, path, start, length);
+    return pathLengthIn(view, at) === length && areByteRangesEqual(view, at + pathAt, path, start, length);
   }
 
   /** Like {@link hasPath}, for bytes without a DataView. */
-  isAt(ref: ZnodeRef, path: Uint8Array, start: number, length: number): boolean {
+  hasPathBytes(ref: ZnodeRef, path: Uint8Array, start: number, length: number): boolean {
     return this.hasPath(ref, this.#searched.of(path), start, length);
   }
 
   onMoved(from: CellAddress, to: CellAddress): void {
     const view = this.#pages.viewAt(to);
     const at = this.#pages.offsetOf(to);
-    const ref = this.findIn(view, at + pathAt, pathLengthIn(view, at));
+    const ref = this.findByView(view, at + pathAt, pathLengthIn(view, at));
     assert(this.#slots[ref] === from, "a record is found by its path");
     this.#slots[ref] = to;
   }
 
-  #takeSlot(): ZnodeRef {
+  #allocateHandle(): ZnodeRef {
     const free = this.#freeSlot;
     if (free !== 0) {
       this.#freeSlot = ~this.#slots[free];

@@ -110,8 +110,8 @@ export class ZnodeStore {
    * Tells about how many znodes there will soon be, which makes their insertion faster; 0 if that is not
    * known.
    */
-  expect(size: number): void {
-    this.#records.expect(size);
+  setExpectedCount(size: number): void {
+    this.#records.setExpectedCount(size);
   }
 
   /** Removes all znodes but the root, and resets the root: empty data, ACL key -1, a stat of zeros. */
@@ -143,7 +143,7 @@ export class ZnodeStore {
   findParent(bytes: Uint8Array, start: number, length: number): ZnodeRef {
     const parentLength = lastSlash(bytes, start, length);
     const last = this.#lastParent;
-    if (last !== noZnode && this.#records.isAt(last, bytes, start, parentLength)) return last;
+    if (last !== noZnode && this.#records.hasPathBytes(last, bytes, start, parentLength)) return last;
     return this.#lastParent = this.find(bytes, start, parentLength);
   }
 
@@ -264,7 +264,7 @@ export class ZnodeStore {
     let end = path + pathLengthIn(view, at) - 1;
     while (view.getUint8(end) !== slash) end--;
     // Look up by DataView: a look-up by Uint8Array would have to create a view each time.
-    return end === path ? this.root : this.#records.findIn(view, path, end - path);
+    return end === path ? this.root : this.#records.findByView(view, path, end - path);
   }
 
   numChildrenOf(ref: ZnodeRef): number {
@@ -391,7 +391,7 @@ export class ZnodeStore {
     const at = this.#records.recordOffsetOf(ref);
     const length = pathLengthIn(view, at);
     writer.int(length);
-    writer.rawRun(this.#records.bytesOf(ref), view, at + pathAt, length);
+    writer.rawRangeWithView(this.#records.bytesOf(ref), view, at + pathAt, length);
   }
 
   /** Writes the last part of the path as a jute string. */
@@ -402,7 +402,7 @@ export class ZnodeStore {
     let start = end;
     while (start > at && bytes[start - 1] !== slash) start--;
     writer.int(end - start);
-    writer.rawRun(bytes, this.#records.viewOf(ref), start, end - start);
+    writer.rawRangeWithView(bytes, this.#records.viewOf(ref), start, end - start);
   }
 
   /** Writes the data as a jute buffer. */
@@ -458,7 +458,7 @@ export class ZnodeStore {
       const at = this.#records.recordOffsetOf(child);
       const length = pathLengthIn(view, at) - above;
       writer.int(length);
-      writer.rawRun(this.#records.bytesOf(child), view, at + pathAt + above, length);
+      writer.rawRangeWithView(this.#records.bytesOf(child), view, at + pathAt + above, length);
       child = view.getInt32(at + nextAt, true);
     }
   }
@@ -496,7 +496,7 @@ export class ZnodeStore {
     const bytes = this.#records.bytesOf(ref);
     const start = dataIn(view, at);
     if (length <= limits.smallReplyBytesMax || writer.inserts === null) {
-      return writer.rawRun(bytes, view, start, length);
+      return writer.rawRangeWithView(bytes, view, start, length);
     }
     const { sharedData } = this;
     writer.insert(sharedData.get(ref) ?? sharedData.add(ref, bytes.subarray(start, start + length)));

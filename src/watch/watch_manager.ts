@@ -167,7 +167,7 @@ export class WatchManager {
   remove(watcher: Watcher, path: string, type: WatcherType): boolean {
     const paths = watcher.watches;
     if (paths === null) return false;
-    const before = paths.at(path);
+    const before = paths.modesAt(path);
     const lost = before & typeToModes(type);
     if (lost === 0) return false;
     this.#removeModes(paths, path, before, lost);
@@ -177,7 +177,7 @@ export class WatchManager {
 
   /** @returns True if a watcher has a watch of this type at exactly this path. */
   has(watcher: Watcher, path: string, type: WatcherType): boolean {
-    const modes = watcher.watches?.at(path) ?? 0;
+    const modes = watcher.watches?.modesAt(path) ?? 0;
     return (modes & typeToModes(type)) !== 0;
   }
 
@@ -318,11 +318,11 @@ export class WatchManager {
     const watchers = table.get(path);
     if (watchers === undefined) return;
     if (!(watchers instanceof Set)) {
-      if (!this.#useUp(watchers, table, standard, path)) table.delete(path);
+      if (!this.#removeFiredWatch(watchers, table, standard, path)) table.delete(path);
       return this.#notify(watchers, type, path, aclKey, zxid);
     }
     let staying = 0;
-    for (const paths of watchers) if (this.#useUp(paths, table, standard, path)) staying++;
+    for (const paths of watchers) if (this.#removeFiredWatch(paths, table, standard, path)) staying++;
     // Nearly always all watchers leave the table, or all stay.
     if (staying === 0) table.delete(path);
     else if (staying < watchers.size) {
@@ -336,7 +336,7 @@ export class WatchManager {
    * Removes a standard watch.
    * @returns True if the table still has the watcher at that path, for another mode.
    */
-  #useUp(
+  #removeFiredWatch(
     paths: WatcherPaths,
     table: PathMap<Watchers>,
     standard: number,
@@ -344,7 +344,7 @@ export class WatchManager {
   ): boolean {
     // Removed by sweep() later.
     if (paths.isRemoved) return true;
-    const before = paths.at(path);
+    const before = paths.modesAt(path);
     if ((before & standard) !== 0) {
       this.#removeModes(paths, path, before, standard);
       paths.lastUsedUp = this.#change;
@@ -361,7 +361,7 @@ export class WatchManager {
 
   #addModes(watcher: Watcher, path: string, modes: number, limit?: WatchLimit): boolean {
     const paths = watcher.watches ??= new WatcherPaths(watcher);
-    const before = paths.at(path);
+    const before = paths.modesAt(path);
     const after = before | modes;
     if (after === before) return true;
     if (
@@ -469,7 +469,9 @@ function listRemainingWatchers(
   inTable: number,
 ): Set<WatcherPaths> {
   const stays = new Set<WatcherPaths>();
-  for (const paths of watchers) if (paths.isRemoved || (paths.at(path) & inTable) !== 0) stays.add(paths);
+  for (const paths of watchers) {
+    if (paths.isRemoved || (paths.modesAt(path) & inTable) !== 0) stays.add(paths);
+  }
   return stays;
 }
 

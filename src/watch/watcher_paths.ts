@@ -55,7 +55,7 @@ export class WatcherPaths {
   }
 
   /** @returns The modes at a path; 0 if it is not watched. */
-  at(path: string): number {
+  modesAt(path: string): number {
     if (this.#modes !== null) return this.#modes.get(path) ?? 0;
     return this.#path === path ? this.#pathModes : 0;
   }

@@ -41,7 +41,7 @@ export function makeStatusShare(view: StatusView, word: FourLetterWord): StatusS
     watchCount: view.watchCount,
     dataWatchers: connections,
     dataWatches: watches,
-    metrics: view.metrics.share(),
+    metrics: view.metrics.exportValues(),
     limits: view.limits,
     connections: listsConnections.has(word) ? [...view.connections()] : [],
     connectionExpirySets: word === "dump" ? view.connectionExpirySets() : [],

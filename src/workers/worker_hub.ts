@@ -35,7 +35,7 @@ export interface WorkerDoor {
 type WorkerHubOptions = Parameters<WorkerSupport["connect"]>[0] & { readonly door: WorkerDoor };
 
 /** @returns The support for workers that goes into a server's environment. */
-export function workersBehind(door: WorkerDoor): WorkerSupport {
+export function makeWorkerSupport(door: WorkerDoor): WorkerSupport {
   return { sessionIds: makeSessionIdShare(0), connect: (server) => new WorkerHub({ ...server, door }) };
 }
 

@@ -86,7 +86,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     const everyMs = Math.min(roundMsMax, config.tickMs);
     this.#core.pauses.onPause(({ ms }) => this.#main?.onPause(ms));
     this.#periodicTasks = new PeriodicTasks(this.#core.pauses, [
-      { everyMs, run: (nowMs) => this.#onRound(nowMs) },
+      { everyMs, run: (nowMs) => this.#checkTimeouts(nowMs) },
       ...this.#core.commonTasks(),
       makeMetricsAgingTask(this.#core.metrics),
     ]);
@@ -180,7 +180,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     return false;
   }
 
-  #onRound(nowMs: number): void {
+  #checkTimeouts(nowMs: number): void {
     const main = this.#main;
     this.#core.hub.tick();
     if (main !== null && main.deadlineMs <= nowMs) main.onTimer(nowMs);

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { shellWord } from "../../cli/lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../../cli/lib/kit/text/shell_word.ts";
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
@@ -33,7 +33,7 @@ const textOf = async (path: string) => (await fixture.zk.getData(path)).text;
  * Runs a line of sh, in which `zoon` is the program under test and the server is named by the environment.
  */
 const sh = (line: string) =>
-  runProcess(["sh", "-c", `zoon() { ${shellWord(zoonBinary)} "$@"; }; ${line}`], {
+  runProcess(["sh", "-c", `zoon() { ${quoteForShell(zoonBinary)} "$@"; }; ${line}`], {
     env: { ZOON_SERVER: fixture.server.address },
   });
 

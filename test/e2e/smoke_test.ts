@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import type { Report } from "../../cli/bench/report/report.ts";
-import { shellWord } from "../../cli/lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../../cli/lib/kit/text/shell_word.ts";
 import type { NodeView } from "../../cli/lib/servers/node_view.ts";
 import { isPortFree } from "../../local_ensemble/free_port.ts";
 import { connect } from "../../mod.ts";
@@ -89,7 +89,7 @@ test.each(["import", "import --dry-run --exit-code"])("a missing file is a failu
 
 test("edit runs an editor that has arguments", async () => {
   const editor = writeFile("my editor.js", 'require("fs").writeFileSync(process.argv[2], "edited");');
-  env.VISUAL = [bun, editor].map(shellWord).join(" ");
+  env.VISUAL = [bun, editor].map(quoteForShell).join(" ");
   await succeed("shell", "edit", "/copy/greeting");
   expect(await succeed("shell", "get", "/copy/greeting")).toBe("edited\n");
 });
@@ -151,7 +151,7 @@ test("a short bench runs a fault's command with its quotes", async () => {
     marker,
   ];
   const load = "bench --duration 1s --warmup 100ms --connections 3 --keys 10 --rate 100 --json".split(" ");
-  const fault = `run:${command.map(shellWord).join(" ")}@200ms`;
+  const fault = `run:${command.map(quoteForShell).join(" ")}@200ms`;
   const report: Report = JSON.parse(await succeed(...load, "--fault", fault));
   expect(report.results[0].all.count).toBeGreaterThan(0);
   expect(readFileSync(marker, "utf8")).toBe("yes");

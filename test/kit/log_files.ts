@@ -17,7 +17,7 @@ import type { DataTree } from "../../src/tree/data_tree.ts";
 import { stillClock } from "./manual_clock.ts";
 import type { MemoryDisk } from "./memory_disk.ts";
 import { create, entryOf, makeTree, utf8 } from "./txns.ts";
-import { callNow, reportCall, wrapDisk } from "../../src/base/file_calls.ts";
+import { runAndPassResult, runCallBlocking, wrapDisk } from "../../src/base/file_calls.ts";
 import { runLater, runNow } from "../../src/storage/disk_work.ts";
 import type { SnapshotSource } from "../../src/storage/snapshots/snapshot_bytes.ts";
 import type { SnapshotTarget } from "../../src/storage/snapshots/snapshot_file.ts";
@@ -69,7 +69,7 @@ export type FsyncEnd = "at once" | "later";
 
 /** @returns The same disk, on which every call has ended when `start` returns. */
 function withQuickFsyncs(disk: Disk): Disk {
-  return wrapDisk(disk, { start: (call, done) => reportCall(() => callNow(disk, call), done) });
+  return wrapDisk(disk, { start: (call, done) => runAndPassResult(() => runCallBlocking(disk, call), done) });
 }
 
 /** Writes a whole snapshot, blocking. @returns Its zxid. */

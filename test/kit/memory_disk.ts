@@ -10,7 +10,13 @@ import {
   type OpenMode,
 } from "../../src/base/disk.ts";
 import { type Random, randomBelow, seededRandom } from "../../src/base/random.ts";
-import { callNow, hasFsync, pathOf, reportCall, writeThenFsync } from "../../src/base/file_calls.ts";
+import {
+  hasFsync,
+  pathOf,
+  runAndPassResult,
+  runCallBlocking,
+  writeThenFsync,
+} from "../../src/base/file_calls.ts";
 
 /** The next call of a {@link MemoryDisk}. */
 export interface DiskCall {
@@ -387,11 +393,13 @@ export class MemoryDisk implements Disk {
 
   start(call: FileCall, done: CallDone): void {
     if (call.op === "writeAndFsync") return writeThenFsync(this, call, done);
-    if (this.defers === "fsyncs" && !hasFsync(call)) return reportCall(() => callNow(this, call), done);
+    if (this.defers === "fsyncs" && !hasFsync(call)) {
+      return runAndPassResult(() => runCallBlocking(this, call), done);
+    }
     const make = this.#deferred(call);
     // Even a call that nobody will hear of may have taken effect. Only an fsync proves nothing then.
     const onCrash = () => hasFsync(call) || chance(this.#random, 2) || catchDiskError(make);
-    this.#startLater({ run: () => reportCall(make, done), onCrash }, call);
+    this.#startLater({ run: () => runAndPassResult(make, done), onCrash }, call);
   }
 
   /** @returns What makes the call later. An fsync covers only the changes up to now. */
@@ -416,12 +424,12 @@ export class MemoryDisk implements Disk {
         directory.unsynced = directory.unsynced.filter((step) => !covered.has(step));
       };
     }
-    if (call.op !== "write") return () => callNow(this, call);
+    if (call.op !== "write") return () => runCallBlocking(this, call);
     const sumOf = () => call.chunks.map((chunk) => Bun.hash(chunk)).join();
     const before = sumOf();
     return () => {
       if (sumOf() !== before) throw new Error(`bytes for ${path} changed while they were being written`);
-      callNow(this, call);
+      runCallBlocking(this, call);
     };
   }
 

@@ -250,7 +250,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
     }
     const op = findOp(exists ? OpCode.setData : OpCode.create) as WriteOp;
     const reader = new JuteReader(body.view());
-    if (!hub.submitOwn(op, reader)) throw new Error("nothing can be written now");
+    if (!hub.submitInternalWrite(op, reader)) throw new Error("nothing can be written now");
   }
 
   has(path: string): boolean {

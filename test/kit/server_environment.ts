@@ -32,7 +32,7 @@ export function makeEnvironment(
       cpuSeconds: () => 0,
       residentBytes: () => 0,
     },
-    lockHolder: { identity: "1 a", isRunning: () => true, placeOf: () => "here" },
+    lockHolder: { identity: "1 a", isRunning: () => true, identifyDirectory: () => "here" },
     absolutePath: (path) => path,
     makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),
     packerFor,

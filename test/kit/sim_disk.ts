@@ -4,7 +4,7 @@ import type { MemoryDisk } from "./memory_disk.ts";
 import type { Chance } from "./chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimProcess } from "./sim_process.ts";
-import { callNow, hasFsync, pathOf, writeThenFsync } from "../../src/base/file_calls.ts";
+import { hasFsync, pathOf, runCallBlocking, writeThenFsync } from "../../src/base/file_calls.ts";
 
 /** How long a simulated disk takes, in ms. */
 export interface DiskTimes {
@@ -114,7 +114,7 @@ export class SimDisk implements Disk {
     );
     const ms = hasFsync(call) ? this.#msOf(call) : this.#hangMs(call);
     if (ms > 0) process.block(ms);
-    return callNow(disk, call);
+    return runCallBlocking(disk, call);
   }
 
   #enter(): MemoryDisk {

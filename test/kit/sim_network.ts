@@ -105,7 +105,7 @@ export class SimNetwork {
       names,
       listen: (address, port, accept, sharing) =>
         this.#listen(process, host, address || host.address, port, accept, sharing),
-      resolve: (name) => names.current(name),
+      resolve: (name) => names.resolveOrEmpty(name),
       // Processes of one machine connect by a Unix socket, which needs no lookup.
       dial: (name, port, timeoutMs, open) =>
         names.dial(

@@ -10,7 +10,7 @@ import type { OwnerRules } from "../../src/protocol/create_mode.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import { epochOf } from "../../src/protocol/zxid.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../src/server/server.ts";
-import { workersBehind } from "../../src/workers/worker_hub.ts";
+import { makeWorkerSupport } from "../../src/workers/worker_hub.ts";
 import { CorruptLogError, DataDirectoryError, RecoveryError } from "../../src/storage/errors.ts";
 import { ZnodeStore } from "../../src/tree/znode_store.ts";
 import type { Chance } from "./chance.ts";
@@ -224,7 +224,7 @@ export class SimServer {
         ? () => withHandshakes(sockets, process, () => this.handshakeFault)
         : undefined,
       trace: (event: TraceEvent) => this.#onTrace(process, event),
-      workers: this.workers.length === 0 ? undefined : workersBehind({
+      workers: this.workers.length === 0 ? undefined : makeWorkerSupport({
         listen: (accept) => sockets.listen("", doorPort, accept),
         onSilent: (index) => this.workers[index - 1].kill(),
       }),
@@ -261,7 +261,11 @@ export class SimServer {
         cpuSeconds: () => process.cpuMs / 1000,
         residentBytes: () => 0,
       },
-      lockHolder: { identity, isRunning: (other: string) => other === identity, placeOf: () => "here" },
+      lockHolder: {
+        identity,
+        isRunning: (other: string) => other === identity,
+        identifyDirectory: () => "here",
+      },
       absolutePath: (path: string) => path,
       makeStore: (ownerRules: OwnerRules) => {
         const made = new ZnodeStore({ ownerRules, random: chance.fork() });

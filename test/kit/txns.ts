@@ -125,7 +125,7 @@ export function remove(path: string): TxnBody {
 
 /** @returns Paths of the containers and TTL znodes that are due. */
 export function duePaths(tree: DataTree, nowMs: number, neverUsedMs: number): string[] {
-  return tree.reapCandidates(nowMs, neverUsedMs).map(({ path }) => path);
+  return tree.findReapCandidates(nowMs, neverUsedMs).map(({ path }) => path);
 }
 
 /** All there is to know of a tree, as text: two trees are equal when their dumps are. */

@@ -14,7 +14,7 @@ import { openAcl } from "../../src/protocol/acl.ts";
 import { OpCode, Xid } from "../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../src/protocol/session_id.ts";
 import { StandaloneServer } from "../../src/server/standalone.ts";
-import { workersBehind } from "../../src/workers/worker_hub.ts";
+import { makeWorkerSupport } from "../../src/workers/worker_hub.ts";
 import { WorkerServer } from "../../src/workers/worker_server.ts";
 import type { MemoryDisk } from "./memory_disk.ts";
 import { FrameClient, type Received } from "./frame_client.ts";
@@ -49,7 +49,7 @@ export class Group {
     this.disk = disk;
     this.#settings = settings;
     const { network } = this.peers;
-    const workers = workersBehind({
+    const workers = makeWorkerSupport({
       listen: (accept) => network.listen("", doorPort, accept),
       onSilent: (index) => this.silent.push(index),
     });

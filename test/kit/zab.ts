@@ -70,7 +70,7 @@ export function packetsIn(bytes: Uint8Array): QuorumPacket[] {
       const out = new JuteWriter();
       writePacket(out, type as PacketType, zxid, dataLength < 0 ? null : bytes.slice(dataStart, dataEnd));
       const copy = new QuorumPacket();
-      copy.place(out.copy(), 0, dataLength, out.length);
+      copy.pointAt(out.copy(), 0, dataLength, out.length);
       packets.push(copy);
     },
     onBadPacket: (reason) => {

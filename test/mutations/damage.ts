@@ -115,9 +115,8 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server without data follows its leader only when that has given up",
     file: "src/consensus/election.ts",
-    from:
-      "if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) return this.#evaluate(nowMs);",
-    to: "if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) return;",
+    from: "this.#round)) {\n      return this.#decideIfQuorumAgrees(nowMs);",
+    to: "this.#round)) {\n      return;",
     noticedBy: ["test/unit/consensus/election_test.ts", "most-disks-empty"],
   },
   {

@@ -51,14 +51,14 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a sync without an answer blocks the reply to a later write",
     file: "src/replication/learner/txn_delivery.ts",
-    from: "    if (request !== null) connection!.requests.answerBefore(request, zxid);\n",
+    from: "    if (request !== null) connection!.requests.answerSyncsBeforeWrite(request, zxid);\n",
     to: "",
     noticedBy: ["test/unit/replication/learner_role_test.ts"],
   },
   {
     bug: "a held connection keeps the session object of the last role",
     file: held,
-    from: "    for (const connection of this.#held.keys()) this.#clients.adopt(connection);\n",
+    from: "    for (const connection of this.#held.keys()) this.#clients.adoptHeldSession(connection);\n",
     to: "",
     noticedBy: ["writes-in-flight"],
   },

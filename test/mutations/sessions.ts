@@ -92,7 +92,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a session that was heard from expires",
     file: "src/session/session_tracker.ts",
-    from: "if (this.deadlineOf(session) > nowMs) this.#place(session);\n        else {",
+    from: "if (this.deadlineOf(session) > nowMs) this.#moveToBucket(session);\n        else {",
     to: "{",
     noticedBy: ["test/unit/session/session_tracker_test.ts"],
   },

@@ -47,7 +47,7 @@ export const storage: readonly Mutation[] = [
   {
     bug: "the new name of a small file is not fsynced",
     file: "src/storage/small_files.ts",
-    from: "  yield fsyncNames(parentOf(to));\n",
+    from: "  yield fsyncDirectoryCall(parentOf(to));\n",
     to: "",
     noticedBy: ["test/unit/storage/dynamic_config_test.ts"],
   },
@@ -145,7 +145,7 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a crash can bring back a snapshot that TRUNC has removed",
     file: "src/storage/log/truncation.ts",
-    from: "  yield fsyncNames(dirs.snapshots);\n",
+    from: "  yield fsyncDirectoryCall(dirs.snapshots);\n",
     to: "",
     noticedBy: ["test/unit/storage/truncation_test.ts"],
   },

@@ -6,7 +6,7 @@ import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { ConfigError } from "../../src/config/config_error.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
-import { makeQuorum, type Membership, membershipLines } from "../../src/quorum/membership.ts";
+import { formatMembershipLines, makeQuorum, type Membership } from "../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../src/quorum/membership_text.ts";
 import type { ZnodeStore } from "../../src/tree/znode_store.ts";
 import { txnTypeOf } from "../../src/protocol/txn.ts";
@@ -188,7 +188,7 @@ export class SimEnsemble {
 
   /** An operator writes the members, and lines of those who are to be some, into a server's configuration. */
   writeIn(server: SimServer, ...lines: string[]): void {
-    installConfig(server, this.parameters, [...membershipLines(this.#membership), ...lines]);
+    installConfig(server, this.parameters, [...formatMembershipLines(this.#membership), ...lines]);
     server.refusal = null;
   }
 

@@ -8,7 +8,7 @@ import { chooseMechanism, SaslLogin } from "../../../src/client/sasl_login.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { systemRandom } from "../../../src/io/system_random.ts";
 import type { SaslMechanism } from "../../../src/client/types.ts";
-import { bunTls, clientTls } from "../../lib/kit/connect/client_tls.ts";
+import { getClientTls, toBunTlsOptions } from "../../lib/kit/connect/client_tls.ts";
 import { readEnvironmentCredentials } from "../../lib/kit/connect/credentials.ts";
 import { FrameSplitter } from "../../../src/jute/frame.ts";
 import { int32At } from "../../../src/jute/int_at.ts";
@@ -17,7 +17,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import {
   decodeConnectResponse,
   encodeConnectRequest,
-  invalidSessionResponse,
+  makeInvalidSessionResponse,
 } from "../../../src/protocol/connect.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { noSession } from "../../../src/protocol/session_id.ts";
@@ -106,7 +106,7 @@ export class BenchConnection {
   #dialledMs = 0;
   #openLimitMs = openMs.max;
   /** The last ConnectResponse. */
-  #session = invalidSessionResponse(false);
+  #session = makeInvalidSessionResponse(false);
   #login: SaslLogin | null = null;
   /** Number of outstanding replies to the initial auth and sync requests. */
   #repliesLeft = 0;
@@ -184,11 +184,11 @@ export class BenchConnection {
     const lost = (raw: Raw) => {
       if (raw === this.#raw) this.#onLost();
     };
-    const tls = clientTls();
+    const tls = getClientTls();
     Bun.connect({
       hostname: host,
       port,
-      ...(tls === undefined ? {} : { tls: bunTls(tls, host) }),
+      ...(tls === undefined ? {} : { tls: toBunTlsOptions(tls, host) }),
       socket: {
         binaryType: "uint8array",
         open: (raw) => {
@@ -199,11 +199,11 @@ export class BenchConnection {
           this.#splitter = new FrameSplitter(replyBytesMax);
           this.#login = null;
           this.#out.length = this.#sentBytes = 0;
-          if (tls === undefined) this.#greet();
+          if (tls === undefined) this.#sendConnectRequest();
         },
         handshake: (raw, _success, error) => {
           if (raw !== this.#raw) return;
-          if (error === null || error === undefined) this.#greet();
+          if (error === null || error === undefined) this.#sendConnectRequest();
           else raw.terminate();
         },
         data: (raw, bytes) => {
@@ -298,7 +298,7 @@ export class BenchConnection {
     this.#closed.resolve();
   }
 
-  #greet(): void {
+  #sendConnectRequest(): void {
     const out = this.#out;
     const { sessionId, password } = this.#session;
     const { sessionTimeoutMs: timeoutMs } = this.#options;
@@ -340,7 +340,7 @@ export class BenchConnection {
 
   /** Called by the splitter for each frame. */
   onFrame(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.#state === "opening") this.#onSession(bytes, start, end);
+    if (this.#state === "opening") this.#onConnectResponse(bytes, start, end);
     else if (this.#state === "loggingIn") this.#onLogin(bytes, start, end);
     else if (this.#state === "open") this.#onReply(bytes, start, end);
     return true;
@@ -351,10 +351,10 @@ export class BenchConnection {
     this.drop();
   }
 
-  #onSession(bytes: Uint8Array, start: number, end: number): void {
+  #onConnectResponse(bytes: Uint8Array, start: number, end: number): void {
     const hadSession = this.#session.sessionId !== noSession;
     if (end - start < connectResponseBytes || int32At(bytes, start + 4) <= 0) {
-      this.#session = invalidSessionResponse(false);
+      this.#session = makeInvalidSessionResponse(false);
       if (hadSession) this.#options.lost.sessions++;
       this.#host.onExpired?.(this);
       return this.drop();
@@ -403,17 +403,17 @@ export class BenchConnection {
       });
     }
     if (syncs) this.#send(ownXid, OpCode.sync, (out) => out.string("/"));
-    if (this.#repliesLeft === 0) this.#serve();
+    if (this.#repliesLeft === 0) this.#becomeOpen();
   }
 
   #onLogin(bytes: Uint8Array, start: number, end: number): void {
     if (this.#login !== null) return this.#login.onReply(bytes, start, end);
     if (int32At(bytes, start + 12) !== 0) return this.drop();
     this.#zxid = Math.max(this.#zxid, zxidAt(bytes, start + 4));
-    if (--this.#repliesLeft === 0) this.#serve();
+    if (--this.#repliesLeft === 0) this.#becomeOpen();
   }
 
-  #serve(): void {
+  #becomeOpen(): void {
     this.#state = "open";
     this.#openLimitMs = Math.max(openMs.min, 2 * (this.#nowMs - this.#dialledMs));
     this.#spokeMs = this.#nowMs;
@@ -436,7 +436,7 @@ export class BenchConnection {
     const body = start + replyHeaderBytes;
     const slot = xid & this.#slotMask;
     const tag = this.#tags[slot];
-    if (tag === tagOf.multi && code === 0) code = multiCode(bytes, body, end);
+    if (tag === tagOf.multi && code === 0) code = readMultiErrorCode(bytes, body, end);
     this.#host.onRecord?.(bytes.subarray(body, end));
     this.#host.onReply?.(this, tag, this.#sentMs[slot], this.#nowMs, code);
   }
@@ -480,7 +480,7 @@ function isTxn(opCode: number): boolean {
 }
 
 /** @returns 0, or the code of the operation that made a transaction fail. */
-function multiCode(bytes: Uint8Array, start: number, end: number): number {
+function readMultiErrorCode(bytes: Uint8Array, start: number, end: number): number {
   const runtimeInconsistency = -2;
   let result = 0;
   for (let at = start; at + multiErrorBytes <= end && int32At(bytes, at) === -1; at += multiErrorBytes) {

@@ -21,13 +21,13 @@ export class ConnectLoad extends Load {
     for (const number of this.share.connections) void this.#runClient(number);
   }
 
-  protected oldestMs(): number {
+  protected oldestPendingMs(): number {
     return this.#busy.values().next().value ?? Infinity;
   }
 
-  protected conclude(nowMs: number): Partial<WorkerEnd> {
+  protected buildFinalReport(nowMs: number): Partial<WorkerEnd> {
     for (const [connection, begunMs] of this.#busy) {
-      this.unanswered(tagOf.connect, begunMs, nowMs);
+      this.recordUnanswered(tagOf.connect, begunMs, nowMs);
       connection.abandon();
     }
     return {};
@@ -42,7 +42,7 @@ export class ConnectLoad extends Load {
       this.inFlight++;
       const isDone = await this.#openAndCloseSession(turn, nowMs);
       this.inFlight--;
-      this.settle();
+      this.stopIfFinished();
       if (!isDone) await Bun.sleep(pauseMs);
     }
   }
@@ -65,11 +65,11 @@ export class ConnectLoad extends Load {
     const nowMs = performance.now();
     this.noteReply(nowMs);
     if (error === null) {
-      if (this.done(tagOf.connect, begunMs, nowMs)) this.served[serverIndex]++;
+      if (this.recordSuccess(tagOf.connect, begunMs, nowMs)) this.served[serverIndex]++;
       await connection.close();
     } else {
       // An immediate refusal counts as a reply, not as a wait.
-      this.failed(tagOf.connect, error, begunMs, nowMs - begunMs < overdueMs ? undefined : nowMs);
+      this.recordFailure(tagOf.connect, error, begunMs, nowMs - begunMs < overdueMs ? undefined : nowMs);
     }
     clearTimeout(timeout);
     connection.abandon();

@@ -1,5 +1,5 @@
 import { processStatus } from "../../../src/io/process_info.ts";
-import { within } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import type { BenchConnection } from "./bench_connection.ts";
 
 /** How often connections check their timeouts. */
@@ -69,7 +69,7 @@ export class Connections {
   /** Closes all sessions. Those that are not closed in time are left to expire. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    await within(Promise.all(this.all.map((connection) => connection.close())), closeTimeoutMs);
+    await awaitWithTimeout(Promise.all(this.all.map((connection) => connection.close())), closeTimeoutMs);
     for (const connection of this.all) connection.abandon();
   }
 }

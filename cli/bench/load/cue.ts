@@ -8,7 +8,8 @@ export type Cue =
   /** To the first worker: all connections have set their watch. */
   | { readonly kind: "watching"; readonly round: number }
   /**
-   * To the first worker: all connections have their event, the last one at this time of {@link machineClockMs}.
+   * To the first worker: all connections have their event, the last one at this time of {@link
+   * machineClockMs}.
    */
   | { readonly kind: "told"; readonly round: number; readonly atMs: number }
   /** To the first worker: the round failed. */

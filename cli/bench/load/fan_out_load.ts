@@ -35,7 +35,7 @@ export class FanOutLoad extends WatchLoad {
   /** Time of the last watch event reported so far. */
   #toldMs = 0;
 
-  override hear(cue: Cue): void {
+  override onPeerCue(cue: Cue): void {
     if (cue.kind === "over" || cue.round !== this.round || this.phase === "ended") return;
     if (cue.kind === "watching") this.#onWatching();
     else if (cue.kind === "told") this.#onDelivered(cue.atMs);
@@ -43,7 +43,7 @@ export class FanOutLoad extends WatchLoad {
   }
 
   protected override report(cue: Cue): void {
-    this.hear(cue);
+    this.onPeerCue(cue);
   }
 
   /** Starts the next round, if there is a connection to change the znode. */
@@ -59,7 +59,7 @@ export class FanOutLoad extends WatchLoad {
     this.#missing = this.plan.workers;
     const cue = { kind: "watch", round: this.round + 1 } as const;
     this.say(cue);
-    super.hear(cue);
+    super.onPeerCue(cue);
   }
 
   protected override onTime(nowMs: number): void {
@@ -68,14 +68,14 @@ export class FanOutLoad extends WatchLoad {
     super.onTime(nowMs);
   }
 
-  protected override oldestMs(): number {
+  protected override oldestPendingMs(): number {
     return this.#step === "resting" ? Infinity : this.#roundMs;
   }
 
-  protected override conclude(nowMs: number): Partial<WorkerEnd> {
-    super.conclude(nowMs);
+  protected override buildFinalReport(nowMs: number): Partial<WorkerEnd> {
+    super.buildFinalReport(nowMs);
     this.say({ kind: "over" });
-    if (this.#step !== "resting") this.unanswered(tagOf.watch, this.#roundMs, nowMs);
+    if (this.#step !== "resting") this.recordUnanswered(tagOf.watch, this.#roundMs, nowMs);
     return {};
   }
 
@@ -102,7 +102,7 @@ export class FanOutLoad extends WatchLoad {
     if (--this.#missing > 0) return;
     // With `--ops`, ignore a round that began in the warm-up: it is not one of the requested operations.
     if (this.share.ops === null || this.#roundMs >= this.beganMs) {
-      this.done(tagOf.watch, this.#changedMs, this.#toldMs - machineClockMs(0));
+      this.recordSuccess(tagOf.watch, this.#changedMs, this.#toldMs - machineClockMs(0));
     }
     this.#becomeIdle();
     this.begin();
@@ -110,13 +110,13 @@ export class FanOutLoad extends WatchLoad {
 
   #onFailed(error: string): void {
     if (this.#step === "resting") return;
-    this.failed(tagOf.watch, error, this.#roundMs, performance.now());
+    this.recordFailure(tagOf.watch, error, this.#roundMs, performance.now());
     this.#becomeIdle();
   }
 
   #becomeIdle(): void {
     this.#step = "resting";
     this.inFlight = 0;
-    this.settle();
+    this.stopIfFinished();
   }
 }

@@ -4,7 +4,7 @@ import type { Distribution } from "./plan.ts";
 /** Exponent of the Zipf distribution: the usual value in load tests. */
 const zipfExponent = 0.99;
 
-export function keyPicker(distribution: Distribution, count: number, random: Random): () => number {
+export function createKeyPicker(distribution: Distribution, count: number, random: Random): () => number {
   return distribution === "zipf" && count > 2
     ? createZipfPicker(count, random)
     : () => randomBelow(random, count);

@@ -27,7 +27,7 @@ export function keyDirectory(root: string, depth: number, key: number): string {
 
 /** @returns Path of the nth znode that a connection creates. @param number n, at most 10^9. */
 export function createdPath(root: string, kind: "c" | "e", connection: number, number: number): string {
-  const directory = createDirectory(root, kind, chooseDirectory(connection, number));
+  const directory = createdDirectoryPath(root, kind, chooseDirectory(connection, number));
   return `${directory}/${padDigits(connection, 5)}-${padDigits(number, 9)}`;
 }
 
@@ -36,7 +36,7 @@ export function chooseDirectory(connection: number, number: number): number {
   return (connection + number) % createDirectories;
 }
 
-export function createDirectory(root: string, kind: "c" | "e", index: number): string {
+export function createdDirectoryPath(root: string, kind: "c" | "e", index: number): string {
   return `${root}/${kind}/${padDigits(index, 3)}`;
 }
 
@@ -64,7 +64,7 @@ export function listDirectories(
   if (operations.has("create-ephemeral")) created.push("e");
   for (const kind of created) {
     paths.push(`${root}/${kind}`);
-    for (let at = 0; at < createDirectories; at++) paths.push(createDirectory(root, kind, at));
+    for (let at = 0; at < createDirectories; at++) paths.push(createdDirectoryPath(root, kind, at));
   }
   if (operations.has("watch")) paths.push(watchedPath(root));
   if ([...operations].some(isLock)) paths.push(lockPath(root));

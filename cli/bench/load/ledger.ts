@@ -58,7 +58,7 @@ export class Ledger {
     }
   }
 
-  toShare(): LedgerShare {
+  serialize(): LedgerShare {
     return { acknowledged: [...this.#acknowledged], unknown: this.#unknown };
   }
 }

@@ -24,7 +24,7 @@ export interface Worker {
   /** Runs the load to its end. */
   run(onTick: (tick: Tick) => void): Promise<WorkerEnd>;
   /** Receives messages from other workers. Only watch loads exchange messages. */
-  hear?(cue: Cue): void;
+  onPeerCue?(cue: Cue): void;
   /** Ends a run or an attempt to connect early. */
   stop(): void;
   close(): Promise<void>;
@@ -86,14 +86,14 @@ export abstract class Load implements Worker {
   /** Sends the first requests. */
   protected abstract begin(nowMs: number): void;
   /** @returns Start of the oldest request without a reply; Infinity if there is none. */
-  protected abstract oldestMs(): number;
+  protected abstract oldestPendingMs(): number;
   /**
-   * Reports each request without a reply to {@link unanswered}.
+   * Reports each request without a reply to {@link recordUnanswered}.
    *
    * @param endMs End of the measurement.
    * @returns What the load adds to its final report.
    */
-  protected abstract conclude(nowMs: number, endMs: number): Partial<WorkerEnd>;
+  protected abstract buildFinalReport(nowMs: number, endMs: number): Partial<WorkerEnd>;
   /** The phase has become "measuring" or "draining". */
   protected onPhase(_atMs: number): void {}
   /** Called every 100 ms. */
@@ -130,8 +130,8 @@ export abstract class Load implements Worker {
       else silences.begin(nowMs);
     }
     this.#connections.stop();
-    const own = this.conclude(nowMs, this.beganMs + timedMs);
-    if (this.isCounting) this.#onTick(this.counters.take(elapsedMs));
+    const own = this.buildFinalReport(nowMs, this.beganMs + timedMs);
+    if (this.isCounting) this.#onTick(this.counters.drainTick(elapsedMs));
     this.phase = "ended";
     const { user, system } = process.cpuUsage(this.#cpuAtBegin);
     this.#ended.resolve({
@@ -196,38 +196,38 @@ export abstract class Load implements Worker {
   }
 
   /** Counts a success. @returns False if it is not measured. */
-  protected done(tag: number, sentMs: number, nowMs: number): boolean {
+  protected recordSuccess(tag: number, sentMs: number, nowMs: number): boolean {
     if (!this.#shouldCount(sentMs)) return false;
     // In a closed loop, replies that arrive while draining do not count toward the rate.
-    if (this.phase === "draining" && this.share.rate === null) this.counters.waited(tag, nowMs - sentMs);
-    else this.counters.done(tag, nowMs - sentMs);
+    if (this.phase === "draining" && this.share.rate === null) this.counters.recordWait(tag, nowMs - sentMs);
+    else this.counters.recordSuccess(tag, nowMs - sentMs);
     this.silences.addSuccess(sentMs, nowMs);
     if (isWriteTag(tag)) this.#writeSilences.addSuccess(sentMs, nowMs);
     return true;
   }
 
   /** Counts an error. @param nowMs Given if there was no reply: then the wait counts as a latency. */
-  protected failed(tag: number, name: string, sentMs: number, nowMs?: number): void {
+  protected recordFailure(tag: number, name: string, sentMs: number, nowMs?: number): void {
     if (!this.#shouldCount(sentMs)) return;
-    this.counters.failed(tag, name);
-    if (nowMs !== undefined) this.counters.waited(tag, nowMs - sentMs);
+    this.counters.recordFailure(tag, name);
+    if (nowMs !== undefined) this.counters.recordWait(tag, nowMs - sentMs);
     this.#addFailure(tag, sentMs, nowMs ?? performance.now());
   }
 
   /** Counts a request that has no reply at the end of the run. */
-  protected unanswered(tag: number, sentMs: number, nowMs: number): void {
+  protected recordUnanswered(tag: number, sentMs: number, nowMs: number): void {
     if (!this.isCounting) return;
     this.#addFailure(tag, sentMs, nowMs);
     if (nowMs - sentMs < overdueMs) return;
-    this.counters.failed(tag, "NOTANSWERED");
-    this.counters.waited(tag, nowMs - sentMs);
+    this.counters.recordFailure(tag, "NOTANSWERED");
+    this.counters.recordWait(tag, nowMs - sentMs);
   }
 
   /** Counts requests that were due, and are not sent at the end of the run. */
-  protected unsent(tag: number, dueMs: number, nowMs: number, times: number): void {
+  protected recordUnsent(tag: number, dueMs: number, nowMs: number, times: number): void {
     this.#addFailure(tag, dueMs, nowMs);
-    this.counters.failed(tag, "NOTSENT", times);
-    this.counters.waited(tag, nowMs - dueMs, times);
+    this.counters.recordFailure(tag, "NOTSENT", times);
+    this.counters.recordWait(tag, nowMs - dueMs, times);
   }
 
   #addFailure(tag: number, sentMs: number, nowMs: number): void {
@@ -236,7 +236,7 @@ export abstract class Load implements Worker {
   }
 
   /** Ends the run if it has nothing more to send and nothing in flight. */
-  protected settle(): void {
+  protected stopIfFinished(): void {
     if (this.inFlight === 0 && this.isCounting && !this.maySend) this.stop();
   }
 
@@ -247,7 +247,7 @@ export abstract class Load implements Worker {
       const before = this.phase;
       const endAtMs = this.share.ops === null ? this.plan.durationMs : Infinity;
       if (before === "warming") this.#beginMeasuring(ms);
-      else this.#onTick(this.counters.take(atMs, Math.max(0, ms - this.oldestMs())));
+      else this.#onTick(this.counters.drainTick(atMs, Math.max(0, ms - this.oldestPendingMs())));
       if (atMs === endAtMs) this.phase = "draining";
       this.#nextAtMs = Math.min(atMs + tickMs, atMs < endAtMs ? endAtMs : Infinity);
       this.#nextMs = this.beganMs + this.#nextAtMs;
@@ -268,7 +268,7 @@ export abstract class Load implements Worker {
   }
 
   #beginMeasuring(atMs: number): void {
-    this.counters.take(0);
+    this.counters.drainTick(0);
     this.served.fill(0);
     this.phase = "measuring";
     this.beganMs = atMs;
@@ -290,6 +290,6 @@ export abstract class Load implements Worker {
     else if (this.share.ops !== null && quietMs > quietMaxMs) {
       this.#problem = `no reply came for ${Math.round(this.#quietMs / 1000)} s`;
       this.stop();
-    } else this.settle();
+    } else this.stopIfFinished();
   }
 }

@@ -66,7 +66,7 @@ export class LockLoad extends Load implements ConnectionHost {
     if (this.phase === "connecting" || this.phase === "ended") return;
     if (step === "create" && code === ErrorCode.nodeExists) return this.#watch(contender, contender.path);
     if (step === "watch" && code === ErrorCode.noNode) return this.#tryAgain(contender);
-    if (code !== ErrorCode.ok) this.failed(this.#tag, errorName(code), contender.askedMs);
+    if (code !== ErrorCode.ok) this.recordFailure(this.#tag, errorName(code), contender.askedMs);
     if (step === "hold") this.#release(contender);
     else if (code !== ErrorCode.ok || step === "release") this.#requestLock(contender, nowMs);
     else if (step === "list") this.#onList(contender, nowMs);
@@ -85,7 +85,7 @@ export class LockLoad extends Load implements ConnectionHost {
 
   /** Without a connection, a client must assume that it has lost the lock. */
   onLost({ number }: BenchConnection): void {
-    this.failed(this.#tag, "CONNECTIONLOSS", this.#contenders[number].askedMs);
+    this.recordFailure(this.#tag, "CONNECTIONLOSS", this.#contenders[number].askedMs);
     if (this.#holder === this.#contenders[number]) this.#holder = null;
   }
 
@@ -93,16 +93,16 @@ export class LockLoad extends Load implements ConnectionHost {
     for (const contender of this.#contenders) this.#requestLock(contender, nowMs);
   }
 
-  protected oldestMs(): number {
+  protected oldestPendingMs(): number {
     return this.#contenders.reduce((oldest, { askedMs }) => Math.min(oldest, askedMs), Infinity);
   }
 
-  protected conclude(nowMs: number): Partial<WorkerEnd> {
+  protected buildFinalReport(nowMs: number): Partial<WorkerEnd> {
     // Waiting is not an error while the lock changes hands. But a starved connection must show in `max`.
-    const waitedMs = nowMs - this.oldestMs();
+    const waitedMs = nowMs - this.oldestPendingMs();
     if (nowMs - this.#handedOverMs >= overdueMs + this.diskWaitMs) {
-      for (const { askedMs } of this.#contenders) this.unanswered(this.#tag, askedMs, nowMs);
-    } else if (this.phase === "draining" && waitedMs > 0) this.counters.waited(this.#tag, waitedMs);
+      for (const { askedMs } of this.#contenders) this.recordUnanswered(this.#tag, askedMs, nowMs);
+    } else if (this.phase === "draining" && waitedMs > 0) this.counters.recordWait(this.#tag, waitedMs);
     return { watchEvents: this.#watchEvents, ...this.#violation !== null && { problem: this.#violation } };
   }
 
@@ -110,7 +110,7 @@ export class LockLoad extends Load implements ConnectionHost {
   #requestLock(contender: Contender, nowMs: number): void {
     if (contender.askedMs !== Infinity) this.inFlight--;
     contender.askedMs = Infinity;
-    if (!this.maySend) return this.settle();
+    if (!this.maySend) return this.stopIfFinished();
     this.left--;
     this.inFlight++;
     contender.askedMs = nowMs;
@@ -158,7 +158,9 @@ export class LockLoad extends Load implements ConnectionHost {
     this.#handedOverMs = nowMs;
     // Skip the count if the contender only rediscovered its znode after a lost connection.
     if (contender.askedMs !== Infinity) {
-      if (this.done(this.#tag, contender.askedMs, nowMs)) this.served[contender.connection.serverIndex]++;
+      if (this.recordSuccess(this.#tag, contender.askedMs, nowMs)) {
+        this.served[contender.connection.serverIndex]++;
+      }
       contender.askedMs = Infinity;
       this.inFlight--;
     }

@@ -72,8 +72,8 @@ export class MixLoad extends Load implements ConnectionHost {
     if (tag === auxiliary) return;
     this.inFlight--;
     this.#clientOf(connection).inFlight--;
-    if (code !== ErrorCode.ok) this.failed(tag, errorName(code), sentMs);
-    else if (this.done(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
+    if (code !== ErrorCode.ok) this.recordFailure(tag, errorName(code), sentMs);
+    else if (this.recordSuccess(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
   }
 
   onReplies(connection: BenchConnection, nowMs: number): void {
@@ -83,16 +83,16 @@ export class MixLoad extends Load implements ConnectionHost {
       client.doneMs = nowMs;
     }
     this.#send(client, nowMs);
-    this.settle();
+    this.stopIfFinished();
   }
 
   onLost(connection: BenchConnection): void {
     const nowMs = performance.now();
     this.advance(nowMs);
-    this.#mix.forget(connection, "c");
+    this.#mix.forgetOwnZnodes(connection, "c");
     this.#ledger?.onLost(connection);
     connection.forEachInFlight((tag, sentMs) => {
-      if (tag !== auxiliary) this.failed(tag, "CONNECTIONLOSS", sentMs, nowMs);
+      if (tag !== auxiliary) this.recordFailure(tag, "CONNECTIONLOSS", sentMs, nowMs);
     });
     const client = this.#clientOf(connection);
     this.inFlight -= client.inFlight;
@@ -102,8 +102,8 @@ export class MixLoad extends Load implements ConnectionHost {
   }
 
   onExpired(connection: BenchConnection): void {
-    this.#mix.forget(connection, "e");
-    this.failed(tagOf[this.plan.mix[0].operation], "SESSIONEXPIRED", Infinity);
+    this.#mix.forgetOwnZnodes(connection, "e");
+    this.recordFailure(tagOf[this.plan.mix[0].operation], "SESSIONEXPIRED", Infinity);
   }
 
   protected begin(nowMs: number): void {
@@ -133,7 +133,7 @@ export class MixLoad extends Load implements ConnectionHost {
     return this.left > 0 && this.drainedMs < lastCallMs;
   }
 
-  protected oldestMs(): number {
+  protected oldestPendingMs(): number {
     const schedule = this.#schedule;
     return this.#clients.reduce((oldest, { connection, index, waitsSinceMs }) => {
       const unsentMs = schedule?.dueMs(schedule.lanes[index].next) ?? waitsSinceMs;
@@ -141,22 +141,22 @@ export class MixLoad extends Load implements ConnectionHost {
     }, Infinity);
   }
 
-  protected conclude(nowMs: number, endMs: number): Partial<WorkerEnd> {
+  protected buildFinalReport(nowMs: number, endMs: number): Partial<WorkerEnd> {
     clearInterval(this.#timer);
     for (const { connection } of this.#clients) {
       this.#ledger?.onLost(connection);
       connection.forEachInFlight((tag, sentMs) => {
-        if (tag !== auxiliary) this.unanswered(tag, sentMs, nowMs);
+        if (tag !== auxiliary) this.recordUnanswered(tag, sentMs, nowMs);
       });
     }
-    if (!this.isCounting) return { ledger: this.#ledger?.toShare() ?? null };
+    if (!this.isCounting) return { ledger: this.#ledger?.serialize() ?? null };
     // A run that is stopped early does not blame the servers for requests that have only just become due.
     const dueBeforeMs = this.phase === "measuring" ? nowMs - overdueMs : nowMs;
     if (this.left > 0) { for (const client of this.#clients) this.#countUnsent(client, dueBeforeMs, nowMs); }
     return {
       silencesMs: this.#clients.map(({ silenceMs, doneMs }) => Math.max(silenceMs, endMs - doneMs)),
       nextNumber: this.#mix.nextNumber,
-      ledger: this.#ledger?.toShare() ?? null,
+      ledger: this.#ledger?.serialize() ?? null,
     };
   }
 
@@ -184,12 +184,12 @@ export class MixLoad extends Load implements ConnectionHost {
   /** Sends what a connection may send now. */
   #send(client: Client, nowMs: number): void {
     if (!this.maySend) return;
-    if (this.#schedule === null) this.#fill(client, nowMs);
+    if (this.#schedule === null) this.#sendClosedLoop(client, nowMs);
     else this.#addDue(client, this.#schedule, nowMs);
     if (client.connection.isOpen) client.connection.flush();
   }
 
-  #fill(client: Client, nowMs: number): void {
+  #sendClosedLoop(client: Client, nowMs: number): void {
     const { connection } = client;
     if (!connection.isOpen) return;
     // Auxiliary requests count as in flight, too. The connection has spare slots for them.
@@ -204,7 +204,7 @@ export class MixLoad extends Load implements ConnectionHost {
   #addDue(client: Client, schedule: Schedule, nowMs: number): void {
     for (;;) {
       const hasRoom = client.connection.isOpen && client.inFlight < this.plan.inFlight;
-      const startMs = schedule.take(schedule.lanes[client.index], nowMs, hasRoom);
+      const startMs = schedule.takeDueRequest(schedule.lanes[client.index], nowMs, hasRoom);
       if (Number.isNaN(startMs)) return;
       this.#add(client, startMs);
     }
@@ -219,11 +219,12 @@ export class MixLoad extends Load implements ConnectionHost {
 
   /** Requests that a connection could not send have waited, too. */
   #countUnsent({ index, waitsSinceMs }: Client, dueBeforeMs: number, nowMs: number): void {
-    const count = (dueMs: number, times: number) => this.unsent(this.#mix.choose(), dueMs, nowMs, times);
+    const count = (dueMs: number, times: number) =>
+      this.recordUnsent(this.#mix.choose(), dueMs, nowMs, times);
     const schedule = this.#schedule;
     if (schedule === null) return waitsSinceMs < dueBeforeMs ? count(waitsSinceMs, 1) : undefined;
     const [lane, lanes] = [schedule.lanes[index], schedule.lanes.length];
-    const backlog = schedule.backlog(lane, dueBeforeMs);
+    const backlog = schedule.countOverdue(lane, dueBeforeMs);
     const size = Math.ceil(backlog * lanes / unsentGroups);
     for (let first = 0; first < backlog; first += size) {
       count(schedule.dueMs(lane.next + first * lanes), Math.min(size, backlog - first));

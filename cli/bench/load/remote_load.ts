@@ -1,8 +1,8 @@
 /** Runs a load in another process. Both sides send one JSON value per line, over its stdin and stdout. */
 import { writeOut } from "../../lib/kit/output.ts";
-import { selfCommand } from "../../lib/kit/self.ts";
+import { getOwnCommand } from "../../lib/kit/self.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
-import { within } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import { createLoad } from "./choose_load.ts";
 import type { Cue } from "./cue.ts";
 import type { Worker } from "./load.ts";
@@ -23,7 +23,9 @@ export class RemoteLoad implements Worker {
   /** Receives this worker's messages to the others. */
   onCue: (cue: Cue) => void = () => {};
   readonly #task: Order;
-  readonly #child = Bun.spawn([...selfCommand(), "bench", "worker"], { stdio: ["pipe", "pipe", "inherit"] });
+  readonly #child = Bun.spawn([...getOwnCommand(), "bench", "worker"], {
+    stdio: ["pipe", "pipe", "inherit"],
+  });
   readonly #lines = decodeLines(this.#child.stdout);
 
   constructor(plan: BenchPlan, share: Share) {
@@ -31,14 +33,14 @@ export class RemoteLoad implements Worker {
   }
 
   async connect(): Promise<void> {
-    await this.#ask(this.#task, () => {});
+    await this.#sendAndAwaitResult(this.#task, () => {});
   }
 
   async run(onTick: (tick: Tick) => void): Promise<WorkerEnd> {
-    return (await this.#ask("run", onTick))!;
+    return (await this.#sendAndAwaitResult("run", onTick))!;
   }
 
-  hear(cue: Cue): void {
+  onPeerCue(cue: Cue): void {
     this.#send(cue);
   }
 
@@ -48,7 +50,7 @@ export class RemoteLoad implements Worker {
 
   async close(): Promise<void> {
     this.#send("close");
-    await within(this.#child.exited, exitMaxMs);
+    await awaitWithTimeout(this.#child.exited, exitMaxMs);
     this.#child.kill("SIGKILL");
     await this.#child.exited;
   }
@@ -61,7 +63,7 @@ export class RemoteLoad implements Worker {
     );
   }
 
-  async #ask(order: Order, onTick: (tick: Tick) => void): Promise<WorkerEnd | null> {
+  async #sendAndAwaitResult(order: Order, onTick: (tick: Tick) => void): Promise<WorkerEnd | null> {
     this.#send(order);
     for (let line; !(line = await this.#lines.next()).done;) {
       const message = JSON.parse(line.value) as Message;
@@ -87,7 +89,7 @@ export async function runWorker(): Promise<void> {
     if (order === "close") break;
     if (order === "run") void reply(load!.run((tick) => send({ tick })));
     else if (order === "stop") load?.stop();
-    else if ("kind" in order) load!.hear?.(order);
+    else if ("kind" in order) load!.onPeerCue?.(order);
     else void reply((load = createLoad(order.plan, order.share, (cue) => send({ cue }))).connect());
   }
   load?.stop();

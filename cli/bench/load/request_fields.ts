@@ -1,7 +1,7 @@
 /** Writes the paths and values of requests. Each path is a pre-encoded template with its digits replaced. */
 import { type Random, randomBelow } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
-import { keyPicker } from "./key_picker.ts";
+import { createKeyPicker } from "./key_picker.ts";
 import { chooseDirectory, createdPath, keyDirectory, keyPath } from "./layout.ts";
 import type { BenchPlan } from "./plan.ts";
 
@@ -19,7 +19,7 @@ export class RequestFields {
     const { root, depth } = plan;
     this.#plan = plan;
     this.#random = random;
-    this.#pickKey = keyPicker(plan.distribution, plan.keyCount, random);
+    this.#pickKey = createKeyPicker(plan.distribution, plan.keyCount, random);
     this.#values = new Uint8Array(plan.valueBytesMax + valueStarts).map(() => random.uint32());
     this.#paths = {
       key: encodePath(keyPath(root, depth, 0)),

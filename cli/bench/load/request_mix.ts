@@ -75,19 +75,24 @@ export class RequestMix {
       case tagOf.children:
         return this.#read(connection, OpCode.getChildren2, tag, sentMs);
       case tagOf.set:
-        return this.#end(connection, this.#writeSet(connection.beginRequest(OpCode.setData, tag, sentMs)));
+        return this.#endRequest(
+          connection,
+          this.#writeSet(connection.beginRequest(OpCode.setData, tag, sentMs)),
+        );
       case tagOf.multi:
         return this.#multi(connection, sentMs);
       case tagOf.sync:
         connection.beginRequest(OpCode.sync, tag, sentMs).string(this.#plan.root);
-        return this.#end(connection);
+        return this.#endRequest(connection);
       case tagOf.create:
         return this.#create(connection, "c", tag, sentMs);
       case tagOf.delete:
-        if (this.#count(connection, "c") === 0) this.#create(connection, "c", auxiliary, sentMs);
+        if (this.#countOwnZnodes(connection, "c") === 0) this.#create(connection, "c", auxiliary, sentMs);
         return this.#delete(connection, "c", tag, sentMs);
       case tagOf["create-ephemeral"]:
-        if (this.#count(connection, "e") >= ephemeralsMax) this.#delete(connection, "e", auxiliary, sentMs);
+        if (this.#countOwnZnodes(connection, "e") >= ephemeralsMax) {
+          this.#delete(connection, "e", auxiliary, sentMs);
+        }
         return this.#create(connection, "e", tag, sentMs);
     }
   }
@@ -96,7 +101,7 @@ export class RequestMix {
    * Deletes none of the znodes that the connection has created so far. After a lost connection nobody knows
    * which of the persistent ones exist, and the ephemeral ones end with a session.
    */
-  forget(connection: BenchConnection, kind: keyof OwnZnodes): void {
+  forgetOwnZnodes(connection: BenchConnection, kind: keyof OwnZnodes): void {
     const own = this.#getOwnZnodes(connection)[kind];
     own.oldest = own.next;
   }
@@ -106,7 +111,7 @@ export class RequestMix {
     if (tag === tagOf.children) this.#fields.writeDirectory(out);
     else this.#fields.writeKey(out);
     out.bool(false);
-    this.#end(connection);
+    this.#endRequest(connection);
   }
 
   /** @returns The ledger's counter. */
@@ -128,7 +133,7 @@ export class RequestMix {
     writeMultiHeader(out, OpCode.setData);
     const second = this.#writeSet(out);
     writeMultiEnd(out);
-    this.#end(connection, first, second);
+    this.#endRequest(connection, first, second);
   }
 
   #create(connection: BenchConnection, kind: keyof OwnZnodes, tag: number, sentMs: number): void {
@@ -138,7 +143,7 @@ export class RequestMix {
     this.#fields.writeValue(out);
     out.vector(openAcl, encodeAcl);
     out.int(kind === "c" ? CreateFlag.persistent : CreateFlag.ephemeral);
-    this.#end(connection, toCounterId(kind === "c" ? "creates" : "ephemerals", directory));
+    this.#endRequest(connection, toCounterId(kind === "c" ? "creates" : "ephemerals", directory));
   }
 
   #delete(connection: BenchConnection, kind: keyof OwnZnodes, tag: number, sentMs: number): void {
@@ -146,15 +151,15 @@ export class RequestMix {
     const number = this.#getOwnZnodes(connection)[kind].oldest++;
     const directory = this.#fields.writeCreated(out, kind, connection.number, number);
     out.int(anyVersion);
-    this.#end(connection, kind === "c" ? toCounterId("deletes", directory) : noCounter);
+    this.#endRequest(connection, kind === "c" ? toCounterId("deletes", directory) : noCounter);
   }
 
-  #end(connection: BenchConnection, counter = noCounter, other = noCounter): void {
+  #endRequest(connection: BenchConnection, counter = noCounter, other = noCounter): void {
     connection.endRequest();
     this.#ledger?.onSent(connection, counter, other);
   }
 
-  #count(connection: BenchConnection, kind: keyof OwnZnodes): number {
+  #countOwnZnodes(connection: BenchConnection, kind: keyof OwnZnodes): number {
     const { oldest, next } = this.#getOwnZnodes(connection)[kind];
     return next - oldest;
   }

@@ -67,7 +67,7 @@ export class Schedule {
    *
    * @returns The time from which its latency counts; NaN if none is due, or the connection has no room.
    */
-  take(lane: Lane, nowMs: number, hasRoom: boolean): number {
+  takeDueRequest(lane: Lane, nowMs: number, hasRoom: boolean): number {
     if (!hasRoom || lane.next >= this.#dueCount(nowMs)) {
       lane.wasFull = !hasRoom;
       return NaN;
@@ -83,7 +83,7 @@ export class Schedule {
   }
 
   /** @returns The number of a lane's requests that are due and not sent. */
-  backlog(lane: Lane, nowMs: number): number {
+  countOverdue(lane: Lane, nowMs: number): number {
     return Math.max(0, Math.ceil((this.#dueCount(nowMs) - lane.next) / this.lanes.length));
   }
 

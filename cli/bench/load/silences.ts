@@ -29,7 +29,7 @@ class Periods {
   add(fromMs: number, toMs: number): void {
     if (fromMs >= toMs) return;
     if (fromMs < this.#toMs) fromMs = Math.min(fromMs, this.#fromMs);
-    else if (this.#toMs - this.#fromMs >= this.#leastMs) this.#keep();
+    else if (this.#toMs - this.#fromMs >= this.#leastMs) this.#storePeriod();
     const times = this.#times;
     while (times.length > 0 && fromMs < times[times.length - 1]) {
       times.pop();
@@ -44,7 +44,7 @@ class Periods {
     return [...this.#times, ...newest].map(machineClockMs);
   }
 
-  #keep(): void {
+  #storePeriod(): void {
     const times = this.#times;
     times.push(this.#fromMs, this.#toMs);
     if (times.length <= 2 * keptMax) return;

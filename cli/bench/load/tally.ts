@@ -1,5 +1,5 @@
 import { Histogram, type SummaryShare } from "../../../src/metrics/histogram.ts";
-import { maxOf, rounded, sumOf } from "../statistics.ts";
+import { maxOf, roundToThousandths, sumOf } from "../statistics.ts";
 
 /** The content of a {@link Tally}, which processes send each other as JSON. */
 export type TallyShare = Pick<Tally, "done" | "errors"> & { readonly latenciesUs: SummaryShare };
@@ -17,7 +17,7 @@ export class Tally {
 
   static of(parts: readonly Tally[]): Tally {
     const sum = new Tally();
-    for (const part of parts) sum.add(part.share());
+    for (const part of parts) sum.add(part.serialize());
     sum.waitingMs = maxOf(parts.map(({ waitingMs }) => waitingMs));
     return sum;
   }
@@ -37,8 +37,8 @@ export class Tally {
     for (const [name, count] of Object.entries(errors)) this.addError(name, count);
   }
 
-  share(): TallyShare {
-    return { done: this.done, latenciesUs: this.latenciesUs.share(), errors: this.errors };
+  serialize(): TallyShare {
+    return { done: this.done, latenciesUs: this.latenciesUs.exportValues(), errors: this.errors };
   }
 
   get failed(): number {
@@ -60,7 +60,7 @@ export class Tally {
   /** The longest latency or wait. */
   get maxMs(): number | null {
     const longestMs = this.quantileMs(1);
-    return this.waitingMs > (longestMs ?? 0) ? rounded(this.waitingMs) : longestMs;
+    return this.waitingMs > (longestMs ?? 0) ? roundToThousandths(this.waitingMs) : longestMs;
   }
 
   #toMs(us: number): number | null {

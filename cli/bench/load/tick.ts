@@ -58,26 +58,26 @@ export interface WorkerEnd {
 export class Counters {
   readonly #tallies = operationNames.map(() => new Tally());
 
-  done(tag: number, latencyMs: number): void {
+  recordSuccess(tag: number, latencyMs: number): void {
     this.#tallies[tag].done++;
-    this.waited(tag, latencyMs);
+    this.recordWait(tag, latencyMs);
   }
 
   /** Records a latency without a success. */
-  waited(tag: number, waitedMs: number, times = 1): void {
+  recordWait(tag: number, waitedMs: number, times = 1): void {
     this.#tallies[tag].addLatency(waitedMs, times);
   }
 
-  failed(tag: number, name: string, times = 1): void {
+  recordFailure(tag: number, name: string, times = 1): void {
     this.#tallies[tag].addError(name, times);
   }
 
   /** @returns Everything since the last call. */
-  take(atMs: number, waitingMs = 0): Tick {
+  drainTick(atMs: number, waitingMs = 0): Tick {
     const operations = this.#tallies.flatMap((tally, tag) => {
       if (tally.latenciesUs.count === 0 && tally.failed === 0) return [];
       this.#tallies[tag] = new Tally();
-      return { operation: operationNames[tag], ...tally.share() };
+      return { operation: operationNames[tag], ...tally.serialize() };
     });
     return { atMs, waitingMs, operations };
   }

@@ -26,7 +26,7 @@ export class WatchLoad extends Load implements ConnectionHost {
     this.say = say;
   }
 
-  hear(cue: Cue): void {
+  onPeerCue(cue: Cue): void {
     if (cue.kind === "over") this.stop();
     if (cue.kind !== "watch") return;
     this.round = cue.round;
@@ -38,7 +38,7 @@ export class WatchLoad extends Load implements ConnectionHost {
     if (this.#step !== "asking") return;
     if (code !== ErrorCode.ok) return this.#fail(errorName(code));
     if (!this.#missing.delete(connection) || this.#missing.size > 0) return;
-    this.#expect("watching");
+    this.#beginStep("watching");
     this.report({ kind: "watching", round: this.round });
   }
 
@@ -66,15 +66,15 @@ export class WatchLoad extends Load implements ConnectionHost {
   }
 
   /** Only the first worker knows when the run has ended. */
-  protected override settle(): void {
-    if (this.share.index === 0) super.settle();
+  protected override stopIfFinished(): void {
+    if (this.share.index === 0) super.stopIfFinished();
   }
 
-  protected oldestMs(): number {
+  protected oldestPendingMs(): number {
     return Infinity;
   }
 
-  protected conclude(_nowMs: number): Partial<WorkerEnd> {
+  protected buildFinalReport(_nowMs: number): Partial<WorkerEnd> {
     this.#step = "resting";
     return { measuredMs: 0, problem: null };
   }
@@ -83,7 +83,7 @@ export class WatchLoad extends Load implements ConnectionHost {
   #watch(): void {
     const all = this.#watchers;
     if (this.#step !== "asked" || !all.every(({ isOpen, inFlight }) => isOpen && inFlight === 0)) return;
-    this.#expect("asking");
+    this.#beginStep("asking");
     for (const watcher of all) {
       const out = watcher.beginRequest(OpCode.getData, 0, 0);
       out.string(this.path);
@@ -93,7 +93,7 @@ export class WatchLoad extends Load implements ConnectionHost {
     }
   }
 
-  #expect(step: "asking" | "watching"): void {
+  #beginStep(step: "asking" | "watching"): void {
     this.#step = step;
     for (const watcher of this.#watchers) this.#missing.add(watcher);
   }

@@ -1,9 +1,9 @@
 /** The answer of a run in sentences, and whether the run passes. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import {
-  isAtLimit,
   isSlowerBy,
   isSpeedingUp,
+  isTooCloseToLimit,
   type Method,
   readFigure,
   type Side,
@@ -17,8 +17,8 @@ import { nameRequests } from "../goal.ts";
 import { notComplete } from "../result.ts";
 import { sumOf } from "../statistics.ts";
 import { describeFaults, describeOutage } from "./fault_lines.ts";
-import { joinWords, withVerb } from "./names.ts";
-import { countText, errorsText, milliseconds, percentText } from "./numbers.ts";
+import { appendVerb, joinWords } from "./names.ts";
+import { formatErrorCounts, formatInteger, formatMilliseconds, formatPercent } from "./numbers.ts";
 import { describeLength, type Line, type Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 
@@ -80,9 +80,9 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
     const { all, highestRate, watchEventsPerHandOver } = total;
     const shown = figure === "p50Ms" ? "opsPerSecond" : figure;
     const values = results.flatMap((result) => result.stopped ? [] : readFigure(result, shown));
-    const [min, max] = [Math.min(...values), Math.max(...values)].map(countText);
+    const [min, max] = [Math.min(...values), Math.max(...values)].map(formatInteger);
     const range = values.length < 2 ? "" : ` (${min} to ${max} in ${values.length} rounds)`;
-    const value = countText(readFigure(total, shown));
+    const value = formatInteger(readFigure(total, shown));
     const [prefix, isAlone] = [`With ${name}, `, sides.length === 1];
     if (figure === "pauseMs") {
       const rounds = results.filter(({ pauseMs, stopped }) => pauseMs && (!stopped || results.length === 1));
@@ -98,7 +98,7 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
     const events = watchEventsPerHandOver?.toFixed(1);
     if (!isAlone) return events ? `${prefix}a hand-over caused ${events} watch events.` : [];
     const rate = `${value} ${nameRequests(Object.keys(parameters.mix))} per second${range}`;
-    const latency = `the 99th percentile is ${milliseconds(all.p99Ms)} ms`;
+    const latency = `the 99th percentile is ${formatMilliseconds(all.p99Ms)} ms`;
     return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${
       formatCount(all.failed, "error")
     }.`;
@@ -112,7 +112,7 @@ function describeMisses({ results, goal }: Report): string {
   const lower = [...tries].sort(([one], [other]) => one - other).flatMap(([rate, steps]) => {
     const misses = steps.filter(({ goal }) => !goal!.passed).length;
     const share = `${spell(misses)} ${misses === 1 ? "try" : "tries"} of ${spell(steps.length)}`;
-    return rate <= goal!.rate! && misses > 0 ? { rate: `${countText(rate)}/s`, share } : [];
+    return rate <= goal!.rate! && misses > 0 ? { rate: `${formatInteger(rate)}/s`, share } : [];
   });
   const parts = [...Map.groupBy(lower, ({ share }) => share)].map(([share, misses]) =>
     `${joinWords(misses.map(({ rate }) => rate))} missed it in ${share}`
@@ -192,13 +192,13 @@ function judgeSlowdown(
     const [a, b] = source === "list" ? [sides[0].name, sides[at + 1].name] : ["A", "B"];
     if (verdict === undefined) return [["fail", `${a} and ${b} have no figure that can be compared`]];
     if (slowerMax === undefined) return [];
-    const limit = `more than ${percentText(slowerMax)} slower than ${a}`;
-    const [isSlower, bIs] = [isSlowerBy(verdict, slowerMax), withVerb(b, "are", "is")];
+    const limit = `more than ${formatPercent(slowerMax)} slower than ${a}`;
+    const [isSlower, bIs] = [isSlowerBy(verdict, slowerMax), appendVerb(b, "are", "is")];
     if (isSlower !== null) return [isSlower ? ["fail", `${bIs} ${limit}`] : ["pass", `${bIs} not ${limit}`]];
-    const near = `It is within ${percentText(verdict.allowance)} of that limit`;
+    const near = `It is within ${formatPercent(verdict.allowance)} of that limit`;
     const remedy = hasTrend(verdict)
       ? warmUpAdvice
-      : isAtLimit(verdict, slowerMax)
+      : isTooCloseToLimit(verdict, slowerMax)
       ? `${near}, and longer runs cannot resolve such a small difference: choose another limit.`
       : suggestRemedy(sides, method);
     return [["cannot tell", `${b} may or may not be ${limit}. ${remedy}`]];
@@ -207,7 +207,7 @@ function judgeSlowdown(
 
 function describeFailures({ name, results, faults }: Side): string[] {
   const failed = sumOf(results.map(({ all }) => all.failed));
-  const errors = errorsText(results.flatMap(({ operations }) => operations));
+  const errors = formatErrorCounts(results.flatMap(({ operations }) => operations));
   const missing = faults?.writes?.missing ?? 0;
   return [
     ...failed > 0 ? [`${formatCount(failed, "request")} to ${name} failed${errors && `: ${errors}`}`] : [],

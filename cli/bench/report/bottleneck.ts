@@ -4,7 +4,7 @@ import type { Side } from "../comparison.ts";
 import { nameRequests } from "../goal.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
 import { joinWords } from "./names.ts";
-import { milliseconds } from "./numbers.ts";
+import { formatMilliseconds } from "./numbers.ts";
 
 /** A write is disk-bound if it takes little more than two fsyncs: the one in progress, and its own. */
 const fsyncsPerWriteMax = 3;
@@ -71,7 +71,9 @@ function findSlowDisk(
   const remedy = sides[0].parameters.ensemble ? "add --set forceSync=no" : "set forceSync=no on test servers";
   return {
     claim: `The disk limited the ${writes}`,
-    evidence: `fsyncs took ${milliseconds(fsyncMs)} ms, and ${writes} ${milliseconds(writeMs)} ms`,
+    evidence: `fsyncs took ${formatMilliseconds(fsyncMs)} ms, and ${writes} ${
+      formatMilliseconds(writeMs)
+    } ms`,
     advice: isTopic ? "" : `To measure without fsyncs, ${remedy}.`,
   };
 }

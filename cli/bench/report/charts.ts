@@ -1,5 +1,5 @@
 /** Chooses the charts of a page, and draws them as SVG with the lines of the console's charts. */
-import { linePath, niceMax } from "../../lib/kit/text/chart_lines.ts";
+import { buildSvgPath, roundUpAxisMax } from "../../lib/kit/text/chart_lines.ts";
 import { type Method, readFigure, type Side } from "../comparison.ts";
 import { latencyFigures, roundFigures } from "../figures.ts";
 import type { Condition } from "../flags.ts";
@@ -7,7 +7,7 @@ import { nameRequests } from "../goal.ts";
 import { tickMs } from "../load/tick.ts";
 import type { SavedResult } from "../saved_run.ts";
 import { maxOf, meanOf, splitEvenly, sumOf } from "../statistics.ts";
-import { countText, timeText } from "./numbers.ts";
+import { formatInteger, formatLatency } from "./numbers.ts";
 
 interface Axis {
   readonly isLog?: boolean;
@@ -37,9 +37,11 @@ export interface Chart {
   readonly hasDots?: boolean;
 }
 
-const countAxis: Axis = { text: (value) => value < 10 ? String(Number(value.toFixed(2))) : countText(value) };
-const latencyAxis: Axis = { isLog: true, text: timeText };
-const timeAxis: Axis = { text: (ms) => ms === 0 ? "0" : timeText(ms) };
+const countAxis: Axis = {
+  text: (value) => value < 10 ? String(Number(value.toFixed(2))) : formatInteger(value),
+};
+const latencyAxis: Axis = { isLog: true, text: formatLatency };
+const timeAxis: Axis = { text: (ms) => ms === 0 ? "0" : formatLatency(ms) };
 const pointsMax = 300;
 
 /** @returns A point for each tick. If there are too many, neighbours are merged. */
@@ -163,7 +165,7 @@ function buildScale({ isLog, ticks: given }: Axis, values: readonly number[]) {
   const along = (value: number) => isLog ? Math.log10(Math.max(value, 0.001)) : value;
   const most = Math.max(...values.map(along));
   const from = isLog ? Math.floor(Math.min(...values.map(along))) : 0;
-  const step = isLog ? Math.ceil((most - from) / 6) || 1 : niceMax(most * 1000 / 6) / 1000;
+  const step = isLog ? Math.ceil((most - from) / 6) || 1 : roundUpAxisMax(most * 1000 / 6) / 1000;
   const length = Math.max(1, Math.ceil((most - from) / step)) + 1;
   const ticks = given ?? Array.from({ length }, (_, at) => isLog ? 10 ** (from + at * step) : at * step);
   const place = (value: number) => Math.max(0, (along(value) - from) / (along(ticks.at(-1)!) - from || 1));
@@ -174,7 +176,7 @@ const box = { width: 400, height: 170 };
 const letterWidth = 6.5;
 
 /** @returns A `<figure>`, with names escaped. */
-export function chartHtml({ title, x, y, lines, marks = [], conditions = [], hasDots }: Chart): string {
+export function renderChart({ title, x, y, lines, marks = [], conditions = [], hasDots }: Chart): string {
   const text = Bun.escapeHTML;
   const all = lines.flatMap(({ points }) => points);
   const across = buildScale(x, all.map(([value]) => value));
@@ -213,7 +215,7 @@ export function chartHtml({ title, x, y, lines, marks = [], conditions = [], has
           : `<circle cx="${left(one)}" cy="${top(other)}" r="3"><title>${hint}</title></circle>`,
       );
     }
-    const paths = pieces.map((piece) => linePath(piece, { startMs: 0, endMs: 1 }, { ...box, max: 1 }));
+    const paths = pieces.map((piece) => buildSvgPath(piece, { startMs: 0, endMs: 1 }, { ...box, max: 1 }));
     parts.push(`<path d="${paths.join("")}"/></g>`);
     if (name !== "all") legend.push(`<li><i class="s${at % 7}"></i>${text(name)}</li>`);
   }

@@ -1,9 +1,9 @@
 /** Says what the faults of a run did to its clients. */
 import type { Side } from "../comparison.ts";
 import { type FaultEvent, measureOutage, remedies } from "../faults.ts";
-import { type RoundFigures, takeMedians } from "../figures.ts";
+import { computeMedians, type RoundFigures } from "../figures.ts";
 import type { Writes } from "../missing_writes.ts";
-import { countText, secondsText } from "./numbers.ts";
+import { formatInteger, formatSeconds } from "./numbers.ts";
 import type { Line } from "./presentation.ts";
 import type { Report } from "./report.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
@@ -27,11 +27,11 @@ const roles: Record<string, string> = {
  *   gives the medians and ranges.
  */
 export function describeOutage(rounds: readonly RoundFigures[]): string {
-  const medians = takeMedians(rounds);
+  const medians = computeMedians(rounds);
   const format = (name: keyof RoundFigures) => {
     const values = rounds.map((round) => round[name]!);
-    const range = [Math.min(...values), Math.max(...values)].map(countText).join(" to ");
-    return `${countText(medians[name]!)} ms${rounds.length > 1 ? ` (${range})` : ""}`;
+    const range = [Math.min(...values), Math.max(...values)].map(formatInteger).join(" to ");
+    return `${formatInteger(medians[name]!)} ms${rounds.length > 1 ? ` (${range})` : ""}`;
   };
   const stopped = medians.writesStoppedMs === undefined
     ? `Reads stopped for ${format("readsStoppedMs")}`
@@ -79,12 +79,12 @@ function describeFaultEvent(
   durationMs: number,
 ): string {
   if (action === "run") {
-    return `The command of ${fault} began at ${secondsText(atMs)}${
+    return `The command of ${fault} began at ${formatSeconds(atMs)}${
       endedAtMs === null ? ", and is still running" : ""
     }.`;
   }
-  const when = endedAtMs! < durationMs ? `at ${secondsText(endedAtMs!)}` : "after the measurement";
-  const hit = `Node ${node}${roles[state!] ?? ""} was ${pastTense[action]} at ${secondsText(atMs)}`;
+  const when = endedAtMs! < durationMs ? `at ${formatSeconds(endedAtMs!)}` : "after the measurement";
+  const hit = `Node ${node}${roles[state!] ?? ""} was ${pastTense[action]} at ${formatSeconds(atMs)}`;
   return `${hit}, and ${remedied[remedies[action]]} ${when}.`;
 }
 
@@ -99,7 +99,7 @@ function describeMissingWrites({ acknowledged, missing, servers }: Writes): Line
   const lacking = names(servers.filter((each) => each.missing));
   const text = missing === 0
     ? `None of ${all} is missing.`
-    : `MISSING: at least ${countText(missing)} of ${all}, on ${lacking}.`;
+    : `MISSING: at least ${formatInteger(missing)} of ${all}, on ${lacking}.`;
   return {
     style: missing === 0 ? "green" : "red",
     text: `${text}${unasked === "" ? "" : ` ${unasked} could not be asked.`}`,

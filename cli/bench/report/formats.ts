@@ -4,12 +4,12 @@
  */
 import { showText } from "../../lib/kit/text/show.ts";
 import { plain, type Style } from "../../lib/kit/text/style.ts";
-import { type Cell, type Column, tableLines, type TableOptions } from "../../lib/kit/text/table.ts";
+import { type Cell, type Column, formatTableLines, type TableOptions } from "../../lib/kit/text/table.ts";
 import { wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { findRoundFigures, requestFigures } from "../figures.ts";
 import { maxOf } from "../statistics.ts";
 import { readListValue } from "./names.ts";
-import { errorsText } from "./numbers.ts";
+import { formatErrorCounts } from "./numbers.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
@@ -19,7 +19,7 @@ export function toSingleLine(text: string): string {
   return showText(text.replace(/\r?\n/g, " "));
 }
 
-export function cellText(cell: Cell): string {
+export function formatCell(cell: Cell): string {
   return typeof cell === "string" ? cell : cell.text;
 }
 
@@ -30,7 +30,7 @@ function joinBlocks(blocks: readonly (readonly string[])[]): string {
 /** A comparison table that is too wide is split into parts, one below the other. */
 function formatTable({ columns, rows, isComparison }: Table, options: Required<TableOptions>): string[] {
   const layOut = (places: readonly number[], width: number) =>
-    tableLines(
+    formatTableLines(
       places.map((at) => ({ ...columns[at], title: toSingleLine(columns[at].title) })),
       rows.map((row) => places.map((at) => typeof row[at] === "string" ? toSingleLine(row[at]) : row[at])),
       { ...options, width },
@@ -74,7 +74,10 @@ export function formatText(
 }
 
 /** @param rows Rows whose cells are already Markdown. */
-export function markdownTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string[] {
+export function formatMarkdownTable(
+  columns: readonly Column[],
+  rows: readonly (readonly string[])[],
+): string[] {
   const lines = [
     columns.map(({ title }) => title),
     columns.map(({ right }) => right ? "---:" : "---"),
@@ -94,11 +97,11 @@ export function formatMarkdown(
     ...details.toReversed().flat().map((line) => [text(line.text)]),
     ...head.map((line) => [text(line)]),
     ...tables.map(({ columns, rows, isComparison }) =>
-      markdownTable(
+      formatMarkdownTable(
         columns.map((column) => ({ ...column, title: text(column.title) })),
         rows.map((row) =>
           row.map((cell) =>
-            isComparison && isBold(cell) ? `**${text(cellText(cell))}**` : text(cellText(cell))
+            isComparison && isBold(cell) ? `**${text(formatCell(cell))}**` : text(formatCell(cell))
           )
         ),
       )
@@ -127,7 +130,7 @@ export function formatCsv({ results, series, stopped, variants }: Report): strin
         operation: each.operation,
         count: each.count,
         ...Object.fromEntries(requestFigures.map(({ name, csv }) => [csv, each[name]])),
-        errors: errorsText([each]),
+        errors: formatErrorCounts([each]),
         ...series && { [series.flag.replace("-", "_")]: readListValue(series.flag, result.parameters!) },
         ...stopped && { stopped: result.stopped },
         // This column keeps the position that it had in earlier releases.

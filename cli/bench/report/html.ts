@@ -1,7 +1,7 @@
 /** A report as one page: no script, and nothing to fetch. */
 import type { Cell } from "../../lib/kit/text/table.ts";
-import { chartHtml } from "./charts.ts";
-import { cellText, toSingleLine } from "./formats.ts";
+import { renderChart } from "./charts.ts";
+import { formatCell, toSingleLine } from "./formats.ts";
 import type { Line, Presentation } from "./presentation.ts";
 import type { Table } from "./tables.ts";
 
@@ -32,12 +32,12 @@ dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; font-si
 const text = (raw: string) => Bun.escapeHTML(toSingleLine(raw));
 const each = <T>(items: readonly T[], html: (item: T, at: number) => string) => items.map(html).join("\n");
 
-function tableHtml({ columns, rows: body }: Table): string {
+function renderTable({ columns, rows: body }: Table): string {
   const cell = (tag: string) => (content: Cell, at: number) => {
     const classes = [columns[at].right && "right", typeof content !== "string" && content.style].filter(
       Boolean,
     );
-    return `<${tag} class="${classes.join(" ")}">${text(cellText(content))}</${tag}>`;
+    return `<${tag} class="${classes.join(" ")}">${text(formatCell(content))}</${tag}>`;
   };
   const rows = [
     each(columns.map(({ title }) => title), cell("th")),
@@ -54,7 +54,7 @@ export function formatHtml(
   const paragraphs = (lines: readonly string[]) => each(lines, (line) => element("p")({ text: line }));
   // A table with few variants is no wider than a chart, so it goes beside the first chart.
   const isNarrow = tables.some(({ isComparison, columns }) => isComparison && columns.length <= 5);
-  const tablesHtml = each(tables, tableHtml);
+  const tablesHtml = each(tables, renderTable);
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -67,7 +67,7 @@ ${each(details.toReversed(), (lines) => `<section>${each(lines, element("p"))}</
 <section class="head">${paragraphs(head)}</section>
 <section class="remarks">${paragraphs(remarks)}</section>
 ${isNarrow ? "" : tablesHtml}
-<section class="charts">${isNarrow ? tablesHtml : ""}${each(charts, chartHtml)}</section>
+<section class="charts">${isNarrow ? tablesHtml : ""}${each(charts, renderChart)}</section>
 <dl>${each(facts, ([label, fact]) => `<dt>${label}</dt><dd>${text(fact)}</dd>`)}</dl>
 </html>
 `;

@@ -5,8 +5,8 @@ import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { cut } from "../../lib/kit/text/table.ts";
 import { Tally } from "../load/tally.ts";
 import type { Interval } from "../outcome.ts";
-import { countText, milliseconds, secondsText } from "./numbers.ts";
-import { bar } from "./plots.ts";
+import { formatInteger, formatMilliseconds, formatSeconds } from "./numbers.ts";
+import { drawBar } from "./plots.ts";
 
 const barRoom = 12;
 const redrawMs = 200;
@@ -71,8 +71,10 @@ export class LiveLine implements Disposable {
       const left = this.estimate();
       const elapsedMs = this.#now() - this.#beganMs;
       if (left) this.#part = Math.max(this.#part, elapsedMs / (elapsedMs + left.most));
-      const seconds = new Set(left && [left.least, left.most].map((ms) => countText(Math.ceil(ms / 1000))));
-      const head = `[${bar(this.#part, barRoom)}]${left ? ` ${[...seconds].join(" to ")} s left` : ""}`;
+      const seconds = new Set(
+        left && [left.least, left.most].map((ms) => formatInteger(Math.ceil(ms / 1000))),
+      );
+      const head = `[${drawBar(this.#part, barRoom)}]${left ? ` ${[...seconds].join(" to ")} s left` : ""}`;
       return cut([head, this.#step, ...this.#formatFigures()].join("  "), this.#columns() - 1);
     });
   }
@@ -92,10 +94,10 @@ export class LiveLine implements Disposable {
     const { atMs, tally: { waitingMs } } = this.#recent.at(-1)!;
     const recent = Tally.of(this.#recent.map(({ tally }) => tally));
     return [
-      `${countText(recent.done * 1000 / Math.max(1, Math.min(recentMs, atMs)))}/s`,
+      `${formatInteger(recent.done * 1000 / Math.max(1, Math.min(recentMs, atMs)))}/s`,
       waitingMs >= recentMs
-        ? `no reply for ${secondsText(waitingMs)}`
-        : `p99 ${milliseconds(recent.quantileMs(0.99))} ms`,
+        ? `no reply for ${formatSeconds(waitingMs)}`
+        : `p99 ${formatMilliseconds(recent.quantileMs(0.99))} ms`,
       ...this.#errors > 0 ? [formatCount(this.#errors, "error")] : [],
     ];
   }

@@ -58,7 +58,7 @@ export function nameProduct({ clusters: [{ servers }] }: Pick<SavedRun, "cluster
 }
 
 /** @returns The name as the subject of a verb: `3 servers do`, but `forceSync=no does`. */
-export function withVerb(name: string, plural: string, singular = `${plural}s`): string {
+export function appendVerb(name: string, plural: string, singular = `${plural}s`): string {
   return `${name} ${/^\d\S* \w+s\b/.test(name) ? plural : singular}`;
 }
 

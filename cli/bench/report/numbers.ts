@@ -2,40 +2,40 @@
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @returns A whole number with thousands separators. */
-export function countText(value: number): string {
+export function formatInteger(value: number): string {
   return groupDigits(Math.round(value));
 }
 
 /** A rate below 1 keeps two decimals, so that it does not look like zero. */
-export function rateText(perSecond: number): string {
-  return perSecond > 0 && perSecond < 1 ? perSecond.toFixed(2) : countText(perSecond);
+export function formatRate(perSecond: number): string {
+  return perSecond > 0 && perSecond < 1 ? perSecond.toFixed(2) : formatInteger(perSecond);
 }
 
 /** @returns 0.125 as `12.5 %`. */
-export function percentText(share: number): string {
+export function formatPercent(share: number): string {
   return `${Number((share * 100).toPrecision(3))} %`;
 }
 
 /** @returns The number with about three significant digits; a dash if there is none. */
-export function milliseconds(ms: number | null): string {
+export function formatMilliseconds(ms: number | null): string {
   if (ms === null) return "-";
   return ms.toFixed(ms > 0 && ms < 0.1 ? 3 : ms < 10 ? 2 : ms < 100 ? 1 : 0);
 }
 
-export function secondsText(ms: number): string {
+export function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
 /** @returns `128 µs`, `1.02 ms`, `2 s`. */
-export function timeText(ms: number): string {
+export function formatLatency(ms: number): string {
   const [value, unit] = ms < 1 ? [ms * 1000, "µs"] : ms < 1000 ? [ms, "ms"] : [ms / 1000, "s"];
   return `${Number(value.toPrecision(3))} ${unit}`;
 }
 
 /** @param beside The ratio that sets the precision. @returns `0.042`, `0.83`, `1.04`, `1.6`, `19`. */
-export function ratioText(ratio: number, beside = ratio): string {
+export function formatRatio(ratio: number, beside = ratio): string {
   if (ratio < 0.001) return "under 0.001";
-  if (ratio >= 1000) return countText(ratio);
+  if (ratio >= 1000) return formatInteger(ratio);
   if (ratio < 0.1) return ratio.toPrecision(2);
   return ratio.toFixed(Math.min(ratio, beside) < 1.25 ? 2 : Math.min(ratio, beside) < 10 ? 1 : 0);
 }
@@ -52,6 +52,6 @@ export function countErrors(operations: Errors): Map<string, number> {
 }
 
 /** @returns For example `CONNECTIONLOSS 3, NONODE 1`. */
-export function errorsText(operations: Errors): string {
-  return Array.from(countErrors(operations), ([name, count]) => `${name} ${countText(count)}`).join(", ");
+export function formatErrorCounts(operations: Errors): string {
+  return Array.from(countErrors(operations), ([name, count]) => `${name} ${formatInteger(count)}`).join(", ");
 }

@@ -1,9 +1,9 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { writeAll, writeErr } from "../../lib/kit/output.ts";
-import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
+import { chooseStyler, isCursorTerminal } from "../../lib/kit/text/style.ts";
 import type { BenchFlags } from "../options.ts";
 import { formatMarkdown, formatText, toSingleLine } from "./formats.ts";
 import { formatHtml } from "./html.ts";
@@ -12,7 +12,7 @@ import type { Presentation } from "./presentation.ts";
 export type OutputFlags = Pick<BenchFlags, "json" | "csv" | "markdown" | "ticks" | "html">;
 
 /** Checks the `--html` file before the run. @throws {CliError} If the file cannot be written. */
-export function checkPage({ html }: OutputFlags): void {
+export function checkHtmlFileWritable({ html }: OutputFlags): void {
   if (html === undefined) return;
   try {
     if (html === "" || statSync(html, { throwIfNoEntry: false })?.isDirectory()) {
@@ -20,7 +20,7 @@ export function checkPage({ html }: OutputFlags): void {
     }
     accessSync(existsSync(html) ? html : dirname(html), constants.W_OK);
   } catch (error) {
-    throw wrongUsage(`--html: cannot write ${html}: ${fileReason(error)}`);
+    throw wrongUsage(`--html: cannot write ${html}: ${describeFileError(error)}`);
   }
 }
 
@@ -52,10 +52,10 @@ export function writeReport(
     }
     write(other.csv!);
   } else {
-    const screen = isScreen();
+    const screen = isCursorTerminal();
     write(
       formatText(other.text ?? presentation, {
-        paint: choosePaint(screen),
+        paint: chooseStyler(screen),
         width: screen && process.stdout.columns || Infinity,
       }),
     );
@@ -63,6 +63,6 @@ export function writeReport(
   try {
     if (flags.html !== undefined) writeFileSync(flags.html, formatHtml(presentation));
   } catch (error) {
-    throw failure(`--html: cannot write ${flags.html}: ${fileReason(error)}`);
+    throw failure(`--html: cannot write ${flags.html}: ${describeFileError(error)}`);
   }
 }

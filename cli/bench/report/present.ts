@@ -5,19 +5,19 @@ import { findAnswer } from "./answer.ts";
 import { describeBottlenecks } from "./bottleneck.ts";
 import { chartRound, chartSteps, chartVariants } from "./charts.ts";
 import { nameProduct } from "./names.ts";
-import { countText, secondsText } from "./numbers.ts";
-import { histogramLines, rateLine } from "./plots.ts";
+import { formatInteger, formatSeconds } from "./numbers.ts";
+import { drawHistogram, drawRateSparkline } from "./plots.ts";
 import {
   collectRemarks,
-  cpuFacts,
+  describeCpuUse,
+  describeFsyncs,
   describeLength,
   describeLoad,
   describeLogGrowth,
-  diskRemarks,
-  fsyncFacts,
-  machineFacts,
+  describeMachine,
+  describeServers,
   type Presentation,
-  serverFacts,
+  warnIfInMemory,
 } from "./presentation.ts";
 import type { Report, ReportedResult } from "./report.ts";
 import { type RequestRow, tabulateRequests, tabulateRounds, tabulateVariants } from "./tables.ts";
@@ -39,7 +39,7 @@ export function present(sides: readonly Side[], sources: Sources, report?: Repor
   return {
     ...isPair ? describePair(sides, sources, report) : describeList(sides, sources, report!),
     ...body,
-    remarks: [...sources.remarks ?? [], ...new Set(sides.flatMap(diskRemarks)), ...body.remarks],
+    remarks: [...sources.remarks ?? [], ...new Set(sides.flatMap(warnIfInMemory)), ...body.remarks],
     ...findAnswer(sides, verdicts, sources, report),
     bottleneck: describeBottlenecks(sides),
   };
@@ -73,11 +73,11 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
       `${servers === 0 ? hosts : ensemble.join(", ")}: ${describeLoad(parameters, figure, list)}; ${length}`,
     ],
     facts: [
-      ...report.clusters.length === 1 ? serverFacts(report, "server") : [],
+      ...report.clusters.length === 1 ? describeServers(report, "server") : [],
       ...describeLogGrowth(report),
-      ...fsyncFacts(report),
-      ...cpuFacts(report.results),
-      ...machineFacts(report),
+      ...describeFsyncs(report),
+      ...describeCpuUse(report.results),
+      ...describeMachine(report),
     ],
   };
 }
@@ -93,10 +93,12 @@ function describePair(sides: readonly Side[], { files, figure }: Sources, report
   return {
     head: [...heads, describeLoad(sides[0].parameters, figure) + (files ? "" : "; A and B alternating")],
     facts: [
-      ...sides.flatMap((side, at) => serverFacts(side, `server ${"AB"[at]}`)),
+      ...sides.flatMap((side, at) => describeServers(side, `server ${"AB"[at]}`)),
       ...sides.flatMap((side, at) => describeLogGrowth(side, ` ${"AB"[at]}`)),
-      ...report ? fsyncFacts(report) : [],
-      ...files ? sides.flatMap((side, at) => machineFacts(side, ` ${"AB"[at]}`)) : machineFacts(sides[0]),
+      ...report ? describeFsyncs(report) : [],
+      ...files
+        ? sides.flatMap((side, at) => describeMachine(side, ` ${"AB"[at]}`))
+        : describeMachine(sides[0]),
     ],
   };
 }
@@ -116,7 +118,7 @@ function presentComparison(
     ))
   );
   const remarks = [...collectRemarks(runs), ...runs.flatMap(explainMiss)];
-  const machines = sides.flatMap((side) => side.machine ? machineFacts(side)[0][1] : []);
+  const machines = sides.flatMap((side) => side.machine ? describeMachine(side)[0][1] : []);
   if (new Set(machines).size > 1) remarks.push("A and B were measured on different machines.");
   const warmUps = sides[0].warmUps?.length ?? 0;
   if (warmUps > 0) remarks.push(`The figures leave out ${formatCount(warmUps, "round")} of warm-up.`);
@@ -138,7 +140,7 @@ function presentRound({ results: [result], faults, goal }: Report): Body {
   }));
   if (operations.length > 1) rows.push({ cells: [{ text: "all", style: "bold" }], figures: all, operations });
   const phases = faults?.phases.map((each) => (
-    { cells: [each.phase, secondsText(each.fromMs)], figures: each, operations: [each] }
+    { cells: [each.phase, formatSeconds(each.fromMs)], figures: each, operations: [each] }
   ));
   const marks = faults?.events.map(({ fault: name, atMs: from, endedAtMs: to }) => ({ name, from, to }));
   return {
@@ -146,7 +148,9 @@ function presentRound({ results: [result], faults, goal }: Report): Body {
       tabulateRequests([{ title: "operation" }], rows),
       ...phases ? [tabulateRequests([{ title: "fault" }, { title: "from", right: true }], phases)] : [],
     ],
-    plot: (width) => [...histogramLines(result.histogram, width), "", rateLine(result.ratesPerSecond, width)],
+    plot: (
+      width,
+    ) => [...drawHistogram(result.histogram, width), "", drawRateSparkline(result.ratesPerSecond, width)],
     charts: chartRound(result, marks, goal?.conditions),
     remarks: collectRemarks([{ name: "all", result }]),
   };
@@ -169,7 +173,7 @@ function presentSearch({ results, goal }: Report): Body {
   const steps = results.filter(({ measuredMs }) => measuredMs > 0).map((result) => {
     const rate = result.parameters!.rate!;
     const isMissed = !result.stopped && !result.goal!.passed;
-    return { rate, label: countText(rate), name: `${countText(rate)}/s`, result, isMissed };
+    return { rate, label: formatInteger(rate), name: `${formatInteger(rate)}/s`, result, isMissed };
   }).sort((one, other) => one.rate - other.rate);
   // Show details only for the highest rate that met the goal and the next rate that missed it.
   const last = [found, missedRate].flatMap((wanted) => steps.findLast(({ rate }) => rate === wanted) ?? []);

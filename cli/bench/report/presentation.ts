@@ -1,5 +1,5 @@
 /** The content of a report, in parts that text, Markdown and HTML can all show. */
-import { bytesText, formatCount } from "../../lib/kit/text/quantities.ts";
+import { formatBytes, formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
@@ -7,7 +7,7 @@ import { notComplete, type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import type { Chart } from "./charts.ts";
-import { milliseconds, secondsText } from "./numbers.ts";
+import { formatMilliseconds, formatSeconds } from "./numbers.ts";
 import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
 
@@ -82,10 +82,12 @@ export function describeLength(
   }
   const rounds = `${formatCount(whole, "round")} of ${planned}`;
   if (!stopped) return whole > 1 ? rounds : planned;
-  return `stopped after ${whole > 0 ? rounds : `${secondsText(results[0]?.measuredMs ?? 0)} of ${planned}`}`;
+  return `stopped after ${
+    whole > 0 ? rounds : `${formatSeconds(results[0]?.measuredMs ?? 0)} of ${planned}`
+  }`;
 }
 
-export function serverFacts({ clusters: [{ servers }], results }: SavedRun, label: string): Fact[] {
+export function describeServers({ clusters: [{ servers }], results }: SavedRun, label: string): Fact[] {
   const counts = servers.map((_, at) => sumOf(results.map((result) => result.servers?.[at]?.count ?? 0)));
   const all = servers.length > 1 ? sumOf(counts) : 0;
   return servers.map(({ server, mode, version = "version unknown" }, at) => {
@@ -99,14 +101,14 @@ export function serverFacts({ clusters: [{ servers }], results }: SavedRun, labe
 export function describeLogGrowth({ clusters: [{ written, temporary }] }: SavedRun, side = ""): Fact[] {
   if (temporary) return [[`data${side}`, `temporary, below ${temporary.directory}`]];
   if (written === undefined) return [];
-  const log = `about ${bytesText(written.bytes)} of log on each server`;
+  const log = `about ${formatBytes(written.bytes)} of log on each server`;
   return [[
     side ? `wrote to${side}` : "wrote",
     `${formatCount(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`,
   ]];
 }
 
-export function diskRemarks({ clusters: [{ temporary }] }: SavedRun): string[] {
+export function warnIfInMemory({ clusters: [{ temporary }] }: SavedRun): string[] {
   if (!temporary?.isInMemory) return [];
   return [
     `${temporary.directory} is in memory, so writes look faster than on a disk. Name a directory on a disk with --data-dir.`,
@@ -114,29 +116,29 @@ export function diskRemarks({ clusters: [{ temporary }] }: SavedRun): string[] {
 }
 
 /** If a run has several results, the fsync times are in the table instead. */
-export function fsyncFacts({ results, clusters, parameters }: Report): Fact[] {
+export function describeFsyncs({ results, clusters, parameters }: Report): Fact[] {
   const isReported = clusters.some(({ servers }) => servers.some(({ syncMs }) => syncMs));
   if (results.length === 1 && results[0].fsyncMs !== undefined) {
-    return [["fsync", `${milliseconds(results[0].fsyncMs)} ms on average`]];
+    return [["fsync", `${formatMilliseconds(results[0].fsyncMs)} ms on average`]];
   }
   if (isReported || !Object.keys(parameters.mix).some(causesFsyncs)) return [];
   return [["fsync", "unknown: add mntr to the servers' 4lw.commands.whitelist"]];
 }
 
-export function cpuFacts([result, ...others]: readonly Result[]): Fact[] {
+export function describeCpuUse([result, ...others]: readonly Result[]): Fact[] {
   if (others.length > 0 || !result?.cpu) return [];
   const { cores, generator, servers, others: rest, serverUsPerRequest: us } = result.cpu;
-  const cost = us ? ` (${milliseconds(us)} µs per request)` : "";
+  const cost = us ? ` (${formatMilliseconds(us)} µs per request)` : "";
   const ofServers = servers ? `servers ${servers.toFixed(2)}${cost}, ` : "";
   const other = `${servers === null ? "servers and " : ""}other work ${rest.toFixed(2)}`;
   return [["cores", `generator ${generator.toFixed(2)}, ${ofServers}${other}, of ${cores}`]];
 }
 
-export function machineFacts({ machine, date, parameters: { seed } }: SavedRun, side = ""): Fact[] {
+export function describeMachine({ machine, date, parameters: { seed } }: SavedRun, side = ""): Fact[] {
   if (machine === undefined || date === undefined) return [[`machine${side}`, "not saved"]];
   const { cores, cpu, memoryBytes, system, generator } = machine;
   return [
-    [`machine${side}`, `${formatCount(cores, "core")} (${cpu}), ${bytesText(memoryBytes)}, ${system}`],
+    [`machine${side}`, `${formatCount(cores, "core")} (${cpu}), ${formatBytes(memoryBytes)}, ${system}`],
     [
       `date${side}`,
       `${date.slice(0, 16).replace("T", " ")} UTC, by ${generator.split(" (")[0]}, seed ${seed}`,

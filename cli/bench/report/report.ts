@@ -2,7 +2,7 @@
 import type { Bench, Cluster, Measurement } from "../bench.ts";
 import { compare, type Comparison, type Method, readFigure, type Side, type Verdict } from "../comparison.ts";
 import { type FaultReport, isCleanFaultRun } from "../faults.ts";
-import { takeMedians } from "../figures.ts";
+import { computeMedians } from "../figures.ts";
 import type { Condition } from "../flags.ts";
 import { type Found, judge, type Judgement } from "../goal.ts";
 import type { LoadPlan } from "../load/plan.ts";
@@ -120,7 +120,7 @@ function joinRounds(
   if (median?.search) return median;
   const outcome = Outcome.join(load, rounds.map(({ outcome }) => outcome));
   const faults = findWorst(rounds.map(({ result }) => result));
-  const medians = takeMedians(sorted.map(({ result }) => result));
+  const medians = computeMedians(sorted.map(({ result }) => result));
   return { outcome, result: { ...medians, ...buildResult(outcome, servers), ...faults && { faults } } };
 }
 

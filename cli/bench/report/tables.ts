@@ -11,7 +11,7 @@ import {
 } from "../figures.ts";
 import type { Judgement } from "../goal.ts";
 import type { SavedResult } from "../saved_run.ts";
-import { countErrors, countText, errorsText } from "./numbers.ts";
+import { countErrors, formatErrorCounts, formatInteger } from "./numbers.ts";
 
 export interface Table {
   readonly columns: readonly Column[];
@@ -29,7 +29,7 @@ interface Field<Item> extends Column {
 
 const none: Cell = { text: "-", style: "dim" };
 
-function showFigure<Item>(
+function createFigureField<Item>(
   { title, format, expendable }: Figure,
   read: (item: Item) => number | null | undefined,
 ): Field<Item> {
@@ -52,7 +52,9 @@ function chooseRoundFields(results: readonly Result[]): Field<Result>[] {
   const hasGoal = results.some(({ goal, highestRate }) => goal && highestRate === undefined);
   return [
     ...hasGoal ? [{ title: "goal", right: true, cell: showGoal } as const] : [],
-    ...findRoundFigures(results).map((figure) => showFigure(figure, (result: Result) => result[figure.name])),
+    ...findRoundFigures(results).map((figure) =>
+      createFigureField(figure, (result: Result) => result[figure.name])
+    ),
   ];
 }
 
@@ -76,7 +78,7 @@ export function tabulateVariants(
   };
   const named = [rateFigure, ...findRoundFigures(totals)]
     .filter(({ name }) => verdicts.some(({ figure }) => figure === name));
-  const rate = showFigure(rateFigure, ({ all }: Result) => all.opsPerSecond);
+  const rate = createFigureField(rateFigure, ({ all }: Result) => all.opsPerSecond);
   for (const field of [rate, ...chooseRoundFields(totals)]) {
     addRow(field, named.some(({ title }) => title === field.title));
   }
@@ -87,7 +89,7 @@ export function tabulateVariants(
       const read = (total: Result) =>
         total.operations.find((each) => each.operation === operation)?.[figure.name];
       addRow(
-        showFigure({ ...figure, title: `${operation} ${figure.title}` }, read),
+        createFigureField({ ...figure, title: `${operation} ${figure.title}` }, read),
         verdicts.some((verdict) => verdict.figure === figure.name && isNamed(verdict)),
       );
     }
@@ -95,7 +97,7 @@ export function tabulateVariants(
   for (const error of countErrors(totals.flatMap(({ operations }) => operations)).keys()) {
     const cell = ({ operations }: Result): Cell => {
       const count = countErrors(operations).get(error);
-      return count === undefined ? none : { text: countText(count), style: "red" };
+      return count === undefined ? none : { text: formatInteger(count), style: "red" };
     };
     addRow({ title: error, cell });
   }
@@ -110,17 +112,19 @@ export function tabulateVariants(
 export interface RequestRow {
   readonly cells: readonly Cell[];
   readonly figures: RequestFigures;
-  readonly operations: Parameters<typeof errorsText>[0];
+  readonly operations: Parameters<typeof formatErrorCounts>[0];
 }
 
 /** A row for each operation, or each phase of a fault. @param columns The columns before the figures. */
 export function tabulateRequests(columns: readonly Column[], rows: readonly RequestRow[]): Table {
   const showErrors = ({ operations }: RequestRow): Cell => {
-    const text = errorsText(operations);
+    const text = formatErrorCounts(operations);
     return text === "" ? none : { text, style: "red" };
   };
   const fields: Field<RequestRow>[] = [
-    ...requestFigures.map((figure) => showFigure(figure, ({ figures }: RequestRow) => figures[figure.name])),
+    ...requestFigures.map((figure) =>
+      createFigureField(figure, ({ figures }: RequestRow) => figures[figure.name])
+    ),
     { title: "errors", cell: showErrors },
   ];
   return {

@@ -1,13 +1,13 @@
 /** A figure over time, with a line for each server. */
 import {
-  linePath,
-  niceMax,
+  buildSvgPath,
   type Point,
   positionInSpan,
+  roundUpAxisMax,
   type TimeSpan,
   valueAt,
 } from "../../lib/kit/text/chart_lines.ts";
-import { amount, clock } from "./text.ts";
+import { formatInteger, formatTimeOfDay } from "./text.ts";
 
 const box = { width: 300, height: 56 };
 
@@ -34,7 +34,7 @@ export function Chart({ name, unit, series, frame }: {
 }) {
   const { span, marks, hoverMs, onHover } = frame;
   const values = series.flatMap(({ points }) => points.map(({ value }) => value ?? 0));
-  const max = niceMax(Math.max(0, ...values));
+  const max = roundUpAxisMax(Math.max(0, ...values));
   const isKnown = series.some(({ points }) => points.some(({ value }) => value !== null));
   const x = (atMs: number) => (positionInSpan(span, atMs) * box.width).toFixed(1);
   const onMove = (event: PointerEvent) => {
@@ -45,7 +45,7 @@ export function Chart({ name, unit, series, frame }: {
     <figure class="chart">
       <figcaption>
         <b>{name}</b> <small>{unit}</small>
-        <small class="max">{isKnown ? numberText(max) : ""}</small>
+        <small class="max">{isKnown ? formatNumber(max) : ""}</small>
       </figcaption>
       {isKnown
         ? (
@@ -58,7 +58,7 @@ export function Chart({ name, unit, series, frame }: {
           >
             {marks.map((atMs) => <path key={atMs} class="mark" d={`M${x(atMs)} 0V${box.height}`} />)}
             {series.map(({ name, points }, i) => (
-              <path key={name} class={`series s${i % 7}`} d={linePath(points, span, { ...box, max })} />
+              <path key={name} class={`series s${i % 7}`} d={buildSvgPath(points, span, { ...box, max })} />
             ))}
             {hoverMs !== null && <path class="hover" d={`M${x(hoverMs)} 0V${box.height}`} />}
           </svg>
@@ -69,16 +69,16 @@ export function Chart({ name, unit, series, frame }: {
           const value = valueAt(points, hoverMs);
           return (
             <li key={name}>
-              <i class={`s${i % 7}`} /> {name} <b>{value === null ? "–" : numberText(value)}</b>
+              <i class={`s${i % 7}`} /> {name} <b>{value === null ? "–" : formatNumber(value)}</b>
             </li>
           );
         })}
-        {hoverMs !== null && <li class="time">{clock(hoverMs).slice(0, 8)}</li>}
+        {hoverMs !== null && <li class="time">{formatTimeOfDay(hoverMs).slice(0, 8)}</li>}
       </ul>
     </figure>
   );
 }
 
-function numberText(value: number): string {
-  return value >= 10 ? amount(Math.round(value)) : String(Number(value.toFixed(value < 1 ? 2 : 1)));
+function formatNumber(value: number): string {
+  return value >= 10 ? formatInteger(Math.round(value)) : String(Number(value.toFixed(value < 1 ? 2 : 1)));
 }

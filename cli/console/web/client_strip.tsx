@@ -4,7 +4,7 @@ import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { chooseProbeTone, findLongestPause, findPauses, probeMs } from "./client_pauses.ts";
 import { mergeRuns } from "./runs.ts";
 import { Strip } from "./strip.tsx";
-import { clock } from "./text.ts";
+import { formatTimeOfDay } from "./text.ts";
 
 export function ClientStrip({ probes, span }: {
   readonly probes: readonly Probe[];
@@ -30,7 +30,7 @@ export function ClientStrip({ probes, span }: {
         <small>
           {pause === undefined
             ? last !== undefined && "all answered promptly"
-            : `longest wait ${timeText(pause.ms)}, at ${clock(pause.atMs).slice(0, 8)}`}
+            : `longest wait ${formatWait(pause.ms)}, at ${formatTimeOfDay(pause.atMs).slice(0, 8)}`}
         </small>
       </h2>
       <Strip runs={runs} span={span} />
@@ -40,10 +40,10 @@ export function ClientStrip({ probes, span }: {
 }
 
 function describeProbe({ result, tookMs }: Probe): string {
-  if (result === "answered") return `answered in ${timeText(tookMs)}`;
-  return result === "waiting" ? `no answer for ${timeText(tookMs)}` : `failed after ${timeText(tookMs)}`;
+  if (result === "answered") return `answered in ${formatWait(tookMs)}`;
+  return result === "waiting" ? `no answer for ${formatWait(tookMs)}` : `failed after ${formatWait(tookMs)}`;
 }
 
-function timeText(ms: number): string {
+function formatWait(ms: number): string {
   return ms >= 1000 ? `${(ms / 1000).toFixed(1)} s` : `${Math.max(1, Math.round(ms))} ms`;
 }

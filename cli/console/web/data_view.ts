@@ -1,7 +1,7 @@
 /** Finds the most readable form of a znode's data. */
-import { counterText } from "./changes/hex_text.ts";
+import { formatCounter } from "./changes/hex_text.ts";
 import { unpack } from "./gzip.ts";
-import { dateTime, visibleLines } from "./text.ts";
+import { escapeInvisibleKeepingLines, formatDateTime } from "./text.ts";
 
 /** A way to show data. */
 export type DataForm = "text" | "json" | "hex" | "number";
@@ -55,18 +55,18 @@ export async function readData(packed: Uint8Array<ArrayBuffer>): Promise<Readabl
   const text = decodeUtf8(bytes, isCut);
   const isText = text !== null && isReadable(text);
   if (isText) {
-    const json = jsonView(text);
+    const json = formatJsonView(text);
     if (json !== null) views.push({ form: "json", text: json });
-    views.push({ form: "text", text: visibleLines(text) + formatDateNote(text) });
+    views.push({ form: "text", text: escapeInvisibleKeepingLines(text) + formatDateNote(text) });
   }
-  const number = isText ? null : numberView(bytes);
+  const number = isText ? null : formatNumberView(bytes);
   if (number !== null) views.push({ form: "number", text: number });
-  views.push({ form: "hex", text: hexView(bytes) });
+  views.push({ form: "hex", text: formatHexView(bytes) });
   return { views, packing, bytes: bytes.length, isCut };
 }
 
 /** @returns Indented JSON, with dates beside timestamps; null unless it is an object or array. */
-function jsonView(text: string): string | null {
+function formatJsonView(text: string): string | null {
   if (!/^\s*[[{]/.test(text)) return null;
   let value: unknown;
   try {
@@ -76,7 +76,7 @@ function jsonView(text: string): string | null {
   }
   // Numbers that a double cannot hold would be shown changed.
   if (/(?<![\w."])-?\d{16,}(?![\w"])/.test(text)) return null;
-  return visibleLines(JSON.stringify(value, null, 2)).replace(
+  return escapeInvisibleKeepingLines(JSON.stringify(value, null, 2)).replace(
     /^(\s*(?:"(?:[^"\\]|\\.)*": )?)(\d{10}|\d{13}|"\d{13}")(,?)$/gm,
     (line, _before, digits) => `${line}${formatDateNote(digits.replaceAll('"', ""))}`,
   );
@@ -87,17 +87,17 @@ function formatDateNote(text: string): string {
   const digits = text.trim();
   if (!/^(?:\d{10}|\d{13})$/.test(digits)) return "";
   const ms = digits.length === 13 ? Number(digits) : Number(digits) * 1000;
-  return ms >= 978_307_200_000 && ms < 4_102_444_800_000 ? `  ← ${dateTime(ms)}` : "";
+  return ms >= 978_307_200_000 && ms < 4_102_444_800_000 ? `  ← ${formatDateTime(ms)}` : "";
 }
 
 /** A counter, with its date if it is a time. */
-function numberView(bytes: Uint8Array): string | null {
-  const value = counterText(bytes);
+function formatNumberView(bytes: Uint8Array): string | null {
+  const value = formatCounter(bytes);
   return value === null ? null : value + formatDateNote(value);
 }
 
 /** @returns Lines of offset, 16 bytes and their characters. */
-export function hexView(bytes: Uint8Array): string {
+export function formatHexView(bytes: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < Math.min(bytes.length, hexBytesMax); at += 16) {
     const row = [...bytes.subarray(at, at + 16)];

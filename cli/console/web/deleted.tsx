@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import type { DeletedReply } from "../messages.ts";
 import { get } from "./api.ts";
 import { toHref } from "./place.ts";
-import { ago, amount, dateTime, visible } from "./text.ts";
+import { escapeInvisible, formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
 
 /** Lists the znodes deleted below this one. Each one's own page shows its former content. */
 export function Deleted({ path, onPutBack }: {
@@ -46,11 +46,11 @@ export function Deleted({ path, onPutBack }: {
         {reply?.znodes.map((znode) => (
           <li key={znode.path}>
             <a href={toHref(znode.path)}>
-              <bdi>{visible(znode.path)}</bdi>
+              <bdi>{escapeInvisible(znode.path)}</bdi>
             </a>{" "}
-            <small title={dateTime(znode.atMs)}>
-              {ago(znode.atMs)}
-              {znode.below > 0 && `, with ${amount(znode.below)} below`}
+            <small title={formatDateTime(znode.atMs)}>
+              {formatTimeAgo(znode.atMs)}
+              {znode.below > 0 && `, with ${formatInteger(znode.below)} below`}
             </small>
             {onPutBack !== null && (
               <button type="button" class="small" onClick={() => onPutBack(znode.path)}>Put back …</button>

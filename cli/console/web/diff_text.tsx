@@ -3,7 +3,7 @@
  * second.
  */
 import { useMemo } from "preact/hooks";
-import { changedLines, type DiffLine, linePairs } from "./line_diff.ts";
+import { type DiffLine, findChangedLines, pairLines } from "./line_diff.ts";
 
 interface Texts {
   readonly texts: readonly [before: string, after: string];
@@ -12,7 +12,7 @@ interface Texts {
 /** Shows removed and added lines, marked by a sign as well as by colour. */
 export function DiffText({ texts }: Texts) {
   return useMemo(() => {
-    const lines = changedLines(...texts);
+    const lines = findChangedLines(...texts);
     return lines.length === 0 ? <NoData /> : renderColumn(lines);
   }, texts);
 }
@@ -20,7 +20,7 @@ export function DiffText({ texts }: Texts) {
 /** Two versions side by side. */
 export function SideBySide({ texts }: Texts) {
   return useMemo(() => {
-    const pairs = linePairs(changedLines(...texts));
+    const pairs = pairLines(findChangedLines(...texts));
     return pairs.length === 0 ? <NoData /> : (
       <div class="beside">
         {renderColumn(pairs.map(({ before }) => before))}

@@ -6,16 +6,16 @@ import { Chart, type ChartFrame } from "./chart.tsx";
 import { chooseTimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { ClientStrip } from "./client_strip.tsx";
 import {
+  countActiveVoters,
+  describeQuorum,
   findEpochStarts,
   formatServerName,
-  inQuorum,
   isServed,
   isServing,
-  quorumText,
   summarizeEnsemble,
 } from "./ensemble_state.ts";
 import { ServerTable } from "./server_table.tsx";
-import { clock, visible } from "./text.ts";
+import { escapeInvisible, formatTimeOfDay } from "./text.ts";
 
 const charts: readonly (readonly [keyof Figures, name: string, unit: string])[] = [
   ["requestsPerSecond", "Requests", "a second"],
@@ -87,7 +87,7 @@ export function EnsemblePage({ ensemble, isLocal, mayWrite }: {
 function Quorum({ ensemble }: { readonly ensemble: EnsembleView }) {
   const { servers, quorum } = ensemble;
   const { text, tone } = summarizeEnsemble(ensemble);
-  const together = inQuorum(servers);
+  const together = countActiveVoters(servers);
   return (
     <div class="quorum">
       <h1 class={tone}>{text}</h1>
@@ -104,7 +104,7 @@ function Quorum({ ensemble }: { readonly ensemble: EnsembleView }) {
           )}
         </span>
       )}
-      <p class="quiet">{quorumText(ensemble)}</p>
+      <p class="quiet">{describeQuorum(ensemble)}</p>
     </div>
   );
 }
@@ -124,7 +124,7 @@ function Happenings({ servers, happenings }: {
       <ol class="happenings">
         {happenings.toReversed().map(({ atMs, who, text }, i) => (
           <li key={happenings.length - i}>
-            <time>{clock(atMs)}</time> <b>{labelOf(who)}</b> {visible(text)}
+            <time>{formatTimeOfDay(atMs)}</time> <b>{labelOf(who)}</b> {escapeInvisible(text)}
           </li>
         ))}
       </ol>

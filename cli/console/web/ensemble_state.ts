@@ -63,11 +63,11 @@ export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: stri
 }
 
 /** @returns A description of the quorum's current state. */
-export function quorumText(ensemble: EnsembleView): string {
+export function describeQuorum(ensemble: EnsembleView): string {
   const { servers, quorum } = ensemble;
   if (quorum === null) return "";
   const { voters, needed } = quorum;
-  const together = inQuorum(servers);
+  const together = countActiveVoters(servers);
   if (voters === 1) return "One voter decides alone. Three voters would survive the loss of one.";
   const rule = `A quorum needs ${needed} of ${voters} voters`;
   const spare = together - needed;
@@ -104,7 +104,7 @@ export function findEpochStarts(servers: readonly Pick<ServerView, "samples">[])
 }
 
 /** @returns How many voters take part in decisions. Observers have a state of their own. */
-export function inQuorum(servers: readonly ServerView[]): number {
+export function countActiveVoters(servers: readonly ServerView[]): number {
   return servers.filter(({ state }) => state === "leader" || state === "follower").length;
 }
 

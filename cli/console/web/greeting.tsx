@@ -3,9 +3,9 @@ import { useEffect, useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { DeletedReply, RecentChange, RecipeView } from "../messages.ts";
 import { get } from "./api.ts";
-import { quorumText, summarizeEnsemble } from "./ensemble_state.ts";
+import { describeQuorum, summarizeEnsemble } from "./ensemble_state.ts";
 import { toHref } from "./place.ts";
-import { ago, duration, visible } from "./text.ts";
+import { escapeInvisible, formatDuration, formatTimeAgo } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
@@ -30,7 +30,7 @@ export function Greeting({ ensemble, isLocal }: {
     <section class="greeting" aria-label="At a glance">
       <div class="quorum">
         <h2 class={tone}>{text}</h2>
-        <p class="quiet">{quorumText(ensemble)}</p>
+        <p class="quiet">{describeQuorum(ensemble)}</p>
       </div>
       <div>
         <h2>Changed in the last hour</h2>
@@ -76,9 +76,9 @@ function Changed({ change: { path, atMs, kind } }: { readonly change: RecentChan
   return (
     <li>
       <a href={toHref(path)}>
-        <bdi>{visible(path)}</bdi>
+        <bdi>{escapeInvisible(path)}</bdi>
       </a>{" "}
-      <small>{kind} {ago(atMs)}</small>
+      <small>{kind} {formatTimeAgo(atMs)}</small>
     </li>
   );
 }
@@ -90,12 +90,12 @@ function Waiting({ recipe: { path, members, more } }: { readonly recipe: RecipeV
   return (
     <li>
       <a href="#locks">
-        <bdi>{visible(path)}</bdi>
+        <bdi>{escapeInvisible(path)}</bdi>
       </a>{" "}
       <small>
         {formatCount(waiting.length + more, "client")}
-        {since > 0 && `, for up to ${duration(Date.now() - since)}`}
-        {holder !== undefined && holder.label !== "" && `; holder: ${visible(holder.label)}`}
+        {since > 0 && `, for up to ${formatDuration(Date.now() - since)}`}
+        {holder !== undefined && holder.label !== "" && `; holder: ${escapeInvisible(holder.label)}`}
       </small>
     </li>
   );

@@ -5,7 +5,7 @@ import { get } from "./api.ts";
 import { decodeBase64, readData } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";
 import { Session } from "./session.tsx";
-import { ago, amount, dateTime } from "./text.ts";
+import { formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
 
 const kindNames: Readonly<Record<HistoryEntry["kind"], string>> = {
   create: "created",
@@ -70,8 +70,8 @@ export function History({ path, isOpen = false, onPutBack }: {
               >
                 <b>{entry.version === null ? "–" : `v${entry.version}`}</b>
                 <span>{kindNames[entry.kind]}</span>
-                <time>{dateTime(entry.atMs)}</time>
-                <small>{ago(entry.atMs)}</small>
+                <time>{formatDateTime(entry.atMs)}</time>
+                <small>{formatTimeAgo(entry.atMs)}</small>
               </button>
               {i === selected && (
                 <Entry
@@ -84,7 +84,9 @@ export function History({ path, isOpen = false, onPutBack }: {
           ))}
         </ol>
       )}
-      {reply !== null && reply.older > 0 && <p class="quiet">and {amount(reply.older)} older changes</p>}
+      {reply !== null && reply.older > 0 && (
+        <p class="quiet">and {formatInteger(reply.older)} older changes</p>
+      )}
     </section>
   );
 }

@@ -1,6 +1,6 @@
 /** Compares two texts line by line. */
 import { diffArrays } from "diff";
-import { visibleLines } from "./text.ts";
+import { escapeInvisibleKeepingLines } from "./text.ts";
 
 /** A diff line: removed, added, or unchanged context. */
 export interface DiffLine {
@@ -17,7 +17,7 @@ const around = 3;
 const compareMaxMs = 500;
 
 /** @returns The changed lines in their order, with some lines around them. */
-export function changedLines(before: string, after: string): DiffLine[] {
+export function findChangedLines(before: string, after: string): DiffLine[] {
   const lines = diffAllLines(splitLines(before), splitLines(after));
   const isChanged = ({ sign }: DiffLine) => sign !== " ";
   const first = lines.findIndex(isChanged);
@@ -37,20 +37,20 @@ export function diffAllLines(old: readonly string[], now: readonly string[]): Di
   ) end++;
   return [
     ...markLines(" ", old.slice(0, start)),
-    ...diffMiddle(old.slice(start, old.length - end), now.slice(start, now.length - end)),
+    ...diffWithTimeout(old.slice(start, old.length - end), now.slice(start, now.length - end)),
     ...markLines(" ", old.slice(old.length - end)),
   ];
 }
 
 function splitLines(text: string): string[] {
-  return text === "" ? [] : visibleLines(text).split("\n");
+  return text === "" ? [] : escapeInvisibleKeepingLines(text).split("\n");
 }
 
 function markLines(sign: DiffLine["sign"], lines: readonly string[]): DiffLine[] {
   return lines.map((text) => ({ sign, text }));
 }
 
-function diffMiddle(old: string[], now: string[]): DiffLine[] {
+function diffWithTimeout(old: string[], now: string[]): DiffLine[] {
   return diffArrays(old, now, { timeout: compareMaxMs })
     ?.flatMap(({ added, removed, value }) => markLines(added ? "+" : removed ? "-" : " ", value)) ??
     [...markLines("-", old), ...markLines("+", now)];
@@ -63,7 +63,7 @@ export interface LinePair {
 }
 
 /** Pairs removed lines with the lines that replaced them. */
-export function linePairs(lines: readonly DiffLine[]): LinePair[] {
+export function pairLines(lines: readonly DiffLine[]): LinePair[] {
   const pairs: LinePair[] = [];
   let removed: DiffLine[] = [];
   let added: DiffLine[] = [];

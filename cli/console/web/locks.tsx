@@ -2,7 +2,7 @@
 import type { RecipeKind, RecipeMember, RecipeView } from "../messages.ts";
 import { toHref } from "./place.ts";
 import { Session } from "./session.tsx";
-import { amount, duration, visible } from "./text.ts";
+import { escapeInvisible, formatDuration, formatInteger } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
@@ -41,7 +41,7 @@ export function Locks() {
         return own.length > 0 && (
           <section key={title} aria-label={title}>
             <h2 class="title">
-              {title} <small>{amount(own.length)}</small>
+              {title} <small>{formatInteger(own.length)}</small>
             </h2>
             <div class="cards">{own.map((recipe) => <Recipe key={recipe.path} recipe={recipe} />)}</div>
           </section>
@@ -72,16 +72,18 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
     <section class="card" aria-label={path}>
       <h2>
         <a href={toHref(path)}>
-          <bdi>{visible(path)}</bdi>
+          <bdi>{escapeInvisible(path)}</bdi>
         </a>
         <span class="tag">{kind}</span>
       </h2>
       <ol class="plain">
         {members.map((member) => (
           <li key={member.name}>
-            <span class={`state ${chooseMemberTone(member)}`}>{stateText(kind, member)}</span>{" "}
-            <bdi title={member.name}>{visible(member.label) || <span class="quiet">no name</span>}</bdi>{" "}
-            {member.sinceMs > 0 && <small>for {duration(Date.now() - member.sinceMs)}</small>}
+            <span class={`state ${chooseMemberTone(member)}`}>{describeMemberState(kind, member)}</span>{" "}
+            <bdi title={member.name}>
+              {escapeInvisible(member.label) || <span class="quiet">no name</span>}
+            </bdi>{" "}
+            {member.sinceMs > 0 && <small>for {formatDuration(Date.now() - member.sinceMs)}</small>}
             <br />
             <small>
               session <Session id={member.session} />
@@ -89,7 +91,7 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
           </li>
         ))}
       </ol>
-      {more > 0 && <p class="quiet">and {amount(more)} more</p>}
+      {more > 0 && <p class="quiet">and {formatInteger(more)} more</p>}
     </section>
   );
 }
@@ -98,7 +100,7 @@ function chooseMemberTone({ state }: RecipeMember): string {
   return state === "waits" ? "warn" : state === "holds" ? "lead" : "good";
 }
 
-function stateText(kind: RecipeKind, { state }: RecipeMember): string {
+function describeMemberState(kind: RecipeKind, { state }: RecipeMember): string {
   if (state === "holds") return kind === "election" ? "leader" : "holder";
   return kind === "service" ? "up" : state;
 }

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { amount } from "./text.ts";
+import { formatInteger } from "./text.ts";
 
 /** Browsers need seconds to lay out a megabyte of text. */
 const shownMax = 100_000;
@@ -13,7 +13,7 @@ export function LongText({ text }: { readonly text: string }) {
       <pre tabIndex={0}>{isCut ? text.slice(0, shownMax) : text}</pre>
       {isCut && (
         <p class="quiet">
-          These are the first {amount(shownMax)} of {amount(text.length)} characters.{" "}
+          These are the first {formatInteger(shownMax)} of {formatInteger(text.length)} characters.{" "}
           <button type="button" class="small" onClick={() => setIsWhole(true)}>Show all</button>
         </p>
       )}

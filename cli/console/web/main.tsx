@@ -12,7 +12,7 @@ import { Locks } from "./locks.tsx";
 import { parsePlace, toHref, type View } from "./place.ts";
 import { EnsemblePage } from "./ensemble_page.tsx";
 import { applyUpdate, nothingKnown, summarizeEnsemble } from "./ensemble_state.ts";
-import { visible } from "./text.ts";
+import { escapeInvisible } from "./text.ts";
 import { TreePage } from "./tree_page.tsx";
 
 const views: readonly (readonly [View, string])[] = [
@@ -106,7 +106,7 @@ function App() {
           <span role="status">{summary.text}</span>
         </a>
         <span class="mode">
-          {hello !== null && hello.user !== null && `${visible(hello.user)}, `}
+          {hello !== null && hello.user !== null && `${escapeInvisible(hello.user)}, `}
           {hello === null ? "" : hello.mayWrite ? "may write" : "read-only"}
         </span>
         {hasLogin() && contact !== "refused" && (
@@ -165,7 +165,8 @@ function App() {
 /** @returns Which ensemble this is, in a few words. */
 function ensembleName({ servers, chroot, isLocal }: PageEvents["hello"]): string {
   const [first, ...more] = servers.split(",");
-  return (isLocal ? "local ensemble" : first + (more.length > 0 ? ` +${more.length}` : "")) + visible(chroot);
+  return (isLocal ? "local ensemble" : first + (more.length > 0 ? ` +${more.length}` : "")) +
+    escapeInvisible(chroot);
 }
 
 /** @returns What is wrong with the connections; null if nothing is. */

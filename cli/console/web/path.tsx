@@ -1,10 +1,10 @@
-import { visible } from "./text.ts";
+import { escapeInvisible } from "./text.ts";
 
 /** A path as a part of a sentence. */
 export function Path({ path }: { readonly path: string }) {
   return (
     <bdi>
-      <code>{visible(path)}</code>
+      <code>{escapeInvisible(path)}</code>
     </bdi>
   );
 }

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { SearchLine } from "../messages.ts";
 import { get, search } from "./api.ts";
 import { goTo } from "./place.ts";
-import { amount, visible } from "./text.ts";
+import { escapeInvisible, formatInteger } from "./text.ts";
 
 type Found = Extract<SearchLine, { kind: "found" }>;
 
@@ -60,11 +60,13 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
           all.push(line);
           setFound([...all]);
         } else if (line.kind === "progress") {
-          setStatus(`Searching … ${amount(line.znodes)} znodes so far`);
+          setStatus(`Searching … ${formatInteger(line.znodes)} znodes so far`);
         } else {
-          const unread = line.unread > 0 ? ` ${amount(line.unread)} could not be read.` : "";
+          const unread = line.unread > 0 ? ` ${formatInteger(line.unread)} could not be read.` : "";
           const end = line.limit === null ? "" : ` Not everything was searched: ${line.limit}.`;
-          setStatus(`${amount(all.length)} found in ${amount(line.znodes)} znodes.${end}${unread}`);
+          setStatus(
+            `${formatInteger(all.length)} found in ${formatInteger(line.znodes)} znodes.${end}${unread}`,
+          );
         }
       });
     } catch (error) {
@@ -112,8 +114,8 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
                     goTo(each.path);
                   }}
                 >
-                  <bdi>{visible(each.path)}</bdi>
-                  {each.in === "data" && <small>{visible(each.excerpt)}</small>}
+                  <bdi>{escapeInvisible(each.path)}</bdi>
+                  {each.in === "data" && <small>{escapeInvisible(each.excerpt)}</small>}
                 </button>
               </li>
             ))}

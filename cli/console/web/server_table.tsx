@@ -4,7 +4,7 @@ import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { actionHelp, chooseStateTone, formatServerName, isServing, listActions } from "./ensemble_state.ts";
 import { mergeRuns, type Run } from "./runs.ts";
 import { Strip } from "./strip.tsx";
-import { amount, duration, size, visible } from "./text.ts";
+import { escapeInvisible, formatBytes, formatDuration, formatInteger } from "./text.ts";
 
 export type Control = (action: ServerAction, node: number) => Promise<void>;
 
@@ -38,8 +38,8 @@ function Server({ server, span, control }: {
         {part === "observer" && state !== "observer" && <span class="tag">observer</span>}
       </h2>
       <Strip runs={listStateRuns(server, span)} span={span} />
-      {problem !== null && <p class="quiet">{visible(problem)}</p>}
-      {sickness !== null && <p class="quiet">{visible(sickness.text)}</p>}
+      {problem !== null && <p class="quiet">{escapeInvisible(problem)}</p>}
+      {sickness !== null && <p class="quiet">{escapeInvisible(sickness.text)}</p>}
       {isServing(server) && <Facts server={server} />}
       {control !== null && node !== null && (
         <p class="actions">
@@ -61,19 +61,19 @@ function Facts({ server }: { readonly server: ServerView }) {
   const { latencyMs, disk, dataBytes, uptimeMs, znodes, watches, outstanding, node } = server;
   const facts: readonly (readonly [string, string | null])[] = [
     ["Address", node === null ? null : server.server],
-    ["Up for", uptimeMs === null ? null : duration(uptimeMs)],
+    ["Up for", uptimeMs === null ? null : formatDuration(uptimeMs)],
     ["Last zxid", server.zxid],
     [
       "Latency",
       latencyMs === null
         ? null
-        : `${Number(latencyMs.avg.toFixed(2))} ms, at most ${amount(latencyMs.max)} ms`,
+        : `${Number(latencyMs.avg.toFixed(2))} ms, at most ${formatInteger(latencyMs.max)} ms`,
     ],
-    ["Pending", outstanding === null ? null : amount(outstanding)],
-    ["Znodes", znodes === null ? null : amount(znodes)],
-    ["Data", dataBytes === null ? null : size(dataBytes)],
-    ["Watches", watches === null ? null : amount(watches)],
-    ["On disk", disk === null ? null : size(sumDiskBytes(disk))],
+    ["Pending", outstanding === null ? null : formatInteger(outstanding)],
+    ["Znodes", znodes === null ? null : formatInteger(znodes)],
+    ["Data", dataBytes === null ? null : formatBytes(dataBytes)],
+    ["Watches", watches === null ? null : formatInteger(watches)],
+    ["On disk", disk === null ? null : formatBytes(sumDiskBytes(disk))],
     ["Version", server.version],
   ];
   return (
@@ -82,7 +82,7 @@ function Facts({ server }: { readonly server: ServerView }) {
         value !== null && (
           <div key={name}>
             <dt>{name}</dt>
-            <dd title={value}>{visible(value)}</dd>
+            <dd title={value}>{escapeInvisible(value)}</dd>
           </div>
         )
       )}

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { SessionView } from "../messages.ts";
 import { get } from "./api.ts";
-import { duration } from "./text.ts";
+import { formatDuration } from "./text.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 /** Shows a session and, on request, its client. */
@@ -21,7 +21,7 @@ export function Session({ id }: { readonly id: string }) {
   };
   return (
     <span class="session">
-      <code>{id}</code> <span role="status">{problem ?? (view !== null && sessionText(view))}</span>{" "}
+      <code>{id}</code> <span role="status">{problem ?? (view !== null && describeSession(view))}</span>{" "}
       <button type="button" class="small" disabled={isBusy} onClick={ask}>
         {view === null ? "Whose?" : "Now?"}
       </button>
@@ -30,16 +30,16 @@ export function Session({ id }: { readonly id: string }) {
 }
 
 /** @returns Which client owns a session, and how long the session will live. */
-export function sessionText(
+export function describeSession(
   { client, server, timeoutMs, expiresInMs, ephemerals, problem }: SessionView,
 ): string {
   const place = client === null ? problem ?? "" : `${client}, connected to ${server}`;
   const life = expiresInMs !== null
     ? client === null
-      ? `expires in ${duration(expiresInMs)}`
-      : `would expire in ${duration(expiresInMs)} of silence`
+      ? `expires in ${formatDuration(expiresInMs)}`
+      : `would expire in ${formatDuration(expiresInMs)} of silence`
     : timeoutMs !== null
-    ? `expires after ${duration(timeoutMs)} of silence`
+    ? `expires after ${formatDuration(timeoutMs)} of silence`
     : "";
   const owned = ephemerals > 0 ? `owns ${formatCount(ephemerals, "ephemeral znode")}` : "";
   return [place, life, owned].filter((part) => part !== "").join("; ");

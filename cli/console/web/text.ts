@@ -15,32 +15,32 @@ function escapeCharacter(character: string): string {
 }
 
 /** @returns The text on one line, with invisible characters escaped. */
-export function visible(text: string): string {
+export function escapeInvisible(text: string): string {
   return text.replace(hidden, escapeCharacter);
 }
 
-/** Like {@link visible}, but keeps tabs and line breaks. */
-export function visibleLines(text: string): string {
+/** Like {@link escapeInvisible}, but keeps tabs and line breaks. */
+export function escapeInvisibleKeepingLines(text: string): string {
   return text.replace(/\r\n/g, "\n").replace(hiddenInText, escapeCharacter);
 }
 
 const units: readonly (readonly [string, number])[] = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]];
 
 /** @returns `4 min`, `12 s`: one unit, rounded down. */
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = Math.floor(Math.max(0, ms) / 1000);
   const [unit, size] = units.find(([, each]) => seconds >= each) ?? ["s", 1];
   return `${Math.floor(seconds / size)} ${unit}`;
 }
 
 /** @returns `just now`, `4 min ago` */
-export function ago(atMs: number): string {
+export function formatTimeAgo(atMs: number): string {
   const ms = Date.now() - atMs;
-  return ms < 1_000 ? "just now" : `${duration(ms)} ago`;
+  return ms < 1_000 ? "just now" : `${formatDuration(ms)} ago`;
 }
 
 /** @returns `2026-12-21 08:15:02`, in the browser's time zone. */
-export function dateTime(ms: number): string {
+export function formatDateTime(ms: number): string {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) return String(ms);
   const two = (value: number) => String(value).padStart(2, "0");
@@ -49,12 +49,12 @@ export function dateTime(ms: number): string {
 }
 
 /** @returns `08:15:02.123` */
-export function clock(ms: number): string {
-  return `${dateTime(ms).slice(11)}.${String(Math.floor(ms) % 1000).padStart(3, "0")}`;
+export function formatTimeOfDay(ms: number): string {
+  return `${formatDateTime(ms).slice(11)}.${String(Math.floor(ms) % 1000).padStart(3, "0")}`;
 }
 
 /** @returns `12 B`, `1.5 KB` */
-export function size(bytes: number): string {
+export function formatBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   const [value, unit] = bytes < 1024 ** 2
     ? [bytes / 1024, "KB"]
@@ -65,6 +65,6 @@ export function size(bytes: number): string {
 }
 
 /** @returns `12,345` */
-export function amount(value: number): string {
+export function formatInteger(value: number): string {
   return value.toLocaleString("en");
 }

@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
 import { get, post } from "./api.ts";
 import { goTo, parentOf, parsePlace } from "./place.ts";
-import { amount, size, visible } from "./text.ts";
+import { escapeInvisible, formatBytes, formatInteger } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 
 const rowHeight = 25;
@@ -308,16 +308,16 @@ function Line({ row, line, top, isSelected, marks, onToggle }: {
       >
         {hasChildren ? isOpen ? "▾" : "▸" : ""}
       </span>
-      <Name text={visible(name)} />
+      <Name text={escapeInvisible(name)} />
       {info !== null && info.kind !== "persistent" && info.kind !== "lasting" && (
         <span class="tag">{info.kind}</span>
       )}
       {info?.isHidden === true && <span class="tag">no access</span>}
       <span class="facts">
         {hasChildren
-          ? amount(info.children)
+          ? formatInteger(info.children)
           : info !== null && info.dataBytes > 0
-          ? size(info.dataBytes)
+          ? formatBytes(info.dataBytes)
           : ""}
       </span>
       {marks !== null && (

@@ -5,7 +5,7 @@ import { ChangeForm } from "./changes/change_form.tsx";
 import { Greeting } from "./greeting.tsx";
 import { Undo } from "./changes/undo.tsx";
 import { Search } from "./search.tsx";
-import { amount } from "./text.ts";
+import { formatInteger } from "./text.ts";
 import { type Marks, Tree } from "./tree.tsx";
 import { type Abilities, ZnodePanel } from "./znode_panel.tsx";
 
@@ -54,7 +54,7 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
         </div>
         {marked.size > 0 && (
           <p class="marked" role="status">
-            <b>{amount(marked.size)} marked</b>
+            <b>{formatInteger(marked.size)} marked</b>
             <button type="button" onClick={() => setChange({ op: "deleteAll", paths: [...marked] })}>
               Delete …
             </button>

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { WatchersReply } from "../messages.ts";
 import { get } from "./api.ts";
-import { amount } from "./text.ts";
+import { formatInteger } from "./text.ts";
 
 /**
  * Sessions that watch a znode. They are read on request only, because each server then lists all its watches.
@@ -29,7 +29,7 @@ export function Watchers({ path }: { readonly path: string }) {
               <small>{parts.join(" and ")}, through {server}, session {session}</small>
             </li>
           ))}
-          {reply.more > 0 && <li>and {amount(reply.more)} more</li>}
+          {reply.more > 0 && <li>and {formatInteger(reply.more)} more</li>}
         </ul>
       )}
       {note !== null && <small>{note}</small>}

@@ -2,9 +2,9 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ZnodeDetails } from "../messages.ts";
-import { permissionsText } from "./changes/acl_entries.ts";
+import { formatPermissions } from "./changes/acl_entries.ts";
 import { Session } from "./session.tsx";
-import { ago, amount, dateTime, duration, visible } from "./text.ts";
+import { escapeInvisible, formatDateTime, formatDuration, formatInteger, formatTimeAgo } from "./text.ts";
 import { Watchers } from "./watchers.tsx";
 
 /** Refresh interval of the displayed ages. */
@@ -18,7 +18,7 @@ export function ZnodeFacts({ details }: { readonly details: ZnodeDetails }) {
   }, []);
   const { stat, kind, ttlMs, acl, aclProblem, path } = details;
   const rows: readonly (readonly [string, ComponentChildren])[] = [
-    ["Kind", kindText(kind, ttlMs)],
+    ["Kind", describeKind(kind, ttlMs)],
     ...(kind === "ephemeral"
       ? [["Session", <Session key="session" id={stat.ephemeralOwner} />] as const]
       : []),
@@ -26,12 +26,14 @@ export function ZnodeFacts({ details }: { readonly details: ZnodeDetails }) {
     ["Created", <Time key="created" atMs={stat.ctime} zxid={stat.czxid} />],
     [
       "Versions",
-      `data ${amount(stat.version)}, children ${amount(stat.cversion)}, ACL ${amount(stat.aversion)}`,
+      `data ${formatInteger(stat.version)}, children ${formatInteger(stat.cversion)}, ACL ${
+        formatInteger(stat.aversion)
+      }`,
     ],
     [
       "Children",
       <span key="children">
-        {amount(stat.numChildren)} <small>last change {stat.pzxid}</small>
+        {formatInteger(stat.numChildren)} <small>last change {stat.pzxid}</small>
       </span>,
     ],
     ["Watched by", <Watchers key="watchers" path={path} />],
@@ -41,7 +43,7 @@ export function ZnodeFacts({ details }: { readonly details: ZnodeDetails }) {
         <ul class="plain">
           {acl.map(({ scheme, id, perms }, i) => (
             <li key={i}>
-              <code>{visible(`${scheme}:${id}`)}</code> {permissionsText(perms)}
+              <code>{escapeInvisible(`${scheme}:${id}`)}</code> {formatPermissions(perms)}
             </li>
           ))}
         </ul>
@@ -63,12 +65,12 @@ export function ZnodeFacts({ details }: { readonly details: ZnodeDetails }) {
 function Time({ atMs, zxid }: { readonly atMs: number; readonly zxid: string }) {
   return atMs === 0 ? <>never</> : (
     <>
-      {ago(atMs)} <small>{dateTime(atMs)}, zxid {zxid}</small>
+      {formatTimeAgo(atMs)} <small>{formatDateTime(atMs)}, zxid {zxid}</small>
     </>
   );
 }
 
-function kindText(kind: ZnodeDetails["kind"], ttlMs: number | null): string {
+function describeKind(kind: ZnodeDetails["kind"], ttlMs: number | null): string {
   switch (kind) {
     case "lasting":
       return "persistent, container or TTL: this server does not report which";
@@ -79,6 +81,6 @@ function kindText(kind: ZnodeDetails["kind"], ttlMs: number | null): string {
     case "container":
       return "container: deleted some time after its last child is deleted";
     case "ttl":
-      return `TTL: deleted ${duration(ttlMs ?? 0)} after its last change, if it has no children`;
+      return `TTL: deleted ${formatDuration(ttlMs ?? 0)} after its last change, if it has no children`;
   }
 }

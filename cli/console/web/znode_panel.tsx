@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ZnodeDetails } from "../messages.ts";
 import { get, isUnanswered, Refused } from "./api.ts";
-import { aclText } from "./changes/acl_entries.ts";
+import { formatAclEntry } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
 import { type DataForm, decodeBase64, type ReadableData, readData } from "./data_view.ts";
@@ -11,7 +11,7 @@ import { Deleted } from "./deleted.tsx";
 import { History } from "./history.tsx";
 import { LongText } from "./long_text.tsx";
 import { toHref } from "./place.ts";
-import { size, visible } from "./text.ts";
+import { escapeInvisible, formatBytes } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 import { ZnodeFacts } from "./znode_facts.tsx";
 
@@ -135,7 +135,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
 }
 
 function toCurrentState({ details: { stat, acl }, bytes }: Shown): Present {
-  return { data: bytes, version: stat.version, acl: acl.map(aclText), aclVersion: stat.aversion };
+  return { data: bytes, version: stat.version, acl: acl.map(formatAclEntry), aclVersion: stat.aversion };
 }
 
 function Head({ path, children }: { readonly path: string; readonly children?: ComponentChildren }) {
@@ -148,7 +148,7 @@ function Head({ path, children }: { readonly path: string; readonly children?: C
           <span key={i}>
             {i > 0 && <i>/</i>}
             <a href={toHref(`/${names.slice(0, i + 1).join("/")}`)}>
-              <bdi>{visible(name)}</bdi>
+              <bdi>{escapeInvisible(name)}</bdi>
             </a>
           </span>
         ))}
@@ -184,7 +184,7 @@ function Actions({ details, bytes, onChange }: {
         onClick={begin({
           op: "setAcl",
           path,
-          before: acl.map(aclText),
+          before: acl.map(formatAclEntry),
           version: aversion,
         })}
       >
@@ -214,9 +214,9 @@ function Data({ shown: { details, data } }: { readonly shown: Shown }) {
       <div class="bar">
         <h2>Data</h2>
         <small>
-          {size(dataLength)}
+          {formatBytes(dataLength)}
           {data.packing !== null &&
-            `, ${data.packing}, ${data.isCut ? "more than " : ""}${size(data.bytes)} unpacked`}
+            `, ${data.packing}, ${data.isCut ? "more than " : ""}${formatBytes(data.bytes)} unpacked`}
         </small>
         {isShown && (
           <span class="choice" role="group" aria-label="Form">

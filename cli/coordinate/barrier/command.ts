@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
-import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { durationMs, wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { parseDurationFlag, wholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Without --count it waits until the barrier is removed, and returns at once if there is none. --set
@@ -21,7 +21,7 @@ Examples:
 
 /** `zoon barrier`: lets programs on several machines wait for each other. */
 export function defineBarrierCommand() {
-  return clientCommand("barrier")
+  return createClientCommand("barrier")
     .description("Wait until a znode is deleted, or N programs have arrived.")
     .usage("[options] <path> [-- <command...>]")
     .argument("<path>", "znode of the barrier")
@@ -29,7 +29,7 @@ export function defineBarrierCommand() {
     .addOption(new Option("--set", "create the barrier").conflicts(["remove", "count"]))
     .addOption(new Option("--remove", "remove the barrier").conflicts("count"))
     .option("--count <n>", "wait until this number of programs has arrived", wholeNumberParser(1, 1_000_000))
-    .option("-w, --timeout <time>", "how long to wait (default: forever)", durationMs)
+    .option("-w, --timeout <time>", "how long to wait (default: forever)", parseDurationFlag)
     .addHelpText("after", more)
     .action(async (path, command, flags) => {
       const { runBarrier } = await import("./run.ts");

@@ -4,7 +4,7 @@ import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr } from "../../lib/kit/output.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon barrier`. */
@@ -26,7 +26,7 @@ export async function runBarrier(
   command: readonly string[],
   flags: BarrierFlags,
 ): Promise<number> {
-  const path = checkedPath(text);
+  const path = requireValidPath(text);
   if (command.length > 0 && flags.count === undefined) {
     throw wrongUsage("a command needs --count; without it, use: zoon barrier PATH && COMMAND");
   }
@@ -41,7 +41,7 @@ export async function runBarrier(
   } catch (error) {
     if (run.signalExitCode !== null) return run.signalExitCode;
     if (waits && error instanceof WaitTimeoutError) {
-      writeErr(`zoon: ${path}: ${timeoutText(flags)} within ${formatTimeout(flags.timeout!)}\n`);
+      writeErr(`zoon: ${path}: ${describeTimeout(flags)} within ${formatTimeout(flags.timeout!)}\n`);
       return ExitCode.timedOut;
     }
     throw error instanceof ZkError
@@ -72,6 +72,6 @@ async function runDoubleBarrier(
   return exitCode;
 }
 
-function timeoutText({ count }: BarrierFlags): string {
+function describeTimeout({ count }: BarrierFlags): string {
   return count === undefined ? "the barrier was not removed" : `fewer than ${count} programs arrived`;
 }

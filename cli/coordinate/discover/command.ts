@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
-import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { durationMs } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { parseDurationFlag } from "../../lib/kit/flags.ts";
 
 const more = `
 Without a NAME it prints the names of all services below PATH. With one it prints address:port of
@@ -23,7 +23,7 @@ Examples:
 
 /** `zoon discover`: finds services and registers them. */
 export function defineDiscoverCommand() {
-  return clientCommand("discover")
+  return createClientCommand("discover")
     .description("List the instances of a service, or register one.")
     .usage("[options] <path> [name] [-- <command...>]")
     .argument("<path>", "parent of all services")
@@ -34,7 +34,7 @@ export function defineDiscoverCommand() {
     .option(
       "-w, --timeout <time>",
       "how long to wait, such as 30s; implies --wait (default: forever)",
-      durationMs,
+      parseDurationFlag,
     )
     .addOption(
       new Option("--register <address:port>", "register an instance").conflicts(["one", "wait", "timeout"]),

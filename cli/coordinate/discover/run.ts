@@ -10,11 +10,11 @@ import {
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { formatServer } from "../../../src/client/connection_string.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
-import { within } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 
 export interface DiscoverFlags extends ClientFlags {
@@ -40,7 +40,7 @@ export interface DiscoverOperands {
  * @throws {CliError}
  */
 export async function runDiscover(operands: DiscoverOperands, flags: DiscoverFlags): Promise<number> {
-  const path = checkedPath(operands.path);
+  const path = requireValidPath(operands.path);
   const { name, command } = operands;
   const registration = parseRegistration(name, flags);
   if (registration === null && command.length > 0) {
@@ -101,7 +101,7 @@ async function waitForInstances(query: Query, run: HeldRun, timeoutMs?: number):
     }
   });
   if (timeoutMs === undefined) return await waiting;
-  const found = await within(waiting, Math.max(0, endMs - performance.now()));
+  const found = await awaitWithTimeout(waiting, Math.max(0, endMs - performance.now()));
   if (found !== undefined) return found;
   done.abort();
   const where = `${showText(query.name)} in ${query.path}`;

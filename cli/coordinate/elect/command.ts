@@ -1,5 +1,5 @@
-import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { durationMs } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { parseDurationFlag } from "../../lib/kit/flags.ts";
 
 const more = `
 The command runs without a shell, and has a fencing token in ZOON_LEADER_TOKEN. If the leadership
@@ -17,7 +17,7 @@ Examples:
 
 /** `zoon elect`: runs a command on one machine at a time. */
 export function defineElectCommand() {
-  return clientCommand("elect")
+  return createClientCommand("elect")
     .description("Join a leader election, and run a command while leading.")
     .usage("[options] <path> [-- <command...>]")
     .argument("<path>", "znode of the election; it is created if it is missing")
@@ -25,11 +25,11 @@ export function defineElectCommand() {
     .option("--id <text>", "name of this candidate, for others to see")
     .option("--observe", "do not campaign: print the leader, now and at each change")
     .option("--once", "exit if leadership is lost")
-    .option("-w, --timeout <time>", "how long to wait to be elected (default: forever)", durationMs)
+    .option("-w, --timeout <time>", "how long to wait to be elected (default: forever)", parseDurationFlag)
     .option(
       "--grace <time>",
       "time from TERM to KILL if leadership is lost (default and maximum: session timeout / 5)",
-      durationMs,
+      parseDurationFlag,
     )
     .option("--strict", "resign as soon as the connection is lost")
     .option("--json", "print JSON, one object per line")

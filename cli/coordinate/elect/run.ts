@@ -4,7 +4,7 @@ import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { chooseGraceMs, type HeldEnd, HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
@@ -27,7 +27,7 @@ export interface ElectFlags extends ClientFlags {
  * @throws {CliError}
  */
 export async function runElect(text: string, command: readonly string[], flags: ElectFlags): Promise<number> {
-  const path = checkedPath(text);
+  const path = requireValidPath(text);
   if (flags.observe === true && command.length > 0) {
     throw wrongUsage("--observe runs no command. Leave it out to take part in the election");
   }
@@ -74,7 +74,7 @@ async function lead(
     return held;
   });
   try {
-    if (command.length === 0) writeOut(leadershipText(leadership, flags.json === true));
+    if (command.length === 0) writeOut(formatLeadership(leadership, flags.json === true));
     const env = {
       ZOON_LEADER_PATH: path,
       ZOON_LEADER_NODE: leadership.path,
@@ -89,7 +89,7 @@ async function lead(
   }
 }
 
-function leadershipText({ path, token }: Lock, json: boolean): string {
+function formatLeadership({ path, token }: Lock, json: boolean): string {
   return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
 }
 
@@ -97,12 +97,12 @@ function leadershipText({ path, token }: Lock, json: boolean): string {
 async function observe(path: string, run: HeldRun, flags: ElectFlags): Promise<never> {
   return await run.withSession(async (zk) => {
     for await (const leader of new Election(zk, path).leaders({ signal: run.signal })) {
-      writeOut(flags.json === true ? `${JSON.stringify({ leader })}\n` : `${leaderText(leader)}\n`);
+      writeOut(flags.json === true ? `${JSON.stringify({ leader })}\n` : `${formatLeader(leader)}\n`);
     }
     throw run.signal.reason;
   });
 }
 
-function leaderText(leader: Candidate | null): string {
+function formatLeader(leader: Candidate | null): string {
   return leader === null ? "nobody" : showText(leader.id === "" ? leader.path : leader.id);
 }

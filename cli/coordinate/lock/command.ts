@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
-import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { durationMs, wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { parseDurationFlag, wholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 The command runs without a shell, and has a fencing token in ZOON_LOCK_TOKEN. If the lock is about
@@ -20,7 +20,7 @@ Examples:
 
 /** `zoon lock`: runs a command while it holds a lock. */
 export function defineLockCommand() {
-  return clientCommand("lock")
+  return createClientCommand("lock")
     .description("Run a command while holding a lock.")
     .usage("[options] <path> [-- <command...>]")
     .argument("<path>", "znode of the lock; it is created if it is missing")
@@ -28,7 +28,7 @@ export function defineLockCommand() {
     .option(
       "-w, --timeout <time>",
       "how long to wait for the lock and for servers (default: forever)",
-      durationMs,
+      parseDurationFlag,
     )
     .option("-n, --try", "do not wait")
     .addOption(new Option("--shared", "take a shared (read) lock").conflicts("holders"))
@@ -47,12 +47,12 @@ export function defineLockCommand() {
     .option(
       "--grace <time>",
       "time from TERM to KILL if the lock is lost (default and maximum: session timeout / 5)",
-      durationMs,
+      parseDurationFlag,
     )
     .option(
       "--hold <time>",
       "keep the lock for at least this time, even if the command ends sooner",
-      durationMs,
+      parseDurationFlag,
     )
     .option("--strict", "give the lock up as soon as the connection is lost")
     .option(

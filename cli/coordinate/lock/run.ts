@@ -11,7 +11,7 @@ import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { CliError, ExitCode } from "../../lib/kit/errors.ts";
 import { chooseGraceMs, HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
@@ -38,7 +38,7 @@ export interface LockFlags extends ClientFlags {
  * @throws {CliError}
  */
 export async function runLock(text: string, command: readonly string[], flags: LockFlags): Promise<number> {
-  const path = checkedPath(text);
+  const path = requireValidPath(text);
   const waitMs = flags.try === true ? 0 : flags.timeout ?? Infinity;
   await using run = new HeldRun(flags, waitMs);
   let lock: Lock;
@@ -59,7 +59,7 @@ export async function runLock(text: string, command: readonly string[], flags: L
     if (run.signalExitCode !== null) return run.signalExitCode;
     if (error instanceof LockTimeoutError) {
       const waited = waitMs === 0 ? "" : `, and was not free within ${formatTimeout(waitMs)}`;
-      if (flags.quiet !== true) writeErr(`zoon: ${path} is locked${holderText(error)}${waited}\n`);
+      if (flags.quiet !== true) writeErr(`zoon: ${path} is locked${describeHolder(error)}${waited}\n`);
       return flags.conflictExitCode ?? ExitCode.timedOut;
     }
     throw error instanceof ZkError
@@ -68,7 +68,7 @@ export async function runLock(text: string, command: readonly string[], flags: L
   }
   const heldSinceMs = performance.now();
   try {
-    if (command.length === 0) writeOut(lockText(lock, flags.json === true));
+    if (command.length === 0) writeOut(formatHeldLock(lock, flags.json === true));
     const env = { ZOON_LOCK_PATH: path, ZOON_LOCK_NODE: lock.path, ZOON_LOCK_TOKEN: String(lock.token) };
     const { exitCode, lost } = await run.run(lock, command, { env, graceMs });
     if (lost !== null) writeErr(`zoon: the lock ${path} was lost: ${lost}\n`);
@@ -99,10 +99,10 @@ function createLockable(zk: ZooKeeper, path: string, flags: LockFlags, graceMs: 
   return shared === true ? new ReadWriteLock(zk, path, options).read : new Mutex(zk, path, options);
 }
 
-function holderText({ holder }: LockTimeoutError): string {
+function describeHolder({ holder }: LockTimeoutError): string {
   return holder === null || holder === "" ? "" : ` by ${JSON.stringify(holder)}`;
 }
 
-function lockText({ path, token }: Lock, json: boolean): string {
+function formatHeldLock({ path, token }: Lock, json: boolean): string {
   return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
 }

@@ -1,5 +1,5 @@
-import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { durationMs } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { parseDurationFlag } from "../../lib/kit/flags.ts";
 
 const more = `
 Without a command it prints a line for each event; --data appends the data to the line. A command
@@ -19,14 +19,14 @@ Examples:
 
 /** `zoon watch`: prints the events of a znode or subtree, or runs a command for them. */
 export function defineWatchCommand() {
-  return clientCommand("watch")
+  return createClientCommand("watch")
     .description("Print each change of a znode, or run a command for it.")
     .usage("[options] <path> [-- <command...>]")
     .argument("<path>", "znode to watch")
     .argument("[command...]", "command to run for each change")
     .option("-r, --recursive", "watch everything below it, too")
     .option("--once", "exit after the first event")
-    .option("--timeout <time>", "exit after this time, such as 30s (default: never)", durationMs)
+    .option("--timeout <time>", "exit after this time, such as 30s (default: never)", parseDurationFlag)
     .option("--initial", "begin with the event Initial, before any change")
     .option("--data", "read the data of the znode at each event")
     .option("--keep-going", "continue if the command or a read of --data fails")

@@ -18,8 +18,8 @@ import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { openSessionFromFlags, reopenSessionFromFlags } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
-import { escapeData, showText, toBase64, utf8Text } from "../../lib/kit/text/show.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
+import { escapeData, showText, toBase64, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon watch`. */
@@ -50,7 +50,7 @@ interface Change {
  * @throws {CliError}
  */
 export async function runWatch(path: string, command: readonly string[], flags: WatchFlags): Promise<number> {
-  const watch = new Watch(checkedPath(path), command, flags);
+  const watch = new Watch(requireValidPath(path), command, flags);
   using _signals = new SignalListener((name) => watch.onSignal(name));
   if (flags.timeout !== undefined) setTimeout(() => watch.onTimeout(), flags.timeout).unref();
   return await watch.run();
@@ -240,7 +240,7 @@ function formatLine({ event, path }: Change, data?: Uint8Array | null): string {
 }
 
 function formatJson({ event, path, zxid }: Change, data?: Uint8Array | null): string {
-  const text = data && utf8Text(data);
+  const text = data && tryDecodeUtf8(data);
   return JSON.stringify({
     event,
     path,

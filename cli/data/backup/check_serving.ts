@@ -4,7 +4,7 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { locateInstalledServer } from "../../lib/server_files/installed_server.ts";
 import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
-import { isRunning, notRunning, staleText } from "../../lib/server_files/stale_data.ts";
+import { describeStaleData, isRunning, notRunning } from "../../lib/server_files/stale_data.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
 import { stateOf } from "../../lib/servers/server_status.ts";
 
@@ -25,7 +25,7 @@ export async function checkServing(storage: ServerStorage, isRequired: boolean):
   }
   const problem = await findProblem(storage, address);
   if (problem === undefined) return;
-  const text = staleText(storage, problem);
+  const text = describeStaleData(storage, problem);
   if (isRequired) throw failure(`${text}. Nothing was saved: use a server that is serving clients`);
   writeErr(`zoon: warning: ${text}\n`);
 }

@@ -5,11 +5,11 @@ import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { checkBackup } from "../../../src/storage/snapshots/backup.ts";
 import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
-import { bunTls, clientTls } from "../../lib/kit/connect/client_tls.ts";
+import { getClientTls, toBunTlsOptions } from "../../lib/kit/connect/client_tls.ts";
 import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
 import { readCredentials } from "../../lib/kit/connect/credentials.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { bytesText } from "../../lib/kit/text/quantities.ts";
+import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import { progressLine } from "../../lib/kit/text/reading_progress.ts";
 import type { NewFile } from "./new_file.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
@@ -80,7 +80,7 @@ async function copyBody(server: string, response: Response, file: NewFile): Prom
     for await (const bytes of response.body!) {
       await file.write(bytes);
       received += bytes.length;
-      progressLine.update(() => `Received from ${server}: ${bytesText(received)}`);
+      progressLine.update(() => `Received from ${server}: ${formatBytes(received)}`);
     }
     return checkBackup(nodeDisk, file.partialPath);
   } catch (error) {
@@ -97,7 +97,7 @@ async function requestSnapshot(
   server: string,
   authorization: string | undefined,
 ): Promise<Response | string> {
-  const tls = clientTls();
+  const tls = getClientTls();
   let url: URL;
   try {
     url = new URL(`${tls === undefined ? "http" : "https"}://${server}/commands/snapshot?streaming=true`);
@@ -110,7 +110,7 @@ async function requestSnapshot(
     response = await fetch(url, {
       headers: authorization === undefined ? {} : { authorization },
       redirect: "manual",
-      ...(tls === undefined ? {} : { tls: bunTls(tls, url.hostname) }),
+      ...(tls === undefined ? {} : { tls: toBunTlsOptions(tls, url.hostname) }),
     });
   } catch (error) {
     return `${

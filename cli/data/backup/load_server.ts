@@ -14,7 +14,7 @@ import {
 } from "../../lib/server_files/server_storage.ts";
 import { suggestOtherMember } from "./other_member.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { nearbyHint } from "../../lib/server_files/data_near_config.ts";
+import { formatNearbyDataHint } from "../../lib/server_files/data_near_config.ts";
 import { checkServing } from "./check_serving.ts";
 
 /** Loading is retried, as a running server may complete a snapshot after its log was read. */
@@ -70,7 +70,7 @@ function requireData(source: string, storage: ServerStorage): void {
   if (snapshots.length === 0) {
     throw wrongUsage(
       `There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg${
-        nearbyHint(storage.config)
+        formatNearbyDataHint(storage.config)
       }`,
     );
   }

@@ -7,7 +7,7 @@ import { packerFor } from "../../../src/io/packers.ts";
 import { parseCompressionFromName, partialName } from "../../../src/storage/file_names.ts";
 import type { SnapshotPacker } from "../../../src/storage/snapshots/snapshot_file.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { stopSignals } from "../../lib/kit/process/stop_signals.ts";
+import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { fileCall, runAsync } from "../../../src/storage/disk_work.ts";
 
 /**
@@ -47,7 +47,7 @@ export class NewFile {
     this.partialPath = join(directory, partialName(basename(path)));
     this.#packer = packerFor(parseCompressionFromName(path));
     this.#file = nodeDisk.open(this.partialPath, "create");
-    for (const signal of stopSignals()) {
+    for (const signal of listStopSignals()) {
       process.once(signal, () => {
         this.discard();
         process.exit(128 + constants.signals[signal]);

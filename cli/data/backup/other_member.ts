@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { CliError } from "../../lib/kit/errors.ts";
 import { installedConfig } from "../../lib/kit/files/installed_config.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";
 
@@ -25,7 +25,7 @@ export function suggestOtherMember(config: ServerConfig, installed: string = ins
   const local = dirname(dirname(dataDir));
   const home = join(local, String(other.id));
   return isEnsemble(local) && existsSync(home)
-    ? `Save the data of another member: zoon backup save ${shellWord(home)} FILE`
+    ? `Save the data of another member: zoon backup save ${quoteForShell(home)} FILE`
     : `Save the data of another member, such as server.${other.id} on ${other.addresses[0].host}`;
 }
 

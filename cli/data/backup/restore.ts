@@ -13,7 +13,7 @@ import {
   replaceWithTree,
   type Target,
 } from "../../lib/server_files/replace_data.ts";
-import { runningMembers } from "../../lib/server_files/running_members.ts";
+import { findRunningMembers } from "../../lib/server_files/running_members.ts";
 import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 
 export interface RestoreFlags {
@@ -80,7 +80,9 @@ export async function restoreBackup(
  */
 export async function refuseRunning(targets: readonly ServerStorage[], remedy: string): Promise<void> {
   refuseDataInUse(targets);
-  const running = new Set((await Promise.all(targets.map(({ config }) => runningMembers(config)))).flat());
+  const running = new Set(
+    (await Promise.all(targets.map(({ config }) => findRunningMembers(config)))).flat(),
+  );
   if (running.size === 0) return;
   throw failure(`Other members of the ensemble are running: ${[...running].join(", ")}. ${remedy}`);
 }

@@ -1,14 +1,14 @@
 import { setPriority } from "node:os";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
-import { partsAfterTree, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
+import { encodeTrailerParts, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
 import { TreeSnapshotCursor } from "../../../src/tree/tree_snapshot.ts";
-import { bytesText } from "../../lib/kit/text/quantities.ts";
+import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { loadMoment } from "../../lib/server_files/load_moment.ts";
-import { storageFailure } from "../../lib/server_files/storage_failure.ts";
+import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
 import { NewFile } from "./new_file.ts";
@@ -58,7 +58,7 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
       file.discard();
     }
   } catch (error) {
-    throw storageFailure(error);
+    throw explainStorageError(error);
   }
   return ExitCode.done;
 }
@@ -67,7 +67,7 @@ async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<
   recordTreeDigest(tree);
   const bytes = new SnapshotBytes(
     cursor ?? new TreeSnapshotCursor(tree),
-    () => partsAfterTree({ tree, withLastZxid: true }),
+    () => encodeTrailerParts({ tree, withLastZxid: true }),
   );
   while (!bytes.isDone) await file.write(bytes.next());
   return { zxid: tree.lastProcessedZxid, znodes: cursor?.znodes ?? tree.store.size };
@@ -75,5 +75,5 @@ async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<
 
 function formatSaved(saved: { file: string; zxid: string; znodes: number; fileBytes: number }): string {
   const { file, zxid, znodes, fileBytes } = saved;
-  return `Saved ${znodes} znodes at zxid ${zxid} in ${file} (${bytesText(fileBytes)})\n`;
+  return `Saved ${znodes} znodes at zxid ${zxid} in ${file} (${formatBytes(fileBytes)})\n`;
 }

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
-import { bytesText } from "../../lib/kit/text/quantities.ts";
+import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { showTime } from "../../lib/kit/text/times.ts";
@@ -43,10 +43,10 @@ const digestTexts = {
 function formatStatus(status: BackupStatus): string {
   const { file, fileBytes, zxid, newestChange, znodes, dataBytes, sessions, ephemerals, digest } = status;
   const lines = [
-    ["file", `${file}, ${bytesText(fileBytes)}`],
+    ["file", `${file}, ${formatBytes(fileBytes)}`],
     ["zxid", zxid],
     ["newest change", newestChange === null ? "none" : showTime(Date.parse(newestChange))],
-    ["znodes", `${znodes} with ${bytesText(dataBytes)} of data`],
+    ["znodes", `${znodes} with ${formatBytes(dataBytes)} of data`],
     ["sessions", `${sessions} with ${ephemerals} ephemeral znodes`],
     ["digest", digestTexts[digest]],
   ];

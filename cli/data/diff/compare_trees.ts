@@ -2,7 +2,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { Acl } from "../../../src/protocol/acl.ts";
 import { ownerKind } from "../../../src/protocol/create_mode.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { aclKey } from "../../lib/kit/text/acl_text.ts";
+import { computeAclKey } from "../../lib/kit/text/acl_text.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 
 /** The parts of a znode that are compared. */
@@ -75,7 +75,7 @@ class Comparison {
       after !== noZnode;
       after = now.nextSiblingOf(after)
     ) {
-      const before = parent.before === noZnode ? noZnode : this.#now.findIn(this.#old, after);
+      const before = parent.before === noZnode ? noZnode : this.#now.findCounterpart(this.#old, after);
       if (before !== noZnode) shared++;
       const differs = this.#differ(before, after);
       const isLeaf = now.firstChildOf(after) === noZnode && this.#old.firstChildOf(before) === noZnode;
@@ -87,7 +87,7 @@ class Comparison {
         before !== noZnode;
         before = old.nextSiblingOf(before)
       ) {
-        if (this.#old.findIn(this.#now, before) !== noZnode) continue;
+        if (this.#old.findCounterpart(this.#now, before) !== noZnode) continue;
         pairs.push({ path: old.pathOf(before), before, after: noZnode, differs: true });
       }
     }
@@ -132,7 +132,7 @@ class Side {
   }
 
   /** @returns The znode with the same path in another tree. The given znode must not be the root. */
-  findIn(other: Side, ref: ZnodeRef): ZnodeRef {
+  findCounterpart(other: Side, ref: ZnodeRef): ZnodeRef {
     const writer = this.#writer;
     writer.reset();
     this.tree.store.writePath(ref, writer);
@@ -156,7 +156,7 @@ class Side {
     const key = this.tree.store.aclKeyOf(ref);
     let text = this.#aclTexts.get(key);
     if (text === undefined) {
-      text = aclKey(this.tree.acls.get(key));
+      text = computeAclKey(this.tree.acls.get(key));
       this.#aclTexts.set(key, text);
     }
     return text;

@@ -5,11 +5,18 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { CliError, wrongUsage } from "../../lib/kit/errors.ts";
 import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { isAuthEntry, isProtected, isSameAcl } from "../../lib/subtrees/acls.ts";
 import { isHidden, isSameData } from "../../lib/subtrees/subtree.ts";
 import { compareTrees, type Difference } from "./compare_trees.ts";
-import { isEnsemble, loadSide, placeExport, readExport, type Side, type SideFlags } from "./load_side.ts";
+import {
+  buildTreeFromExport,
+  isEnsemble,
+  loadSide,
+  readExport,
+  type Side,
+  type SideFlags,
+} from "./load_side.ts";
 
 export interface FoundDifference extends Difference {
   /** True if the znode is on both sides and its data differs. */
@@ -66,12 +73,12 @@ async function loadSides(texts: readonly string[], givenPath: string | undefined
         `${directory} contains no server data. If it is an export, add the path of its subtree, such as /app`,
       );
     }
-    const path = checkedPath(known ?? "/");
+    const path = requireValidPath(known ?? "/");
     const withLogins = exports.some(({ znodes }) => znodes.some(({ acl }) => acl.some(isAuthEntry)));
     const load = async (at: number): Promise<Side> =>
       read[at] === null
         ? await loadSide(texts[at], texts[1 - at], path, flags, withLogins)
-        : { tree: placeExport(read[at], path) };
+        : { tree: buildTreeFromExport(read[at], path) };
     return { path, exports, sides: [await load(0), await load(1)] };
   } catch (error) {
     // Exit code 1 is reserved for "there are differences".

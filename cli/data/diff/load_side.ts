@@ -97,7 +97,7 @@ function isExportedDirectory(path: string): boolean {
  * @returns A tree with the export at `path`, where `import` would put it. If `path` names a part of what was
  *   exported, the export stays at its own path.
  */
-export function placeExport({ path: own, znodes }: Export, path: string): DataTree {
+export function buildTreeFromExport({ path: own, znodes }: Export, path: string): DataTree {
   const isPart = own !== null &&
     (path.startsWith(`${own}/`) ||
       znodes.some(({ relativePath }) => joinSubtreePath(own, relativePath) === path));

@@ -1,6 +1,6 @@
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { LineOutput } from "../../lib/kit/output.ts";
-import { dataExcerpt, describeData } from "../../lib/kit/text/data_excerpt.ts";
+import { describeData, formatDataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
 import { showText, toBase64 } from "../../lib/kit/text/show.ts";
 import { showAclChange } from "../../lib/subtrees/acls.ts";
 import { diffData, diffSizes, fitsExcerpt } from "../../lib/subtrees/text_diff.ts";
@@ -65,7 +65,7 @@ export function formatDifference(difference: FoundDifference, showsData: boolean
 }
 
 function showValue(data: Uint8Array | null): string {
-  return data === null ? "(no data)" : data.length === 0 ? "(empty)" : dataExcerpt(data);
+  return data === null ? "(no data)" : data.length === 0 ? "(empty)" : formatDataExcerpt(data);
 }
 
 function differenceToJson(difference: Difference) {

@@ -6,13 +6,13 @@ import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { CorruptLogError } from "../../../src/storage/errors.ts";
 import { readChanges, type ZnodeChange } from "../../lib/server_files/look_back/history.ts";
 import { findStorage, noDataError } from "../../lib/server_files/server_storage.ts";
-import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
+import { formatDataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { LineOutput, writeErr } from "../../lib/kit/output.ts";
 import { readDisk } from "../../lib/kit/text/reading_progress.ts";
 import { readTime, showTime } from "../../lib/kit/text/times.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { warnOfStoppedMember } from "../../lib/server_files/stale_data.ts";
 
 export interface HistoryFlags {
@@ -24,7 +24,7 @@ export interface HistoryFlags {
 
 /** @returns The exit code. @throws {CliError} If the path or time is wrong, or the logs cannot be read. */
 export async function runHistory(path: string, flags: HistoryFlags): Promise<ExitCode> {
-  checkedPath(path);
+  requireValidPath(path);
   const sinceMs = flags.since === undefined ? undefined : await readTime(flags.since);
   const storage = findStorage(await chooseData(flags.dataDir));
   const directory = storage.dirs.logs;
@@ -92,7 +92,7 @@ function formatDetail({ txn, kind }: ZnodeChange): string {
     return `  ${txn.acl.map(({ perms, scheme, id }) => `${scheme}:${id}:${perms}`).join(",")}`;
   }
   if (!("data" in txn) || txn.data === null || txn.data.length === 0) return "";
-  return `  ${dataExcerpt(txn.data)}`;
+  return `  ${formatDataExcerpt(txn.data)}`;
 }
 
 function changeToJson(change: ZnodeChange) {

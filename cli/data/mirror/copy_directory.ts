@@ -9,7 +9,7 @@ import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { dataDirsOf } from "../../lib/kit/files/load_data.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
-import { configSources } from "../../lib/server_files/config_sources.ts";
+import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
 
 const sourceSchema = z.object({
@@ -27,7 +27,7 @@ const pathOf = (directory: string) => join(directory, ".zoon.mirror");
  */
 export function makeMirrorStorage(directory: string): ServerStorage {
   const flags = { dataDir: directory, logLevel: "info", logFormat: "text" } as const;
-  const { config } = loadServerConfig(configSources(undefined, flags));
+  const { config } = loadServerConfig(collectConfigSources(undefined, flags));
   return { config, dirs: dataDirsOf(config), isConfigured: false };
 }
 

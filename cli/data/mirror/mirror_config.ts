@@ -4,7 +4,7 @@ import type { ConfigEntry } from "../../../src/config/entries.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { isMemberKey, parseMemberLines } from "../../../src/quorum/member_lines.ts";
-import { type Membership, membershipLines, votersOf } from "../../../src/quorum/membership.ts";
+import { formatMembershipLines, type Membership, votersOf } from "../../../src/quorum/membership.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
 
@@ -44,7 +44,7 @@ const fieldBytesMax = 0x3fffffff;
  * @returns The configuration of the server that keeps the copy.
  * @throws {CliError} If the zoo.cfg is wrong, or lacks the members.
  */
-export function mirrorConfig({ directory, membership, file, client }: MirrorOptions): ServerConfig {
+export function buildMirrorConfig({ directory, membership, file, client }: MirrorOptions): ServerConfig {
   try {
     const given = file === undefined ? [] : readEntries(file, { readFile });
     const listed = parseListedMembers(given);
@@ -67,7 +67,7 @@ export function mirrorConfig({ directory, membership, file, client }: MirrorOpti
           // A member list from the user is fixed. A list read from the source may be reconfigured.
           reconfigEnabled: String(listed === undefined),
         }).map(([key, value]) => entry(key, value)),
-        ...membershipLines({ ...members, servers }).map((line) => {
+        ...formatMembershipLines({ ...members, servers }).map((line) => {
           const at = line.indexOf("=");
           return entry(line.slice(0, at), line.slice(at + 1));
         }),

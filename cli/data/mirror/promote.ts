@@ -11,8 +11,8 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { findDataUser } from "../../lib/server_files/data_user.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
+import { findProcessUsingData } from "../../lib/server_files/data_user.ts";
 import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
 import { makeMirrorStorage, readSource, removeSource } from "./copy_directory.ts";
 import type { MirrorFlags } from "./run.ts";
@@ -34,9 +34,9 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   if (existsSync(zooCfg)) {
     throw wrongUsage(`${zooCfg} exists: move it away, as the new ensemble gets one of its own`);
   }
-  const servers = serverLines(flags.members);
+  const servers = buildServerLines(flags.members);
   const storage = makeMirrorStorage(directory);
-  const user = findDataUser(storage);
+  const user = findProcessUsingData(storage);
   if (user !== undefined) {
     throw failure(`The copy in ${directory} is in use: ${user}. Stop that process first`);
   }
@@ -44,7 +44,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   if ("problem" in tree) {
     throw failure(
       `${tree.problem}. To promote the data that can still be read, first run: zoon backup repair ${
-        shellWord(directory)
+        quoteForShell(directory)
       }`,
     );
   }
@@ -69,7 +69,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
 }
 
 /** @returns The server.N lines of the new ensemble; none for a single server. @throws {CliError} */
-function serverLines(members: string | undefined): MemberLine[] {
+function buildServerLines(members: string | undefined): MemberLine[] {
   const lines = splitCommaList(members ?? "").map((host, index) => ({
     key: `server.${index + 1}`,
     value: /:[0-9]+:[0-9]+$/.test(host) ? host : `${bracketIpv6(host)}:2888:3888`,
@@ -111,7 +111,7 @@ function formatPromoted(
   { directory, copiedZxid, zxid, znodes, config, oldData }: Promoted,
   servers: number,
 ): string {
-  const start = `zoon server ${shellWord(config)}`;
+  const start = `zoon server ${quoteForShell(config)}`;
   return [
     `The copy in ${directory} is a new ensemble: ${znodes} znodes, up to zxid ${copiedZxid} of the source`,
     `It begins at ${zxid}. Clients that reach it before their session times out keep their session`,

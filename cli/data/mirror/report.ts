@@ -2,7 +2,7 @@ import type { MirrorStatus, StatusView } from "../../../src/admin/status_view.ts
 import { describeMirror } from "../../../src/admin/words/mirror.ts";
 import { describeDiskError } from "../../../src/base/disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { durationText, groupDigits } from "../../lib/kit/text/quantities.ts";
+import { formatDuration, groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** The state of a mirror at one moment. */
 export interface MirrorReport extends MirrorStatus {
@@ -29,6 +29,6 @@ export function formatReportLine(report: MirrorReport): string {
     ? `: ${groupDigits(znodes)} znodes`
     : behindMs === undefined || behindMs < 1000
     ? ""
-    : `, ${durationText(behindMs)} behind`;
+    : `, ${formatDuration(behindMs)} behind`;
   return `${state}${facts}${problem === undefined ? "" : `. ${problem}`}`;
 }

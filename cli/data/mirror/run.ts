@@ -14,12 +14,12 @@ import { hasOutputFailed, writeOut } from "../../lib/kit/output.ts";
 import { progressLine } from "../../lib/kit/text/reading_progress.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { openSession } from "../../lib/kit/connect/session.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
-import { isScreen } from "../../lib/kit/text/style.ts";
-import { startFailure } from "../../lib/servers/start_failure.ts";
+import { isCursorTerminal } from "../../lib/kit/text/style.ts";
+import { explainStartError } from "../../lib/servers/start_failure.ts";
 import { makeMirrorStorage, readSource, writeSource } from "./copy_directory.ts";
-import { mirrorConfig } from "./mirror_config.ts";
+import { buildMirrorConfig } from "./mirror_config.ts";
 import { buildMirrorReport, formatReportLine, type MirrorReport } from "./report.ts";
 import { fetchMembers, requireSameEnsemble } from "./source.ts";
 import { checkOpenFileLimit } from "../../lib/servers/open_files.ts";
@@ -57,12 +57,12 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
   if (typeof examined === "string") process.exit(ExitCode.done);
   const { membership } = examined;
   const client = port === undefined ? undefined : { host, port };
-  const config = mirrorConfig({ directory, membership, file, client });
+  const config = buildMirrorConfig({ directory, membership, file, client });
   writeSource(directory, source);
   const { logger, drain } = openStderrLog("error", "text");
   checkOpenFileLimit(config);
   const server = await serve(config, logger).catch((error) => {
-    throw startFailure(error, config);
+    throw explainStartError(error, config);
   });
   const end = await Promise.race([
     stopped.promise,
@@ -77,7 +77,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
   if (!json) {
     writeOut(
       `Stopped at zxid ${zxid}. The same command continues the copy. To turn it into an ensemble: ` +
-        `zoon mirror --promote ${shellWord(directory)}\n`,
+        `zoon mirror --promote ${quoteForShell(directory)}\n`,
     );
   }
   process.exit(hasOutputFailed() ? ExitCode.failed : ExitCode.done);
@@ -124,7 +124,7 @@ async function checkSourceAndDirectory(
 
 /** Reports the mirror's progress until the process ends. */
 async function showProgress(server: RunningServer, json: boolean): Promise<never> {
-  const isLive = !json && isScreen() && isatty(2);
+  const isLive = !json && isCursorTerminal() && isatty(2);
   let shown = "";
   let shownMs = -Infinity;
   for (;;) {

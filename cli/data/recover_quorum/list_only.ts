@@ -8,9 +8,9 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { decodeLatin1, plainBytes } from "../../../src/base/text.ts";
+import { decodeLatin1, normalizeToUtf8 } from "../../../src/base/text.ts";
 import type { EnsembleMember } from "../../../src/quorum/membership.ts";
-import { onlyMemberLines, withOnlyMember } from "../../../src/quorum/only_member.ts";
+import { formatOnlyMemberLines, withOnlyMember } from "../../../src/quorum/only_member.ts";
 import { makeOldFilesDirName } from "../../../src/storage/recovery/moved_files.ts";
 import { failure } from "../../lib/kit/errors.ts";
 
@@ -29,7 +29,7 @@ export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
     // A copy keeps the permissions: the file may have passwords.
     copyFileSync(path, old, constants.COPYFILE_EXCL);
     copyFileSync(path, next);
-    writeFileSync(next, withOnlyMember(decodeLatin1(plainBytes(readFileSync(path))), member), {
+    writeFileSync(next, withOnlyMember(decodeLatin1(normalizeToUtf8(readFileSync(path))), member), {
       encoding: "latin1",
       flush: true,
     });
@@ -41,7 +41,7 @@ export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
       `the data of server ${member.id} is ready, but ${zooCfg} cannot be written (${
         (error as NodeJS.ErrnoException).code ?? String(error)
       }). Remove its server.N, group.N, weight.N and dynamicConfigFile lines yourself, and add:\n` +
-        onlyMemberLines(member).join("\n"),
+        formatOnlyMemberLines(member).join("\n"),
     );
   }
 }

@@ -1,9 +1,9 @@
 import { findLostTxns } from "../../../src/consensus/history.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import { selfName } from "../../lib/kit/self.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { tableLines } from "../../lib/kit/text/table.ts";
+import { getProgramName } from "../../lib/kit/self.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
+import { formatTableLines } from "../../lib/kit/text/table.ts";
 import { showTime } from "../../lib/kit/text/times.ts";
 import { formatDiscardedTxns, formatZxidRange } from "../../lib/server_files/replace_data.ts";
 import type { OtherMember } from "./other_member.ts";
@@ -42,7 +42,7 @@ export function formatFoundData(
     survivor.damages.map((damage) => `Server ${id ?? "?"}: ${damage}`)
   );
   return joinLines([
-    ...tableLines(columns, rows),
+    ...formatTableLines(columns, rows),
     ...(sources.length > 1 ? [`The best data is in ${best.storage.config.storage.dataDir}.`] : []),
     ...damages,
     ...others.map(({ id, host, answers, seen }) =>
@@ -98,8 +98,8 @@ export function formatNextSteps(
   return joinLines([
     `Server ${own} is the only member now.`,
     ...kept.map((path) => `Old files: ${path}`),
-    `Next: start it, for example with: ${selfName()} server ${shellWord(zooCfg)}`,
-    `Then add new servers: see "${selfName()} help guide members".`,
+    `Next: start it, for example with: ${getProgramName()} server ${quoteForShell(zooCfg)}`,
+    `Then add new servers: see "${getProgramName()} help guide members".`,
     formatOldDataWarning(gone),
   ]);
 }

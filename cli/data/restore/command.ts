@@ -1,4 +1,4 @@
-import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
 import { planHelp, showDataHelp } from "../../lib/kit/plan_flags.ts";
 
 const more = `
@@ -23,7 +23,7 @@ Examples:
 
 /** `zoon restore`: puts a subtree of a backup into a running ensemble. */
 export function defineRestoreCommand() {
-  return clientCommand("restore")
+  return createClientCommand("restore")
     .description("Restore a subtree from a backup into a running ensemble.")
     .argument("<file>", "a backup that zoon backup save wrote, or another snapshot file")
     .requiredOption("--path <path>", "the znode to restore, with its subtree")

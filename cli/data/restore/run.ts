@@ -6,9 +6,9 @@ import { openSessionFromFlags, resolveServers } from "../../lib/kit/connect/clie
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { type PlanFlags, restorePath } from "../../lib/subtrees/restore_path.ts";
 import { isJsonFile } from "../../lib/subtrees/subtree_json.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
 
 export interface RestoreFlags extends ClientFlags, PlanFlags {
@@ -24,16 +24,16 @@ export interface RestoreFlags extends ClientFlags, PlanFlags {
  * @returns The exit code. @throws {CliError}
  */
 export async function runRestore(file: string, flags: RestoreFlags): Promise<ExitCode> {
-  const path = checkedPath(flags.path);
-  const to = flags.to === undefined ? undefined : checkedPath(flags.to);
+  const path = requireValidPath(flags.path);
+  const to = flags.to === undefined ? undefined : requireValidPath(flags.to);
   const foreign = [path, to ?? path].find(isReservedPath);
   if (foreign !== undefined) {
     throw wrongUsage(`${foreign} belongs to the servers, and a client cannot restore it`);
   }
   if (isJsonFile(file)) {
     throw failure(
-      `${file} is not a backup. To import an export: zoon shell import -f ${shellWord(to ?? path)} ${
-        shellWord(file)
+      `${file} is not a backup. To import an export: zoon shell import -f ${quoteForShell(to ?? path)} ${
+        quoteForShell(file)
       }`,
     );
   }

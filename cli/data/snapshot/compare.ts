@@ -30,8 +30,8 @@ const interactiveHelp = `- Press enter to move to print current depth layer;
 export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
   const output = new LineOutput();
   output.print("Successfully parsed options!\n");
-  const left = measure(flags.left, output);
-  const right = measure(flags.right, output);
+  const left = loadSubtreeSizes(flags.left, output);
+  const right = loadSubtreeSizes(flags.right, output);
   output.print(`${left.summary()}\n${right.summary()}\n`);
   const comparison = new Comparison(left, right, flags, output);
   if (flags.interactive) await comparison.runInteractively(decodeLines(process.stdin));
@@ -40,7 +40,7 @@ export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
   return ExitCode.done;
 }
 
-function measure(file: string, output: LineOutput): MeasuredTree {
+function loadSubtreeSizes(file: string, output: LineOutput): MeasuredTree {
   const name = showText(basename(file));
   const tree = runTimed(
     output,

@@ -12,7 +12,7 @@ import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { newTree } from "../../lib/kit/new_tree.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { readDisk } from "../../lib/kit/text/reading_progress.ts";
-import { javaDate } from "../../lib/kit/text/java_date.ts";
+import { formatLikeJavaDate } from "../../lib/kit/text/java_date.ts";
 import { showText, toBase64 } from "../../lib/kit/text/show.ts";
 
 export interface SnapshotFlags {
@@ -128,8 +128,12 @@ class SnapshotPrinter {
       : `dataLength = ${Math.max(store.dataLengthOf(ref), 0)}`;
     this.#print(
       `----\n${showText(store.pathOf(ref))}\n` +
-        `  cZxid = ${paddedHex(BigInt(store.czxidOf(ref)))}\n  ctime = ${javaDate(store.ctimeMsOf(ref))}\n` +
-        `  mZxid = ${paddedHex(BigInt(store.mzxidOf(ref)))}\n  mtime = ${javaDate(store.mtimeMsOf(ref))}\n` +
+        `  cZxid = ${paddedHex(BigInt(store.czxidOf(ref)))}\n  ctime = ${
+          formatLikeJavaDate(store.ctimeMsOf(ref))
+        }\n` +
+        `  mZxid = ${paddedHex(BigInt(store.mzxidOf(ref)))}\n  mtime = ${
+          formatLikeJavaDate(store.mtimeMsOf(ref))
+        }\n` +
         `  pZxid = ${paddedHex(BigInt(store.pzxidOf(ref)))}\n  cversion = ${store.cversionOf(ref)}\n` +
         `  dataVersion = ${store.versionOf(ref)}\n  aclVersion = ${store.aversionOf(ref)}\n` +
         `  ephemeralOwner = ${paddedHex(store.ownerOf(ref))}\n  ${data}\n`,

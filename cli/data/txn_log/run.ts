@@ -11,10 +11,10 @@ import { LogFileReader } from "../../../src/storage/log/log_file_reader.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { damageRemedy, findStorage } from "../../lib/server_files/server_storage.ts";
+import { adviseOnDamage, findStorage } from "../../lib/server_files/server_storage.ts";
 import { readZxid } from "../../lib/kit/text/times.ts";
 import { formatTxnLine } from "./txn_text.ts";
-import { callNow } from "../../../src/base/file_calls.ts";
+import { runCallBlocking } from "../../../src/base/file_calls.ts";
 
 export interface TxnLogFlags {
   readonly dump?: true;
@@ -107,7 +107,7 @@ function recover(
       `${
         damages.map((damage) => `Left out: ${damage}\n`).join("")
       }A server does not start with a log that lacks txns. ` +
-        `Instead, ${damageRemedy(findStorage(dirname(resolve(path))))}\n`,
+        `Instead, ${adviseOnDamage(findStorage(dirname(resolve(path))))}\n`,
     );
   }
   return ExitCode.done;
@@ -198,7 +198,7 @@ class LogCopy {
 
   #write(): void {
     const { chunks, bytes } = this.#buffer.take();
-    callNow(nodeDisk, { op: "write", file: this.#file, chunks, position: this.#position });
+    runCallBlocking(nodeDisk, { op: "write", file: this.#file, chunks, position: this.#position });
     this.#position += bytes;
     this.#buffer.release();
   }

@@ -1,4 +1,4 @@
-import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
 import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 import { planHelp, showDataHelp } from "../../lib/kit/plan_flags.ts";
 
@@ -26,7 +26,7 @@ Examples:
 
 /** `zoon undelete`: puts a deleted znode back. */
 export function defineUndeleteCommand() {
-  return clientCommand("undelete")
+  return createClientCommand("undelete")
     .description("Restore a deleted znode and its subtree.")
     .argument("<path>", "path of the deleted znode")
     .option("--to <path>", "put it back at another path, whose parent exists")

@@ -6,13 +6,13 @@ import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { openSessionFromFlags } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { chooseTargetData } from "../../lib/server_files/target_data.ts";
-import { findPastFiles, loadMoment, momentText } from "../../lib/server_files/load_moment.ts";
+import { findPastFiles, formatMoment, loadMoment } from "../../lib/server_files/load_moment.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { ephemeralError, loadBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
 import { type PlanFlags, restorePath } from "../../lib/subtrees/restore_path.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
-import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 
 export interface UndeleteFlags extends ClientFlags, PlanFlags {
@@ -23,10 +23,10 @@ export interface UndeleteFlags extends ClientFlags, PlanFlags {
 
 /** @returns The exit code. @throws {CliError} If the znode cannot be found or restored. */
 export async function runUndelete(path: string, given: UndeleteFlags): Promise<ExitCode> {
-  checkedPath(path);
+  requireValidPath(path);
   const { servers, dataDir } = await chooseTargetData(given);
   const flags = { ...given, dataDir, server: servers };
-  const to = flags.to === undefined ? undefined : checkedPath(flags.to);
+  const to = flags.to === undefined ? undefined : requireValidPath(flags.to);
   // Paths in the logs are the server's, so they include the chroot.
   const { chroot } = readConnectionString(servers);
   const oldPath = withChroot(chroot, path);
@@ -57,7 +57,7 @@ function loadDeleted(path: string, { dataDir, json }: UndeleteFlags & { dataDir:
   const { deletion, tree } = found;
   if (!json) {
     const session = sessionIdToHex(deletion.session);
-    writeOut(`${showText(path)} was deleted at ${momentText(deletion)} by session ${session}\n`);
+    writeOut(`${showText(path)} was deleted at ${formatMoment(deletion)} by session ${session}\n`);
   }
   return tree;
 }

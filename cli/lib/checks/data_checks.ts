@@ -11,10 +11,10 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { type Subtree, SubtreeSearch } from "../../../src/tree/subtree_search.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { dataDirsOf, loadData } from "../kit/files/load_data.ts";
-import { bytesText } from "../kit/text/quantities.ts";
-import { damageRemedy } from "../server_files/server_storage.ts";
+import { formatBytes } from "../kit/text/quantities.ts";
+import { adviseOnDamage } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
-import { limitFindings } from "../servers/limit_findings.ts";
+import { collectLimitFindings } from "../servers/limit_findings.ts";
 
 /**
  * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
@@ -70,7 +70,7 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     const seen = config.ensemble === undefined
       ? "the data cannot be loaded, so the server will not start"
       : "the data cannot be trusted, so this server will not vote with it";
-    add("error", `${seen}. ${tree.problem}`, damageRemedy({ config, dirs, isConfigured: true }), dataDir);
+    add("error", `${seen}. ${tree.problem}`, adviseOnDamage({ config, dirs, isConfigured: true }), dataDir);
     return undefined;
   }
   checkSizes(tree, config.limits.frameBytesMax, add);
@@ -88,7 +88,7 @@ function checkLimits(
   while (largestSubtree === undefined) largestSubtree = search.step();
   const bytesMax = config.tree.bytesMax ?? memoryShares(memoryLimit(config.memoryBytesMax)).tree;
   const treeSize = { bytes, bytesMax, refusedWrites: 0, largestSubtree };
-  const findings = limitFindings([{ server: config.storage.dataDir, highestCounter, treeSize }]);
+  const findings = collectLimitFindings([{ server: config.storage.dataDir, highestCounter, treeSize }]);
   for (const { severity, seen, advice, where } of findings) add(severity, seen, advice, where);
 }
 
@@ -142,7 +142,7 @@ function checkSizes({ store }: DataTree, bytesMax: number, add: AddFinding): voi
   if (bytes < largePart * bytesMax) return;
   add(
     bytes > bytesMax ? "error" : "warning",
-    `${path} is near the message size limit: ${bytesText(bytes)} of ${bytesText(bytesMax)} for ${what}`,
+    `${path} is near the message size limit: ${formatBytes(bytes)} of ${formatBytes(bytesMax)} for ${what}`,
     `split it, or raise jute.maxbuffer=${bytesMax} on all servers and clients`,
   );
 }

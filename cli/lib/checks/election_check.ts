@@ -1,4 +1,4 @@
-import { durationText } from "../kit/text/quantities.ts";
+import { formatDuration } from "../kit/text/quantities.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
@@ -24,7 +24,7 @@ export function checkElections(servers: readonly ServerEvidence[]): Finding[] {
     }
     const count = Number(figures?.get("looking_count"));
     if (!(count >= countedElectionsMin) || (times.length > 0 && quietMs > recentMs)) return [];
-    const last = times.length === 0 ? "" : `, the last one ${durationText(quietMs)} ago`;
+    const last = times.length === 0 ? "" : `, the last one ${formatDuration(quietMs)} ago`;
     return [{ server, count, when: `since the start${last}` }];
   });
   if (troubled.length === 0) return [];

@@ -4,23 +4,23 @@ import { maskIfSecret } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { membershipLines } from "../../../src/quorum/membership.ts";
+import { formatMembershipLines } from "../../../src/quorum/membership.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
-import { configSources } from "../server_files/config_sources.ts";
+import { collectConfigSources } from "../server_files/config_sources.ts";
 import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
-import { bytesText } from "../kit/text/quantities.ts";
+import { formatBytes } from "../kit/text/quantities.ts";
 import type { AddFinding, Finding } from "../servers/finding.ts";
 import { checkDiskSpeed, checkLock, checkMemory } from "./machine_checks.ts";
-import { emptiedDirectories, existingPart } from "../server_files/emptied_directory.ts";
+import { findExistingAncestor, findVolatileDirectories } from "../server_files/emptied_directory.ts";
 import { checkPorts, checkSharedPorts } from "./port_checks.ts";
 import { checkStart } from "./start_checks.ts";
 import { checkUser } from "./user_checks.ts";
 import { checkNetwork } from "./network_checks.ts";
 import { checkListedPorts } from "./open_port_checks.ts";
 import { checkMembers } from "./server_checks.ts";
-import { dataNearConfig } from "../server_files/data_near_config.ts";
-import { runningServer } from "../server_files/data_user.ts";
+import { findDataNearConfig } from "../server_files/data_near_config.ts";
+import { findRunningServerPid } from "../server_files/data_user.ts";
 
 /** Number and size of the files of one kind in a data directory. */
 interface FileCount {
@@ -48,18 +48,18 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   const { config, findings } = checkConfig(zooCfg, (path) => configFiles.push(path));
   if (config === undefined) return findings;
   const add = createCollector(findings, zooCfg);
-  for (const { key, path, reason } of emptiedDirectories(config)) {
+  for (const { key, path, reason } of findVolatileDirectories(config)) {
     add(
       "warning",
       `${key}=${path}: ${reason}`,
       `stop the server, move the data to another directory such as /var/lib/zookeeper, and set ${key} to it`,
     );
   }
-  const pid = runningServer(config.storage.dataDir);
+  const pid = findRunningServerPid(config.storage.dataDir);
   checkUser(config, configFiles, add);
   // A running server has proved that it can start, perhaps as another user and from another directory.
   if (pid === undefined) checkStart(config, add);
-  const nearby = dataNearConfig(config);
+  const nearby = findDataNearConfig(config);
   if (nearby !== undefined) add("warning", nearby.seen, nearby.advice);
   await checkCertificates(config, add);
   checkLock(config, pid, add);
@@ -81,7 +81,7 @@ export function checkConfig(
 ): { readonly config?: ServerConfig; readonly findings: Finding[] } {
   let loaded: LoadedConfig;
   try {
-    const sources = configSources(zooCfg, { logLevel: "info", logFormat: "text" });
+    const sources = collectConfigSources(zooCfg, { logLevel: "info", logFormat: "text" });
     const readFile: typeof sources.readFile = (path) => {
       const bytes = sources.readFile(path);
       if (bytes !== undefined) onRead(path);
@@ -120,7 +120,7 @@ export function checkConfig(
   checkSharedPorts(config, add);
   checkSpace(config, add);
   if (config.ensemble !== undefined) {
-    findings.push(...checkMembers(membershipLines(config.ensemble.membership), zooCfg));
+    findings.push(...checkMembers(formatMembershipLines(config.ensemble.membership), zooCfg));
   }
   return { config, findings };
 }
@@ -168,14 +168,14 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
     add(
       "warning",
       `old files are never removed: ${snapshots.count} snapshots and ${logs.count} logs take ${
-        bytesText(snapshots.bytes + logs.bytes)
+        formatBytes(snapshots.bytes + logs.bytes)
       }`,
       "autopurge.purgeInterval=1",
     );
   } else if (snapshots.count > snapshotsMany) {
     add(
       "warning",
-      `${snapshots.count} snapshots and ${logs.count} logs take ${bytesText(snapshots.bytes + logs.bytes)}`,
+      `${snapshots.count} snapshots and ${logs.count} logs take ${formatBytes(snapshots.bytes + logs.bytes)}`,
       `zoon purge ${storage.dataDir}; Apache's servers remove old files only with autopurge.purgeInterval=1`,
     );
   }
@@ -189,11 +189,11 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
         path,
       );
     }
-    const free = freeBytes(directory);
+    const free = readFreeDiskBytes(directory);
     if (free === undefined || free >= needed) continue;
     add(
       "error",
-      `the disk has ${bytesText(free)} left, and the next snapshot and log need ${bytesText(needed)}`,
+      `the disk has ${formatBytes(free)} left, and the next snapshot and log need ${formatBytes(needed)}`,
       "make room; never delete the newest snapshot or the logs since the one before it",
       directory,
     );
@@ -205,7 +205,9 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   if (neededMs > givenMs) {
     add(
       "warning",
-      `a follower has ${givenMs / 1000} s to copy ${bytesText(snapshots.newestBytes)} (initLimit × tickTime)`,
+      `a follower has ${givenMs / 1000} s to copy ${
+        formatBytes(snapshots.newestBytes)
+      } (initLimit × tickTime)`,
       `initLimit=${Math.ceil(2 * neededMs / config.tickMs)}`,
     );
   }
@@ -242,9 +244,9 @@ function listDirectory(directory: string): string[] {
   }
 }
 
-function freeBytes(directory: string): number | undefined {
+function readFreeDiskBytes(directory: string): number | undefined {
   try {
-    const { bavail, bsize } = statfsSync(existingPart(directory));
+    const { bavail, bsize } = statfsSync(findExistingAncestor(directory));
     return bavail * bsize;
   } catch {
     return undefined;

@@ -4,7 +4,7 @@ import { sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
 import { detectForeignProtocol } from "../../../src/serving/foreign_protocol.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import type { Finding } from "../servers/finding.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
+import { describeFileError } from "../kit/files/file_reason.ts";
 import { nounFor } from "../kit/text/quantities.ts";
 
 /** At most this many bytes are read from the end of a log. */
@@ -120,6 +120,6 @@ function readTail(path: string): string {
       closeSync(file);
     }
   } catch (error) {
-    throw wrongUsage(`cannot read the log ${path}: ${fileReason(error)}`);
+    throw wrongUsage(`cannot read the log ${path}: ${describeFileError(error)}`);
   }
 }

@@ -5,12 +5,12 @@ import { DiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
-import { loadCall } from "../../../src/io/libc.ts";
+import { loadLibcFunction } from "../../../src/io/libc.ts";
 import { lockName, missingLocks, missingLockWarning, systemLine } from "../../../src/storage/data_lock.ts";
-import { bytesText } from "../kit/text/quantities.ts";
+import { formatBytes } from "../kit/text/quantities.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
-import { existingPart } from "../server_files/emptied_directory.ts";
+import { findExistingAncestor } from "../server_files/emptied_directory.ts";
 
 const fsyncsMeasured = 40;
 const fsyncsMeasuredMs = 1000;
@@ -21,7 +21,12 @@ const slowFsyncMs = 10;
 export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfig, add: AddFinding): void {
   const times = measureFsyncs(dataLogDir);
   if (times.length > 0) {
-    judgeDisk(times, statSync(existingPart(dataDir)).dev === statSync(dataLogDir).dev, dataLogDir, add);
+    judgeDisk(
+      times,
+      statSync(findExistingAncestor(dataDir)).dev === statSync(dataLogDir).dev,
+      dataLogDir,
+      add,
+    );
   }
 }
 
@@ -82,7 +87,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
     // Apache's servers write no lock file.
     const lines = readSystemFile(join(directory, lockName)).split("\n");
     if (pid === undefined) {
-      if (process.platform !== "win32" && !loadCall("flock")) report(noFfi.reason, noFfi.remedy);
+      if (process.platform !== "win32" && !loadLibcFunction("flock")) report(noFfi.reason, noFfi.remedy);
     } else if (Number.parseInt(lines[0]) === pid && !lines.includes(systemLine)) {
       report(
         `either ${noFfi.reason}, or ${unsupported.reason}`,
@@ -107,36 +112,36 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
   if (treeBytes > memoryPart * memory) {
     add(
       "warning",
-      `the data takes ${bytesText(treeBytes)} of memory, out of ${bytesText(memory)}`,
+      `the data takes ${formatBytes(treeBytes)} of memory, out of ${formatBytes(memory)}`,
       "give this machine or container more memory",
     );
   }
   if (pid === undefined) return;
-  const swapped = swappedBytes(readSystemFile(`/proc/${pid}/status`));
+  const swapped = parseSwappedBytes(readSystemFile(`/proc/${pid}/status`));
   if (swapped > swapBytesMin) {
     add(
       "warning",
-      `${bytesText(swapped)} of the server (process ${pid}) are swapped out: it stalls when it needs them`,
+      `${formatBytes(swapped)} of the server (process ${pid}) are swapped out: it stalls when it needs them`,
       "run swapoff -a, or add memory",
     );
   }
-  const heap = heapBytes(readSystemFile(`/proc/${pid}/cmdline`));
+  const heap = parseMaxHeapBytes(readSystemFile(`/proc/${pid}/cmdline`));
   if (heap > memory) {
     add(
       "error",
-      `the Java heap may grow to ${bytesText(heap)}, and the machine has ${bytesText(memory)}`,
+      `the Java heap may grow to ${formatBytes(heap)}, and the machine has ${formatBytes(memory)}`,
       "a smaller -Xmx (ZK_SERVER_HEAP, in MB)",
     );
   }
 }
 
 /** @param status Text of /proc/PID/status. @returns How much of the process is swapped out. */
-export function swappedBytes(status: string): number {
+export function parseSwappedBytes(status: string): number {
   return Number(/^VmSwap:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024;
 }
 
 /** @returns The value of the last `-Xmx` of a command line; 0 without one. */
-export function heapBytes(commandLine: string): number {
+export function parseMaxHeapBytes(commandLine: string): number {
   const units: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
   const [, digits = "0", unit = ""] = [...commandLine.matchAll(/(?:^|\0)-Xmx(\d+)([kmg]?)/gi)].at(-1) ?? [];
   return Number(digits) * units[unit.toLowerCase()];

@@ -7,7 +7,7 @@ import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import type { EnsembleAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
 import { findConnectionProblem } from "../kit/connect/connection_problem.ts";
 import type { AddFinding } from "../servers/finding.ts";
-import { quorumPortFinding } from "./quorum_port_check.ts";
+import { describeBlockedMemberPort } from "./quorum_port_check.ts";
 import { explainTimeout } from "../kit/text/timeouts.ts";
 
 /**
@@ -110,7 +110,7 @@ async function checkMemberPorts(
       "start it if it is not running; open both ports of its server line between all members",
     );
   }
-  const finding = observer ? undefined : await quorumPortFinding(id, address, "other", timeoutMs);
+  const finding = observer ? undefined : await describeBlockedMemberPort(id, address, "other", timeoutMs);
   if (finding !== undefined) add(finding.severity, finding.seen, finding.advice);
 }
 

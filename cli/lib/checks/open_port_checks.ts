@@ -7,14 +7,14 @@ import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
-import { clientTls } from "../kit/connect/client_tls.ts";
-import { askWord } from "../kit/connect/four_letter_word.ts";
-import { distinctPorts, findPorts, listedPorts } from "../servers/ensemble_ports.ts";
+import { getClientTls } from "../kit/connect/client_tls.ts";
+import { sendFourLetterWord } from "../kit/connect/four_letter_word.ts";
+import { deduplicatePorts, findPorts, listMemberPorts } from "../servers/ensemble_ports.ts";
 import type { Finding } from "../servers/finding.ts";
 import {
-  openPortAdvice,
-  openPortText,
-  portName,
+  adviseOnOpenPort,
+  describeOpenPort,
+  describePort,
   type ServerPort,
   type TriedPort,
   tryPorts,
@@ -27,7 +27,7 @@ export async function checkOpenPorts(
   evidence: readonly ServerEvidence[],
   timeoutMs: number,
 ): Promise<Finding[]> {
-  const tls = clientTls() ?? null;
+  const tls = getClientTls() ?? null;
   const hasTls = tls !== null || evidence.some(({ conf }) => Number(conf?.get("secureClientPort")) > 0) ||
     (await Promise.all(servers.map((each) => reportsTlsPort(each, timeoutMs)))).includes(true);
   if (!hasTls) return [];
@@ -49,7 +49,7 @@ export async function checkListedPorts(
 ): Promise<Finding[]> {
   const { ensemble, tls } = config;
   if (ensemble === undefined || (tls ?? ensemble.tls) === undefined) return [];
-  const ports = distinctPorts(listedPorts(ensemble.membership, "127.0.0.1")).filter(({ kind }) =>
+  const ports = deduplicatePorts(listMemberPorts(ensemble.membership, "127.0.0.1")).filter(({ kind }) =>
     kind !== "client"
   );
   // checkNetwork() names the members that cannot be reached.
@@ -63,12 +63,12 @@ export async function checkListedPorts(
     severity: "warning",
     where: zooCfg,
     seen: `other servers may connect ${open}: anybody can join and read all data`,
-    advice: openPortAdvice({ ...ports[0], open, speaksTls: ensemble.tls !== undefined }),
+    advice: adviseOnOpenPort({ ...ports[0], open, speaksTls: ensemble.tls !== undefined }),
   }];
 }
 
 async function reportsTlsPort(server: ServerAddress, timeoutMs: number): Promise<boolean> {
-  const answer = await askWord(server, "srvr", timeoutMs);
+  const answer = await sendFourLetterWord(server, "srvr", timeoutMs);
   return answer.kind === "text" && answer.text.includes(`\n${tlsLineNames.clientPort}: `);
 }
 
@@ -77,11 +77,11 @@ async function probePorts(ports: readonly ServerPort[], timeoutMs: number): Prom
   const findings = await Promise.all(tried.map(async (port): Promise<Finding[]> => {
     const where = port.host;
     if (port.problem !== undefined) {
-      const seen = `${portName(port)} cannot be tried without a certificate: ${port.problem}`;
+      const seen = `${describePort(port)} cannot be tried without a certificate: ${port.problem}`;
       return [{ severity: "note", where, seen, advice: "if a firewall is in between, run this on a server" }];
     }
     if (port.open === undefined || await demandsLogin(port, timeoutMs)) return [];
-    return [{ severity: "warning", where, seen: openPortText(port), advice: openPortAdvice(port) }];
+    return [{ severity: "warning", where, seen: describeOpenPort(port), advice: adviseOnOpenPort(port) }];
   }));
   return findings.flat();
 }
@@ -89,7 +89,7 @@ async function probePorts(ports: readonly ServerPort[], timeoutMs: number): Prom
 /** True for a client port that needs no certificate, but serves nobody who has not logged in. */
 async function demandsLogin(port: TriedPort, timeoutMs: number): Promise<boolean> {
   if (port.kind !== "client") return false;
-  const tls = port.open === "without TLS" ? undefined : { ca: clientTls()?.ca };
+  const tls = port.open === "without TLS" ? undefined : { ca: getClientTls()?.ca };
   try {
     await using client = await connect(formatServer(port), { tls, connectTimeoutMs: timeoutMs });
     await client.exists("/");

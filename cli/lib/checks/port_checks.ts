@@ -1,12 +1,12 @@
 import { createServer } from "node:net";
 import { hostAndPort } from "../../../src/base/host.ts";
 import { noAddress } from "../../../src/base/host_names.ts";
-import { namedPorts, settingsOfPort } from "../../../src/config/named_ports.ts";
+import { findSettingsForPort, listPortsWithSettings } from "../../../src/config/named_ports.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { chooseBindAddress } from "../../../src/io/network/bun_network.ts";
 import { useIpVersions } from "../../../src/io/network/system_names.ts";
 import type { ClientAddress } from "../../../src/quorum/membership.ts";
-import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
+import { describePortOwner, findPortOwner } from "../kit/process/port_owner.ts";
 import type { AddFinding } from "../servers/finding.ts";
 
 /** Matches the keys of HTTP ports. These may share a port, and a server starts even if they fail to open. */
@@ -14,8 +14,8 @@ const ofHttp = /^(?:admin|metricsProvider)\./;
 
 /** Reports a port that several lines of zoo.cfg name. */
 export function checkSharedPorts(config: ServerConfig, add: AddFinding): void {
-  for (const port of new Set(namedPorts(config).map(([, number]) => number))) {
-    const settings = port === 0 ? [] : settingsOfPort(config, port);
+  for (const port of new Set(listPortsWithSettings(config).map(([, number]) => number))) {
+    const settings = port === 0 ? [] : findSettingsForPort(config, port);
     const others = settings.filter((name) => !ofHttp.test(name));
     if (settings.length < 2 || others.length === 0) continue;
     add(
@@ -61,7 +61,7 @@ export async function checkPorts(
       if (owner?.name === "java") continue;
       add(
         severity,
-        `port ${port} is used by ${portOwnerText(owner)}`,
+        `port ${port} is used by ${describePortOwner(owner)}`,
         `stop that process, or choose another port with ${key}`,
       );
     } else if (code === "EACCES") {

@@ -30,7 +30,7 @@ export async function checkQuorumPorts(
       const kind = isZoon ? "Zoon" : asked?.report?.mode === "leader" ? "leader" : "other";
       return listed.map(async (address) => {
         const host = isWildcard(address.host) ? addresses[at].host : address.host;
-        const finding = await quorumPortFinding(id, { ...address, host }, kind, timeoutMs);
+        const finding = await describeBlockedMemberPort(id, { ...address, host }, kind, timeoutMs);
         return finding === undefined ? [] : [{ ...finding, where: asked?.server ?? host }];
       });
     }),
@@ -42,7 +42,7 @@ export async function checkQuorumPorts(
  * @param kind Apache's servers listen on the quorum port only while they lead. And they log each probe of
  *   their election port, so that is tried only if it matters.
  */
-export async function quorumPortFinding(
+export async function describeBlockedMemberPort(
   id: number,
   { host, quorumPort, electionPort }: EnsembleAddress,
   kind: "Zoon" | "leader" | "other",

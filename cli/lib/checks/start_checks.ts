@@ -5,7 +5,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { type FileKind, listByZxid } from "../../../src/storage/file_names.ts";
 import { dataDirsOf } from "../kit/files/load_data.ts";
-import { existingPart } from "../server_files/emptied_directory.ts";
+import { findExistingAncestor } from "../server_files/emptied_directory.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { findOpenFileLimitProblem } from "../servers/open_files.ts";
 import { isWritable } from "./user_checks.ts";
@@ -14,7 +14,7 @@ import { isWritable } from "./user_checks.ts";
 export function checkStart(config: ServerConfig, add: AddFinding): void {
   const { dataDir, dataLogDir, createDirectories, createDatabase } = config.storage;
   const { snapshots, logs } = dataDirsOf(config);
-  for (const path of new Set([dataDir, snapshots, dataLogDir, logs].map(existingPart))) {
+  for (const path of new Set([dataDir, snapshots, dataLogDir, logs].map(findExistingAncestor))) {
     if (!statSync(path).isDirectory()) {
       add(
         "error",

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { installedConfig } from "../kit/files/installed_config.ts";
 import { findUser, type SystemUser } from "../kit/process/system_users.ts";
-import { existingPart } from "../server_files/emptied_directory.ts";
+import { findExistingAncestor } from "../server_files/emptied_directory.ts";
 import type { AddFinding } from "../servers/finding.ts";
 
 /** The user of the installed service, in our package and in Debian's. */
@@ -24,7 +24,7 @@ export function checkUser(config: ServerConfig, configFiles: readonly string[], 
   if (kerberosKeys !== undefined) paths.add(kerberosKeys);
   const { closed, fixed } = asUser(user, () => ({
     closed: [...paths].filter((path) => !isReadable(path)),
-    fixed: [...new Set([dataDir, dataLogDir])].filter((path) => !isWritable(existingPart(path))),
+    fixed: [...new Set([dataDir, dataLogDir])].filter((path) => !isWritable(findExistingAncestor(path))),
   }));
   for (const path of closed) {
     // Skip a file that even this process cannot read: another check reports it.

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { selfCommand } from "./self.ts";
+import { getOwnCommand } from "./self.ts";
 
 const host = "127.0.0.1";
 const idleMs = 60_000;
@@ -40,7 +40,7 @@ export async function openBuiltInConsole(options: BuiltInConsoleOptions): Promis
   const console = new ConsoleProcess(options);
   const listener = createServer({ allowHalfOpen: true, pauseOnConnect: true }, async (socket) => {
     socket.on("error", () => socket.destroy());
-    const leave = console.enter();
+    const leave = console.addConnection();
     socket.once("close", leave);
     const page = await console.page;
     if (page === null) return void socket.destroy();
@@ -83,7 +83,7 @@ class ConsoleProcess {
   }
 
   /** Counts a connection, and starts the process if needed. @returns A function to call on disconnect. */
-  enter(): () => void {
+  addConnection(): () => void {
     this.#connections++;
     clearTimeout(this.#timer);
     if (this.#end === null) this.#start();
@@ -104,7 +104,7 @@ class ConsoleProcess {
     const page = join(directory, "page");
     const { flags, serve, onFailure } = this.#options;
     const offer = serve?.(directory);
-    const command = [...selfCommand(), "console", ...flags, "--socket", page, ...offer?.flags ?? []];
+    const command = [...getOwnCommand(), "console", ...flags, "--socket", page, ...offer?.flags ?? []];
     const child = Bun.spawn(command, {
       stdin: "ignore",
       stdout: "pipe",

@@ -8,9 +8,9 @@ import { lstatSync, realpathSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { connectLauncher, launcherSocketName, readLine, socketAddress } from "./launcher_socket.ts";
+import { connectLauncher, launcherSocketName, readLine, toSocketAddress } from "./launcher_socket.ts";
 import { type FoundEnsemble, readEnsemble } from "./running_ensemble.ts";
-import { within } from "./within.ts";
+import { awaitWithTimeout } from "./within.ts";
 
 /** A launcher that was suspended by Ctrl-Z never answers. */
 const answerMaxMs = 2_000;
@@ -23,7 +23,7 @@ const name = `zoon-ensemble-${userId ?? "user"}.sock`;
  * temporary directory for each user.
  */
 const file = process.platform === "linux" ? undefined : join(tmpdir(), name);
-const address = file === undefined ? `\0${name}` : socketAddress(file);
+const address = file === undefined ? `\0${name}` : toSocketAddress(file);
 
 /** Called by the launcher on the default ports: lets others find its directory until this process ends. */
 export function announceDefaultEnsemble(dataDir: string, onError: (error: Error) => void): void {
@@ -41,7 +41,7 @@ export function announceDefaultEnsemble(dataDir: string, onError: (error: Error)
 export async function findDefaultEnsemble(): Promise<FoundEnsemble | "silent" | undefined> {
   const socket = await connectLauncher(address);
   if (typeof socket === "string") return socket === "silent" ? socket : undefined;
-  const line = await within(readLine(socket), answerMaxMs);
+  const line = await awaitWithTimeout(readLine(socket), answerMaxMs);
   socket.destroy();
   if (line === undefined) return "silent";
   const dataDir = line === null ? undefined : resolveOwnDirectory(line);

@@ -63,7 +63,7 @@ const codeMessages = new Map<number, string | null>([
   [ErrorCode.throttledOp, "Op throttled due to high load"],
 ]);
 
-function codeMessage(code: number): string {
+function describeErrorCode(code: number): string {
   const [name] = Object.entries(ErrorCode).find(([, each]) => each === code) ?? [];
   const known = codeMessages.get(code);
   if (name === undefined || known === null) return `Unknown error ${code}`;
@@ -90,13 +90,13 @@ const remedies: ReadonlyMap<number, string> = new Map([
 
 /** @returns `KeeperErrorCode = ConnectionLoss for /a`, Java's message of an error. */
 export function formatKeeperException(error: ZkError): string {
-  return `KeeperErrorCode = ${codeMessage(error.code)}${
+  return `KeeperErrorCode = ${describeErrorCode(error.code)}${
     error.path === null || error.path === "" ? "" : ` for ${error.path}`
   }`;
 }
 
 /** @returns What Apache's shell prints for an error (CliWrapperException). */
-export function zkErrorSentence(error: ZkError): string {
+export function formatZkError(error: ZkError): string {
   const sentence = sentences.get(error.code);
   if (sentence !== undefined) return `${sentence}${error.path ?? ""}`;
   const known = sentencesWithoutPath.get(error.code) ?? formatKeeperException(error);
@@ -134,7 +134,7 @@ function describePlainFailure(error: unknown): Failure {
     };
   }
   const json = error instanceof ZkError
-    ? { code: errorName(error.code), path: error.path, message: zkErrorSentence(error) }
+    ? { code: errorName(error.code), path: error.path, message: formatZkError(error) }
     : { code: "FAILED", path: null, message: error instanceof Error ? error.message : String(error) };
   return { message: json.message, exitCode: ExitCode.failed, json };
 }

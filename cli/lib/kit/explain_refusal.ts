@@ -6,8 +6,8 @@ import { ErrorCode, errorName, MultiError, ZkError, type ZooKeeper } from "../..
 import { keeperPaths } from "../../../src/protocol/keeper_features.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import { failure } from "./errors.ts";
-import { zkErrorSentence } from "./error_text.ts";
-import { within } from "./within.ts";
+import { formatZkError } from "./error_text.ts";
+import { awaitWithTimeout } from "./within.ts";
 
 /** Time limit for asking the server about a refusal, in ms. Without a reply, Apache's message is printed. */
 const lookTimeoutMs = 1_000;
@@ -20,12 +20,12 @@ const lookTimeoutMs = 1_000;
 export async function explainRefusal(error: unknown, client: ZooKeeper | null): Promise<unknown> {
   if (!(error instanceof ZkError) || error instanceof MultiError) return error;
   const look = client === null ? null : explainByAskingServer(error, client).catch(() => null);
-  const sentence = await within(look, lookTimeoutMs) ?? explainLocally(error);
+  const sentence = await awaitWithTimeout(look, lookTimeoutMs) ?? explainLocally(error);
   if (sentence === null) return error;
   return failure(sentence, {
     code: errorName(error.code),
     path: error.path ?? undefined,
-    sentence: zkErrorSentence(error),
+    sentence: formatZkError(error),
     cause: error,
   });
 }
@@ -82,7 +82,7 @@ async function findQuotaOwner(client: ZooKeeper, path: string): Promise<string |
 }
 
 /** @returns The forbidden action, worded to follow "No permission to". */
-export function forbiddenText(op: string | null, path: string): string {
+export function describeForbiddenAction(op: string | null, path: string): string {
   return forbidden[op ?? ""]?.(path) ?? `see ${path}`;
 }
 

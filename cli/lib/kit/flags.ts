@@ -22,7 +22,7 @@ export function wholeNumberParser(min: number, max: number, unit = ""): (text: s
 }
 
 /** @returns A parser for durations from 1 ms to `max` ms, such as `5s`. A bare number means ms. */
-export function milliseconds(max: number): (text: string) => number {
+export function createMillisecondsParser(max: number): (text: string) => number {
   return (text) => {
     const value = parseDuration(text, "ms") ?? -1;
     if (value < 1 || value > max) {
@@ -35,7 +35,7 @@ export function milliseconds(max: number): (text: string) => number {
 }
 
 /** Reads `500ms`, `10s`, `2m`, `1h`, or a number of seconds. @returns Milliseconds. */
-export function durationMs(text: string): number {
+export function parseDurationFlag(text: string): number {
   const value = /\dd$/.test(text) ? -1 : parseDuration(text, "s") ?? -1;
   if (value < 0 || value > durationMaxMs) {
     throw new InvalidArgumentError("It must be a time such as 500ms, 10s or 2m, and at most one day.");

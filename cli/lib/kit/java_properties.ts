@@ -12,6 +12,6 @@ const properties = new Map<string, () => string>([
 ]);
 
 /** @returns A system property that Java sets itself, for `${name}` in a JAAS file. */
-export function builtInProperty(name: string): string | undefined {
+export function getBuiltInProperty(name: string): string | undefined {
   return properties.get(name)?.();
 }

@@ -7,7 +7,7 @@ export const launcherSocketName = "control.sock";
  * @returns What to listen on and connect to for the socket at an absolute path. On Windows that is a named
  *   pipe.
  */
-export function socketAddress(path: string): string {
+export function toSocketAddress(path: string): string {
   return process.platform === "win32"
     ? `\\\\.\\pipe\\zoon-${Bun.hash(path.toLowerCase()).toString(16)}`
     : path;

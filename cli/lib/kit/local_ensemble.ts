@@ -1,6 +1,6 @@
 /** The directory of the local ensemble, if no flag names one. */
 import { resolve } from "node:path";
-import { shellWord } from "./text/shell_word.ts";
+import { quoteForShell } from "./text/shell_word.ts";
 
 /** Set by `zoon ensemble -- COMMAND` for its command. */
 export const namedDataDir = process.env.ZOON_ENSEMBLE_DIR || undefined;
@@ -11,7 +11,7 @@ export const usualDataDir = "./zoon-ensemble";
 export const defaultDataDir = namedDataDir ?? usualDataDir;
 
 /** @returns The flag for a directory, with a leading space; empty for the default directory. */
-export function dataDirFlag(dataDir: string): string {
+export function formatDataDirFlag(dataDir: string): string {
   if (resolve(dataDir) === resolve(defaultDataDir)) return "";
-  return ` --data-dir ${shellWord(dataDir)}`;
+  return ` --data-dir ${quoteForShell(dataDir)}`;
 }

@@ -1,6 +1,6 @@
 import { writeSync } from "node:fs";
 import { ExitCode } from "./errors.ts";
-import { fileReason } from "./files/file_reason.ts";
+import { describeFileError } from "./files/file_reason.ts";
 
 /**
  * Warnings that the shell has printed with their line. The client library gives some of the same warnings,
@@ -30,15 +30,15 @@ export function isClosedPipe(error: unknown): boolean {
 }
 
 /** @returns The message for a write to stdout that failed. */
-export function outputProblem(error: unknown): string {
-  return `cannot write to standard output: ${fileReason(error)}`;
+export function describeStdoutError(error: unknown): string {
+  return `cannot write to standard output: ${describeFileError(error)}`;
 }
 
 /** Handles a failed write to stdout. Prints the cause once, unless the reader has closed the pipe. */
 export function noteLostOutput(error: unknown): void {
   if (isClosedPipe(error) || hasFailed) return;
   hasFailed = true;
-  writeErr(`zoon: ${outputProblem(error)}\n`);
+  writeErr(`zoon: ${describeStdoutError(error)}\n`);
 }
 
 /**

@@ -7,13 +7,13 @@ import { wrongUsage } from "./errors.ts";
  * @throws {CliError} Says what is wrong and which path may have been meant.
  */
 export function checkPath(path: string, sequential = false): string {
-  const apacheSentence = pathSentence(sequential ? `${path}1` : path);
+  const apacheSentence = findApachePathError(sequential ? `${path}1` : path);
   if (apacheSentence === null) return path;
-  throw wrongUsage(problemText(path) ?? apacheSentence, apacheSentence);
+  throw wrongUsage(describePathMistake(path) ?? apacheSentence, apacheSentence);
 }
 
 /** @returns What is wrong with a path in the most common cases. */
-function problemText(path: string): string | null {
+function describePathMistake(path: string): string | null {
   if (path === "") return 'The path is empty; the root is "/"';
   const shown = JSON.stringify(path);
   const meant = `/${path.split("/").filter((name) => name !== "").join("/")}`;
@@ -29,16 +29,16 @@ function problemText(path: string): string | null {
 }
 
 /** @see Apache's PathUtils.validatePath */
-function pathSentence(path: string): string | null {
+function findApachePathError(path: string): string | null {
   if (path.length === 0) return "Path length must be > 0";
   if (path[0] !== "/") return "Path must start with / character";
   if (path.length === 1) return null;
   if (path.endsWith("/")) return "Path must not end with / character";
-  const reason = pathReason(path);
+  const reason = findBadPathCharacter(path);
   return reason === null ? null : `Invalid path string "${path}" caused by ${reason}`;
 }
 
-function pathReason(path: string): string | null {
+function findBadPathCharacter(path: string): string | null {
   for (let at = 1; at < path.length; at++) {
     const unit = path.charCodeAt(at);
     const before = path[at - 1];

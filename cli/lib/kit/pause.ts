@@ -11,7 +11,7 @@ let nextLookMs = 0;
  * pings.
  */
 export function pause(): Promise<void> {
-  collectIfLarge();
+  collectGarbageIfNeeded();
   return new Promise((done) => setImmediate(done));
 }
 
@@ -19,7 +19,7 @@ export function pause(): Promise<void> {
  * Collects garbage if the process is large, using at most a tenth of the elapsed time. The runtime lets
  * garbage grow with all memory in use, and so doubles the size of a process that holds one long reply.
  */
-export function collectIfLarge(): void {
+export function collectGarbageIfNeeded(): void {
   const startMs = performance.now();
   if (startMs < nextLookMs) return;
   if (process.memoryUsage.rss() > smallBytes) Bun.gc(true);

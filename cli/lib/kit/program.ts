@@ -9,8 +9,8 @@ import { CliError, ExitCode, wrongUsage } from "./errors.ts";
 import { describeFileSystemError } from "./files/file_reason.ts";
 import { inheritParentFlags, refuseDash, warnOfRepeats } from "./flag_checks.ts";
 import { writeErr, writeOut } from "./output.ts";
-import { selfName } from "./self.ts";
-import { versionText } from "./version.ts";
+import { getProgramName } from "./self.ts";
+import { formatVersion } from "./version.ts";
 import { fitText, helpWidth } from "./text/wrap_text.ts";
 
 const more = `
@@ -24,8 +24,8 @@ Examples:
   $ zoon shell ls /`;
 
 /** Formats the text that `zoon` prints without arguments. It fits a terminal of 80 × 24. */
-function firstScreen(program: CommandUnknownOpts): string {
-  const zoon = selfName();
+function formatShortUsage(program: CommandUnknownOpts): string {
+  const zoon = getProgramName();
   const main = program.commands.filter((each) => each.helpGroup() === program.commands[0].helpGroup());
   return `Usage: zoon <command> [options]
 
@@ -75,7 +75,7 @@ export function buildProgram(
   groups: Readonly<Record<string, readonly CommandUnknownOpts[]>>,
   hidden: readonly CommandUnknownOpts[],
 ): CommandUnknownOpts {
-  const version = versionText();
+  const version = formatVersion();
   const program = new Command("zoon")
     .description("Apache ZooKeeper's job done by one executable.")
     .version(version, "--version", "print the version")
@@ -178,7 +178,7 @@ function inheritSettings(command: CommandUnknownOpts, parent: CommandUnknownOpts
  * @returns A message about a file that the system refused, which is no bug of Zoon; undefined for any other
  *   error.
  */
-function fileProblem(error: unknown): string | undefined {
+function describeUnusableFile(error: unknown): string | undefined {
   const reason = describeFileSystemError(error);
   if (reason === undefined) return undefined;
   // The error of a call on an open file has no path.
@@ -199,7 +199,7 @@ export async function runProgram(
   complain: (message: string) => void,
 ): Promise<ExitCode | undefined> {
   if (words.length === 0) {
-    program.configureOutput().writeErr!(firstScreen(program));
+    program.configureOutput().writeErr!(formatShortUsage(program));
     return ExitCode.usage;
   }
   program.addHelpText("beforeAll", ({ command }) => {
@@ -216,7 +216,7 @@ export async function runProgram(
       complain(error.message);
       return error.exitCode;
     }
-    const problem = fileProblem(error);
+    const problem = describeUnusableFile(error);
     if (problem !== undefined) {
       complain(problem);
       return ExitCode.failed;

@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { exists } from "../../../src/io/process/parent_process.ts";
 import { readConnectionString } from "./connect/server_addresses.ts";
-import { connectLauncher, launcherSocketName, socketAddress } from "./launcher_socket.ts";
+import { connectLauncher, launcherSocketName, toSocketAddress } from "./launcher_socket.ts";
 
 export const layoutName = "ensemble.json";
 export const launcherPidName = "zoon.pid";
@@ -59,7 +59,7 @@ function readClientPorts(dataDir: string): number[] | undefined {
 
 /** A launcher counts as running even if it is suspended, or belongs to another user. */
 export async function isLauncherRunning(dataDir: string): Promise<boolean> {
-  const socket = await connectLauncher(socketAddress(resolve(dataDir, launcherSocketName)));
+  const socket = await connectLauncher(toSocketAddress(resolve(dataDir, launcherSocketName)));
   if (typeof socket === "object") socket.destroy();
   if (socket !== "forbidden") return socket !== "absent";
   // A killed launcher leaves its socket behind. Another user cannot connect to find out, so check the pid.

@@ -1,5 +1,5 @@
 import { isAbsolute, relative, sep } from "node:path";
-import { shellWord } from "./text/shell_word.ts";
+import { quoteForShell } from "./text/shell_word.ts";
 
 /** True in the compiled executable, which has its sources in a virtual file system. */
 function isCompiled(): boolean {
@@ -7,25 +7,25 @@ function isCompiled(): boolean {
 }
 
 /** @returns The command that starts this program: the executable, or the runtime and the source file. */
-export function selfCommand(): readonly string[] {
+export function getOwnCommand(): readonly string[] {
   return isCompiled() ? [process.execPath] : [process.execPath, Bun.main];
 }
 
 /** How to type this program's name in the current directory. */
-export function selfName(): string {
+export function getProgramName(): string {
   const path = relative(process.cwd(), process.execPath);
   const isBelow = path !== "" && !isAbsolute(path) && !path.startsWith("..");
-  return installedName() ??
-    shellWord(!isBelow ? process.execPath : path.includes(sep) ? path : `.${sep}${path}`);
+  return findInstalledName() ??
+    quoteForShell(!isBelow ? process.execPath : path.includes(sep) ? path : `.${sep}${path}`);
 }
 
 /** How to type this program's name in any directory. */
-export function selfNameAnywhere(): string {
-  return installedName() ?? shellWord(process.execPath);
+export function getProgramNameForAnyDirectory(): string {
+  return findInstalledName() ?? quoteForShell(process.execPath);
 }
 
 /** @returns The name that starts this program without a path; undefined if there is none. */
-export function installedName(): string | undefined {
+export function findInstalledName(): string | undefined {
   // The npm package's launcher passes the name, since its executable is in a cache directory.
   const { ZOON_CALLED_AS: name } = process.env;
   return name ?? (!isCompiled() || Bun.which("zoon") === process.execPath ? "zoon" : undefined);

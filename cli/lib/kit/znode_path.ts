@@ -5,7 +5,7 @@ import { wrongUsage } from "./errors.ts";
  * @returns The path.
  * @throws {CliError} If it is malformed. The message suggests the path that was probably meant.
  */
-export function checkedPath(path: string): string {
+export function requireValidPath(path: string): string {
   try {
     return checkPath(path);
   } catch (error) {

@@ -66,7 +66,7 @@ export class Authority {
         await SubjectKeyIdentifierExtension.create(keys.publicKey),
       ],
     });
-    const files = { certificate: certificateToPem(certificate), key: await keyPem(keys.privateKey) };
+    const files = { certificate: certificateToPem(certificate), key: await privateKeyToPem(keys.privateKey) };
     return { authority: new Authority(certificate, keys), files };
   }
 
@@ -137,7 +137,7 @@ export class Authority {
         ]),
       ],
     });
-    return { certificate: certificateToPem(certificate), key: await keyPem(keys.privateKey) };
+    return { certificate: certificateToPem(certificate), key: await privateKeyToPem(keys.privateKey) };
   }
 
   /**
@@ -179,6 +179,6 @@ function certificateToPem(certificate: X509Certificate): string {
   return toPem("CERTIFICATE", new Uint8Array(certificate.rawData));
 }
 
-async function keyPem(key: CryptoKey): Promise<string> {
+async function privateKeyToPem(key: CryptoKey): Promise<string> {
   return toPem("PRIVATE KEY", new Uint8Array(await crypto.subtle.exportKey("pkcs8", key)));
 }

@@ -23,13 +23,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { plainText } from "../../../src/base/text.ts";
+import { normalizeText } from "../../../src/base/text.ts";
 import { describeTlsError } from "../../../src/tls/library_error.ts";
 import { tidyPem } from "../../../src/tls/pem.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
 import { passwordVariable } from "../kit/connect/tls_flags.ts";
 import type { Authority, Issued, Owner } from "./authority.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
+import { describeFileError } from "../kit/files/file_reason.ts";
 
 /**
  * Loaded later than `reflect-metadata`, which its library needs. Bun runs the CommonJS modules of one graph
@@ -132,7 +132,7 @@ export class CertificateFiles {
    *
    * @throws {CliError} If the existing one lacks some of the owner's host names.
    */
-  async ensure(owner: Owner, { days, renew }: Terms): Promise<CertificateFile> {
+  async ensureCertificate(owner: Owner, { days, renew }: Terms): Promise<CertificateFile> {
     const path = this.#pathOf(owner.name);
     const found = existsSync(path) ? this.#read(path) : undefined;
     const before = found?.owner.hosts ?? [];
@@ -163,7 +163,7 @@ export class CertificateFiles {
     const before = existsSync(list) ? read(list) : undefined;
     write(list, await this.#signer.revoke(certificate.toString(), before), 0o644);
     makeDirectory(away);
-    renameSync(path, join(away, `${fileName(name)}-${certificate.serialNumber.toLowerCase()}.pem`));
+    renameSync(path, join(away, `${toSafeFileName(name)}-${certificate.serialNumber.toLowerCase()}.pem`));
     return list;
   }
 
@@ -172,7 +172,7 @@ export class CertificateFiles {
   }
 
   #pathOf(name: string): string {
-    return join(this.#directory, `${fileName(name)}.pem`);
+    return join(this.#directory, `${toSafeFileName(name)}.pem`);
   }
 }
 
@@ -197,7 +197,7 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
 }
 
 /** Not every file system allows the `:` of an address or the `*` of a wildcard. */
-export function fileName(name: string): string {
+export function toSafeFileName(name: string): string {
   return name.replaceAll(":", "-").replaceAll("*", "_");
 }
 
@@ -219,14 +219,14 @@ function describeCertificateFile(
   );
   return {
     path,
-    owner: { name, ...(hosts === undefined ? {} : { hosts: hosts.map(shortAddress) }) },
+    owner: { name, ...(hosts === undefined ? {} : { hosts: hosts.map(shortenIpv6Address) }) },
     expires: new Date(certificate.validTo),
     state,
   };
 }
 
 /** @returns An IPv6 address in its short form; other names unchanged. */
-export function shortAddress(host: string): string {
+export function shortenIpv6Address(host: string): string {
   return host.includes(":") ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host;
 }
 
@@ -246,9 +246,9 @@ function parseCertificate(text: string, path: string): X509Certificate {
 /** Reads a PEM file. @throws {CliError} If it cannot be read. */
 function read(path: string): string {
   try {
-    return tidyPem(plainText(readFileSync(path)));
+    return tidyPem(normalizeText(readFileSync(path)));
   } catch (error) {
-    throw failure(`cannot read ${path}: ${fileReason(error)}`);
+    throw failure(`cannot read ${path}: ${describeFileError(error)}`);
   }
 }
 
@@ -257,7 +257,7 @@ function makeDirectory(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true });
   } catch (error) {
-    throw failure(`cannot make ${directory}: ${fileReason(error)}`);
+    throw failure(`cannot make ${directory}: ${describeFileError(error)}`);
   }
 }
 
@@ -278,6 +278,6 @@ function write(path: string, text: string, mode: number): void {
     renameSync(partial, path);
   } catch (error) {
     rmSync(partial, { force: true });
-    throw failure(`cannot write ${path}: ${fileReason(error)}`);
+    throw failure(`cannot write ${path}: ${describeFileError(error)}`);
   }
 }

@@ -4,7 +4,7 @@ import type { ConfigSources } from "../../../src/config/zoo_cfg.ts";
 import type { ConfigEntry } from "../../../src/config/entries.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { readFile } from "../kit/files/read_file.ts";
-import { builtInProperty } from "../kit/java_properties.ts";
+import { getBuiltInProperty } from "../kit/java_properties.ts";
 import { configFlags, type ServerFlags } from "./server_flags.ts";
 
 /** Commands of Apache's zkServer.sh. */
@@ -23,7 +23,7 @@ const serverScriptWords: ReadonlySet<string> = new Set([
  *
  * @throws {CliError} If `--set` or `--id` is malformed. The values of keys are checked later.
  */
-export function configSources(file: string | undefined, flags: ServerFlags): ConfigSources {
+export function collectConfigSources(file: string | undefined, flags: ServerFlags): ConfigSources {
   if (file !== undefined && serverScriptWords.has(file) && !existsSync(file)) {
     throw wrongUsage(
       `"${file}" is a command of zkServer.sh: here "zoon server [zoo.cfg]" runs a server in the foreground until ` +
@@ -44,7 +44,7 @@ export function configSources(file: string | undefined, flags: ServerFlags): Con
     readFile,
     absolute: (path) => resolve(path),
     isDirectory,
-    builtInProperty,
+    builtInProperty: getBuiltInProperty,
   };
 }
 

@@ -10,7 +10,7 @@ import { hasTxns } from "../../../src/storage/recovery/nearby_data.ts";
  *
  * @returns What was found, and the remedy; undefined if nothing was.
  */
-export function dataNearConfig(
+export function findDataNearConfig(
   { configFile, storage }: ServerConfig,
 ): { seen: string; advice: string } | undefined {
   if (configFile === undefined) return undefined;
@@ -30,8 +30,8 @@ export function dataNearConfig(
 }
 
 /** @returns A line to add to an error about missing data; "" if there is no data nearby. */
-export function nearbyHint(config: ServerConfig): string {
-  const nearby = dataNearConfig(config);
+export function formatNearbyDataHint(config: ServerConfig): string {
+  const nearby = findDataNearConfig(config);
   return nearby === undefined ? "" : `\n${nearby.seen}: ${nearby.advice}`;
 }
 

@@ -7,7 +7,12 @@ import { join, resolve } from "node:path";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { CliError, failure } from "../kit/errors.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
-import { findPortOwner, listProcEntries, portOwnerText, readProcLink } from "../kit/process/port_owner.ts";
+import {
+  describePortOwner,
+  findPortOwner,
+  listProcEntries,
+  readProcLink,
+} from "../kit/process/port_owner.ts";
 import { findStorage, type ServerStorage } from "./server_storage.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 
@@ -25,7 +30,7 @@ const apacheMain =
  * @param procDirectory Where the kernel lists processes. Without one, only the port tells.
  * @returns For example `process 4711 (java) has /data/version-2/log.1 open`; undefined if there is none.
  */
-export function findDataUser(
+export function findProcessUsingData(
   { config, dirs, isConfigured }: ServerStorage,
   procDirectory = "/proc",
 ): string | undefined {
@@ -42,7 +47,11 @@ export function findDataUser(
     if (file !== undefined) {
       return `process ${pid} (${readSystemFile(`${procDirectory}/${pid}/comm`).trim()}) has ${file} open`;
     }
-    if (apacheDirectories(`${procDirectory}/${pid}`).some((directory) => directories.includes(directory))) {
+    if (
+      findApacheDataDirectories(`${procDirectory}/${pid}`).some((directory) =>
+        directories.includes(directory)
+      )
+    ) {
       return `process ${pid} is an Apache ZooKeeper server of this directory`;
     }
   }
@@ -50,20 +59,20 @@ export function findDataUser(
   const owner = port > 0 ? findPortOwner(port, procDirectory) : undefined;
   return owner === undefined || owner.outgoing === true
     ? undefined
-    : `${portOwnerText(owner)} is using its client port ${port}`;
+    : `${describePortOwner(owner)} is using its client port ${port}`;
 }
 
 /** @throws {CliError} If a server uses some of this data. */
 export function refuseDataInUse(storages: readonly ServerStorage[]): void {
   for (const storage of storages) {
-    const user = findDataUser(storage);
+    const user = findProcessUsingData(storage);
     if (user === undefined) continue;
     throw failure(`A server is using the data in ${storage.config.storage.dataDir}: ${user}. Stop it first`);
   }
 }
 
 /** @param process The directory in /proc. @returns The data directories, if it is an Apache server. */
-function apacheDirectories(process: string): string[] {
+function findApacheDataDirectories(process: string): string[] {
   const [, server] = apacheMain.exec(readSystemFile(join(process, "cmdline"))) ?? [];
   if (server === undefined) return [];
   try {
@@ -91,7 +100,7 @@ function realPath(path: string): string {
  * @returns The process of the server that uses a data directory now: Zoon by its lock, Apache by
  *   zkServer.sh's file.
  */
-export function runningServer(dataDir: string): number | undefined {
+export function findRunningServerPid(dataDir: string): number | undefined {
   const identity = readSystemFile(join(dataDir, ".zoon.lock")).split("\n")[0];
   if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);
   const pid = Number(readSystemFile(join(dataDir, "zookeeper_server.pid")).trim());

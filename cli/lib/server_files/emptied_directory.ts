@@ -16,16 +16,18 @@ export interface EmptiedDirectory {
 }
 
 /** @returns The directories of a server whose files the system deletes. */
-export function emptiedDirectories({ storage: { dataDir, dataLogDir } }: ServerConfig): EmptiedDirectory[] {
+export function findVolatileDirectories(
+  { storage: { dataDir, dataLogDir } }: ServerConfig,
+): EmptiedDirectory[] {
   const directories = [["dataDir", dataDir], ["dataLogDir", dataLogDir]] as const;
   return directories.filter(([key, path]) => key === "dataDir" || path !== dataDir).flatMap(([key, path]) => {
-    const reason = explainWhyEmptied(path);
+    const reason = explainWhyVolatile(path);
     return reason === undefined ? [] : [{ key, path, reason }];
   });
 }
 
-function explainWhyEmptied(directory: string): string | undefined {
-  const real = realpathSync(existingPart(directory));
+function explainWhyVolatile(directory: string): string | undefined {
+  const real = realpathSync(findExistingAncestor(directory));
   // On macOS /tmp and /var are links.
   const place = emptiedPlaces.filter(existsSync).find((each) =>
     `${real}/`.startsWith(`${realpathSync(each)}/`)
@@ -36,11 +38,11 @@ function explainWhyEmptied(directory: string): string | undefined {
 
 /** @returns True if the directory's file system is in memory. Only Linux reports this. */
 export function isInMemory(directory: string): boolean {
-  return memoryTypes.has(statfsSync(existingPart(directory)).type);
+  return memoryTypes.has(statfsSync(findExistingAncestor(directory)).type);
 }
 
 /** @returns The path, or its nearest parent that exists. */
-export function existingPart(path: string): string {
+export function findExistingAncestor(path: string): string {
   let part = resolve(path);
   while (!existsSync(part) && dirname(part) !== part) part = dirname(part);
   return part;

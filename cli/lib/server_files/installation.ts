@@ -8,7 +8,7 @@ import type { KnownValues } from "../../../src/config/keys.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { type ConfigSources, loadServerConfig, readValuesLeniently } from "../../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../kit/errors.ts";
-import { configSources } from "./config_sources.ts";
+import { collectConfigSources } from "./config_sources.ts";
 import { writeErr } from "../kit/output.ts";
 
 const logging = { logLevel: "info", logFormat: "text" } as const;
@@ -59,9 +59,9 @@ export function toAbsolutePath(path: string): string {
  * @returns A variable from the environment, or from `java.env` and the like if no shell has sourced them.
  *   Undefined if it is empty. It warns of a value that it cannot read.
  */
-export function envFileVariable(name: string, zooCfg?: string): string | undefined {
+export function readEnvFileVariable(name: string, zooCfg?: string): string | undefined {
   try {
-    const sources = configSources(zooCfg, logging);
+    const sources = collectConfigSources(zooCfg, logging);
     const { main, other } = readEnvFiles(zooCfg, process.env, sources);
     for (const script of [other.debian, other.apache, main.debian, main.apache]) {
       const where = script.assignedAt.get(name);
@@ -79,7 +79,7 @@ export function envFileVariable(name: string, zooCfg?: string): string | undefin
 
 function readConfig<T>(zooCfg: string, read: (sources: ConfigSources) => T): T {
   try {
-    return read(configSources(zooCfg, logging));
+    return read(collectConfigSources(zooCfg, logging));
   } catch (error) {
     if (error instanceof ConfigError) throw wrongUsage(error.message);
     throw error;

@@ -1,15 +1,15 @@
 /** How commands that only send four-letter words reach the server that is installed on this machine. */
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
-import { clientTls, connectAsServer } from "../kit/connect/client_tls.ts";
-import { type InstalledAddresses, installedAddresses } from "../kit/connect/installed_addresses.ts";
+import { getClientTls, useServerTlsStores } from "../kit/connect/client_tls.ts";
+import { type InstalledAddresses, readInstalledAddresses } from "../kit/connect/installed_addresses.ts";
 import { chooseTarget } from "../kit/connect/target.ts";
 import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
-import { configSources } from "./config_sources.ts";
+import { collectConfigSources } from "./config_sources.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { readNamedFile } from "../kit/files/read_named_file.ts";
 
 /** @returns The servers that `status`, `top` and `doctor` ask by default. */
-export async function hostsToAsk(): Promise<string> {
+export async function chooseDefaultServers(): Promise<string> {
   const findOthers = () => locateInstalledServer()?.all ?? "127.0.0.1:2181";
   return (await chooseTarget({}, { isVerbose: true, findOthers })).servers;
 }
@@ -20,12 +20,13 @@ export async function hostsToAsk(): Promise<string> {
  */
 export function locateInstalledServer(zooCfg = findInstalledZooCfg()): InstalledAddresses | undefined {
   if (zooCfg === undefined) return undefined;
-  const hasFlags = clientTls() !== undefined;
-  const addresses = installedAddresses(zooCfg, hasFlags);
+  const hasFlags = getClientTls() !== undefined;
+  const addresses = readInstalledAddresses(zooCfg, hasFlags);
   if (addresses?.isSecure !== true || hasFlags) return addresses;
   try {
-    const { tls } = loadServerConfig(configSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
-    if (tls !== undefined) connectAsServer(tls, { isAlone: addresses.own === addresses.all });
+    const { tls } =
+      loadServerConfig(collectConfigSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
+    if (tls !== undefined) useServerTlsStores(tls, { isAlone: addresses.own === addresses.all });
   } catch {
     // Not every user may read the server's key. The command then says that the port speaks TLS, and names the
     // flags.

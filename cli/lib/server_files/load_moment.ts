@@ -9,7 +9,7 @@ import {
   MissingTxnsError,
   RecoveryError,
 } from "../../../src/storage/errors.ts";
-import { findReach, loadPast, type Moment, type PastFiles, zxidAt } from "./look_back/past.ts";
+import { findRecoverableRange, loadPast, type Moment, type PastFiles, zxidAt } from "./look_back/past.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { findStorage, noDataError } from "./server_storage.ts";
 import { newTree } from "../kit/new_tree.ts";
@@ -55,12 +55,14 @@ export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): D
   return explainStorageErrors(files, () => {
     const tree = newTree();
     if (zxid !== null && loadPast(files, tree, zxid)) return tree;
-    const reach = findReach(files, tree);
+    const reach = findRecoverableRange(files, tree);
     throw failure(
       reach === null
         ? `There is no complete snapshot in ${files.dirs.snapshots}`
-        : `The snapshots and logs in ${dirsText(files)} do not have the state at ${moment}. They go from ` +
-          `${momentText(reach.oldest)} to ${momentText(reach.newest)}`,
+        : `The snapshots and logs in ${
+          formatDataDirs(files)
+        } do not have the state at ${moment}. They go from ` +
+          `${formatMoment(reach.oldest)} to ${formatMoment(reach.newest)}`,
     );
   });
 }
@@ -84,11 +86,11 @@ export function explainStorageErrors<T>(files: PastFiles, work: () => T): T {
   }
 }
 
-export function momentText({ zxid, timeMs }: Moment): string {
+export function formatMoment({ zxid, timeMs }: Moment): string {
   const zxidText = `zxid 0x${zxidToHex(zxid)}`;
   return timeMs === null ? zxidText : `${showTime(timeMs)} (${zxidText})`;
 }
 
-function dirsText({ dirs: { snapshots, logs } }: PastFiles): string {
+function formatDataDirs({ dirs: { snapshots, logs } }: PastFiles): string {
   return snapshots === logs ? snapshots : `${join(snapshots)} and ${join(logs)}`;
 }

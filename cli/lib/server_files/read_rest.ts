@@ -1,12 +1,12 @@
 import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
-import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survivor.ts";
+import { salvageDataFiles, type Survivor } from "../../../src/storage/recovery/survivor.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import type { ServerStorage } from "./server_storage.ts";
-import { storageFailure } from "./storage_failure.ts";
+import { explainStorageError } from "./storage_failure.ts";
 
 /**
  * Reads all that is left of a server's data, also behind damage.
@@ -19,11 +19,11 @@ export function readSurvivingData({ config, dirs }: ServerStorage): Survivor {
   try {
     // The dataLogDir may be missing because its volume is not mounted.
     const logs = nodeDisk.exists(dirs.logs) ? dirs.logs : dirs.snapshots;
-    return readSurvivor(readDisk, { ...dirs, logs }, newTree(), config.limits.fieldBytesMax);
+    return salvageDataFiles(readDisk, { ...dirs, logs }, newTree(), config.limits.fieldBytesMax);
   } catch (error) {
     if (error instanceof DiskError) {
       throw failure(`cannot read ${error.path}: ${error.reason}`);
     }
-    throw storageFailure(error);
+    throw explainStorageError(error);
   }
 }

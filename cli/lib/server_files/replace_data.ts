@@ -14,7 +14,7 @@ import {
 } from "../../../src/storage/recovery/restore.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import type { ServerStorage } from "./server_storage.ts";
-import { storageFailure } from "./storage_failure.ts";
+import { explainStorageError } from "./storage_failure.ts";
 
 /** A server whose data is replaced. */
 export interface Target extends ServerStorage {
@@ -44,7 +44,7 @@ export function replaceWithTree(
       restoreTo(target, tree, history, makeOldFilesDirName("before", wallMs))
     );
   } catch (error) {
-    throw storageFailure(error);
+    throw explainStorageError(error);
   }
 }
 
@@ -81,7 +81,7 @@ function restoreTo({ config, dirs, old }: Target, tree: DataTree, history: Histo
   const lock = lockDataDirs(nodeDisk, [dataDir, dataLogDir], processIdentity);
   try {
     const moved = replaceData(nodeDisk, { dirs, tree, history, old, aside });
-    giveToOwner(dataDir, [dirs.snapshots, ...moved]);
+    chownToDataDirOwner(dataDir, [dirs.snapshots, ...moved]);
     return moved;
   } finally {
     lock.release();
@@ -92,7 +92,7 @@ function restoreTo({ config, dirs, old }: Target, tree: DataTree, history: Histo
  * Gives restored files to the owner of `dataDir`, since root may restore for a server that runs as another
  * user.
  */
-function giveToOwner(dataDir: string, directories: readonly string[]): void {
+function chownToDataDirOwner(dataDir: string, directories: readonly string[]): void {
   const { uid, gid } = statSync(dataDir);
   if (process.getuid?.() !== 0 || uid === 0) return;
   for (const directory of directories) {

@@ -9,7 +9,7 @@ const timeoutMs = 1_000;
  *
  * @returns For example `server.2 (zk2:3888)`.
  */
-export async function runningMembers({ ensemble, serverId }: ServerConfig): Promise<string[]> {
+export async function findRunningMembers({ ensemble, serverId }: ServerConfig): Promise<string[]> {
   const others = ensemble?.membership.servers.filter(({ id }) => id !== serverId) ?? [];
   const answers = others.flatMap(({ id, addresses }) =>
     addresses.map(async ({ host, electionPort }) => {

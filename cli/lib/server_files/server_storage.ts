@@ -8,10 +8,10 @@ import { joinPath, listByZxid, nextLogName } from "../../../src/storage/file_nam
 import { readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
 import { detectOtherFormat } from "../../../src/storage/snapshots/snapshot_format.ts";
 import { CliError, wrongUsage } from "../kit/errors.ts";
-import { howToStart } from "../kit/files/installed_config.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
-import { configSources } from "./config_sources.ts";
-import { nearbyHint } from "./data_near_config.ts";
+import { adviseOnStartingServer } from "../kit/files/installed_config.ts";
+import { quoteForShell } from "../kit/text/shell_word.ts";
+import { collectConfigSources } from "./config_sources.ts";
+import { formatNearbyDataHint } from "./data_near_config.ts";
 
 /** Where a server keeps its data. */
 export interface ServerStorage {
@@ -39,8 +39,8 @@ export function findStorage(word: string): ServerStorage {
   try {
     const { config } = loadServerConfig(
       isConfigured
-        ? { ...configSources(zooCfg, logging), isOffline: true }
-        : configSources(undefined, { ...logging, dataDir: path }),
+        ? { ...collectConfigSources(zooCfg, logging), isOffline: true }
+        : collectConfigSources(undefined, { ...logging, dataDir: path }),
     );
     const { dataDir, dataLogDir } = config.storage;
     if (name.startsWith("version-2.")) {
@@ -61,12 +61,12 @@ export function isMember({ config, isConfigured }: ServerStorage): boolean {
 }
 
 /** @returns Advice for an operator whose server has damaged data. */
-export function damageRemedy(storage: ServerStorage): string {
+export function adviseOnDamage(storage: ServerStorage): string {
   const { configFile, storage: { dataDir } } = storage.config;
   return isMember(storage)
     ? "start it together with the other members: it copies the data of their leader. If it cannot, zoon status says what to do"
     : `put missing files back, restore a backup, or continue with the data that is still readable: zoon backup repair ${
-      shellWord(configFile ?? dataDir)
+      quoteForShell(configFile ?? dataDir)
     }`;
 }
 
@@ -91,8 +91,8 @@ function detectFileFormat(path: string): string | undefined {
 /** @returns The error if a command about earlier states finds no usable data directory. */
 export function noDataError(directory: string, config: ServerConfig): CliError {
   return wrongUsage(
-    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, with --data-dir. ${howToStart()}${
-      nearbyHint(config)
+    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, with --data-dir. ${adviseOnStartingServer()}${
+      formatNearbyDataHint(config)
     }`,
   );
 }

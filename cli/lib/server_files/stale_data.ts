@@ -8,34 +8,35 @@ import { isDamage } from "../../../src/storage/errors.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { writeErr } from "../kit/output.ts";
-import { durationText } from "../kit/text/quantities.ts";
+import { formatDuration } from "../kit/text/quantities.ts";
 import { showTime } from "../kit/text/times.ts";
-import { findDataUser, runningServer } from "./data_user.ts";
+import { findProcessUsingData, findRunningServerPid } from "./data_user.ts";
 import { isMember, type ServerStorage } from "./server_storage.ts";
 
 export const notRunning = "is not running";
 
 export function isRunning(storage: ServerStorage): boolean {
-  return (runningServer(storage.config.storage.dataDir) ?? findDataUser(storage)) !== undefined;
+  return (findRunningServerPid(storage.config.storage.dataDir) ?? findProcessUsingData(storage)) !==
+    undefined;
 }
 
 export function warnOfStoppedMember(storage: ServerStorage): void {
   if (isMember(storage) && !isRunning(storage)) {
-    writeErr(`zoon: warning: ${staleText(storage, notRunning)}\n`);
+    writeErr(`zoon: warning: ${describeStaleData(storage, notRunning)}\n`);
   }
 }
 
 /** @param state The server's problem, such as {@link notRunning}. */
-export function staleText(storage: ServerStorage, state: string): string {
-  const timeMs = lastTxnMs(storage);
+export function describeStaleData(storage: ServerStorage, state: string): string {
+  const timeMs = readLastTxnTimeMs(storage);
   const age = timeMs === undefined
     ? ""
-    : `. Its last txn is ${durationText(Math.max(0, Date.now() - timeMs))} old (${showTime(timeMs)})`;
+    : `. Its last txn is ${formatDuration(Math.max(0, Date.now() - timeMs))} old (${showTime(timeMs)})`;
   return `the server of ${storage.config.storage.dataDir} ${state}, so its data may be out of date${age}`;
 }
 
 /** @returns The time of the last txn; undefined if the newest log has no readable txn. */
-function lastTxnMs({ dirs: { logs }, config }: ServerStorage): number | undefined {
+function readLastTxnTimeMs({ dirs: { logs }, config }: ServerStorage): number | undefined {
   let timeMs;
   try {
     using reader = new LogReader({

@@ -9,9 +9,9 @@ import { isLoopback } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import { readProcessStat } from "../../../src/io/process/system_file.ts";
-import { clientTls } from "../kit/connect/client_tls.ts";
-import { installedAddresses } from "../kit/connect/installed_addresses.ts";
-import { namedServers } from "../kit/connect/named_servers.ts";
+import { getClientTls } from "../kit/connect/client_tls.ts";
+import { readInstalledAddresses } from "../kit/connect/installed_addresses.ts";
+import { readServersVariable } from "../kit/connect/named_servers.ts";
 import { lookUpSrv, readConnectionString } from "../kit/connect/server_addresses.ts";
 import {
   chooseEnsemble,
@@ -25,7 +25,7 @@ import { namedDataDir } from "../kit/local_ensemble.ts";
 import { writeErr } from "../kit/output.ts";
 import { findPortOwner } from "../kit/process/port_owner.ts";
 import { layoutName } from "../kit/running_ensemble.ts";
-import { findDataUser, runningServer } from "./data_user.ts";
+import { findProcessUsingData, findRunningServerPid } from "./data_user.ts";
 import { findStorage, isMember } from "./server_storage.ts";
 
 const singleDataDir = "zoon-data";
@@ -47,7 +47,7 @@ export async function chooseData(named: string | undefined): Promise<string> {
   if (namedDataDir === undefined && existsSync(singleDataDir)) return singleDataDir;
   const ensemble = await chooseEnsemble();
   if (ensemble !== undefined) return chooseNode(ensemble);
-  const servers = namedServers();
+  const servers = readServersVariable();
   return servers === undefined ? findInstalledZooCfg() ?? singleDataDir : await findSingleServer(servers);
 }
 
@@ -59,7 +59,7 @@ export async function chooseData(named: string | undefined): Promise<string> {
 export async function chooseTargetData({ server, dataDir }: TargetFlags): Promise<TargetData> {
   if (dataDir !== undefined) {
     const chosen = await chooseServers(chooseNode(dataDir), server);
-    if (server === undefined && chosen.servers !== (namedServers() ?? chosen.servers)) {
+    if (server === undefined && chosen.servers !== (readServersVariable() ?? chosen.servers)) {
       writeErr(`zoon: --data-dir overrides ZOON_SERVER; using ${chosen.servers}. -s names other servers\n`);
     }
     return chosen;
@@ -80,8 +80,8 @@ async function chooseServers(dataDir: string, server: string | undefined): Promi
     await findEnsemble();
     return { servers, dataDir };
   }
-  const variable = namedServers();
-  const listed = configFile && installedAddresses(configFile, clientTls() !== undefined)?.all;
+  const variable = readServersVariable();
+  const listed = configFile && readInstalledAddresses(configFile, getClientTls() !== undefined)?.all;
   const keepsVariable = variable !== undefined && await isServedFrom(variable, dataDir) === true;
   const target = await chooseTarget({ server: server ?? (keepsVariable ? variable : listed) });
   const { servers } = target;
@@ -120,11 +120,11 @@ async function isServedFrom(servers: string, path: string): Promise<boolean | un
   const addresses = await resolveAll(servers);
   const files = findStorage(path);
   const { configFile, storage } = files.config;
-  const pid = runningServer(storage.dataDir);
-  const isInUse = (pid ?? findDataUser({ ...files, isConfigured: false })) !== undefined;
+  const pid = findRunningServerPid(storage.dataDir);
+  const isInUse = (pid ?? findProcessUsingData({ ...files, isConfigured: false })) !== undefined;
   // If a standalone server is stopped, another one may have its port.
   if (configFile !== undefined && (isInUse || isMember(files))) {
-    const lists = [false, true].flatMap((isTls) => installedAddresses(configFile, isTls)?.all ?? []);
+    const lists = [false, true].flatMap((isTls) => readInstalledAddresses(configFile, isTls)?.all ?? []);
     const listed = (await Promise.all(lists.map(resolveAll))).flat();
     if (addresses.some((one) => listed.some(({ host, port }) => host === one.host && port === one.port))) {
       return true;

@@ -11,10 +11,10 @@ import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { readLogTail } from "../../../local_ensemble/log_tail.ts";
 import { CliError, ExitCode, failure } from "../kit/errors.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
+import { describeFileError } from "../kit/files/file_reason.ts";
 import { writeErr } from "../kit/output.ts";
-import { selfCommand } from "../kit/self.ts";
-import { within } from "../kit/within.ts";
+import { getOwnCommand } from "../kit/self.ts";
+import { awaitWithTimeout } from "../kit/within.ts";
 import { isInMemory } from "../server_files/emptied_directory.ts";
 import { nodePaths } from "./ensemble_directory.ts";
 import { isServing, type NodeView } from "./node_view.ts";
@@ -55,7 +55,7 @@ export class ChildEnsemble implements AsyncDisposable {
     this.dataDir = resolve(dataDir);
     this.#isTemporary = isTemporary;
     const [executable, ...args] = [
-      ...selfCommand(),
+      ...getOwnCommand(),
       "ensemble",
       ...words,
       `--data-dir=${dataDir}`,
@@ -93,7 +93,7 @@ export class ChildEnsemble implements AsyncDisposable {
   async ready(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     const aborted = new Promise<true>((done) => signal.addEventListener("abort", () => done(true)));
-    const result = await within(Promise.race([this.#started.promise, aborted]), startMaxMs);
+    const result = await awaitWithTimeout(Promise.race([this.#started.promise, aborted]), startMaxMs);
     if (result === true) return;
     if (result !== undefined) throw result;
     for (const id of this.#notServing) this.#showLog(id, "does not serve");
@@ -145,7 +145,7 @@ export function makeTemporaryDirectory(parent = process.env.TMPDIR): string {
     try {
       return mkdtempSync(resolve(place, "zoon-ensemble-"));
     } catch (error) {
-      problems.push(`${place} (${fileReason(error)})`);
+      problems.push(`${place} (${describeFileError(error)})`);
     }
   }
   throw failure(`cannot make a directory in ${problems.join(", ")}: name another place with --data-dir`);

@@ -4,12 +4,12 @@ import {
   describeSilentLauncher,
   type NoAnswer,
   readLine,
-  socketAddress,
+  toSocketAddress,
 } from "../kit/launcher_socket.ts";
 import { isLauncherRunning, readPid } from "../kit/running_ensemble.ts";
-import { within } from "../kit/within.ts";
+import { awaitWithTimeout } from "../kit/within.ts";
 import { type ControlReply, controlReply, type ControlRequest } from "./control_protocol.ts";
-import { controlPath, launcherPidFile } from "./ensemble_directory.ts";
+import { launcherPidFile, launcherSocketPath } from "./ensemble_directory.ts";
 
 const pingMaxMs = 5_000;
 /** The slowest command is `down`, which gives observers, followers and the leader 10 s each to stop. */
@@ -46,10 +46,10 @@ async function exchange(
   request: object,
   maxMs: number,
 ): Promise<{ readonly line: string | null } | NoAnswer> {
-  const socket = await connectLauncher(socketAddress(controlPath(dataDir)));
+  const socket = await connectLauncher(toSocketAddress(launcherSocketPath(dataDir)));
   if (typeof socket === "string") return socket;
   socket.write(`${JSON.stringify(request)}\n`);
-  const line = await within(readLine(socket), maxMs);
+  const line = await awaitWithTimeout(readLine(socket), maxMs);
   socket.destroy();
   return line === undefined ? "silent" : { line };
 }

@@ -11,7 +11,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { decodeLatin1, plainBytes } from "../../../src/base/text.ts";
+import { decodeLatin1, normalizeToUtf8 } from "../../../src/base/text.ts";
 import { windowsLockName } from "../../../src/io/system_lock.ts";
 import { parseProperties } from "../../../src/quorum/properties.ts";
 import { failure } from "../kit/errors.ts";
@@ -19,7 +19,7 @@ import { launcherSocketName } from "../kit/launcher_socket.ts";
 import { launcherPidName, layoutName } from "../kit/running_ensemble.ts";
 import { type Layout, layoutSchema, type NodePlan } from "./layout.ts";
 import { newNodeConfig, type Setting, withNewDefaults, withPorts, withSettings } from "./node_config.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
+import { describeFileError } from "../kit/files/file_reason.ts";
 
 /** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
 const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, launcherPidName, launcherSocketName];
@@ -50,7 +50,7 @@ export function launcherPidFile(directory: string): string {
 }
 
 /** @returns The launcher's socket. */
-export function controlPath(directory: string): string {
+export function launcherSocketPath(directory: string): string {
   return resolve(directory, launcherSocketName);
 }
 
@@ -113,7 +113,7 @@ export function makeDirectory(directory: string): boolean {
   try {
     return mkdirSync(directory, { recursive: true }) !== undefined;
   } catch (error) {
-    throw failure(`cannot make ${directory}: ${fileReason(error)}`);
+    throw failure(`cannot make ${directory}: ${describeFileError(error)}`);
   }
 }
 
@@ -140,7 +140,7 @@ export function writeEnsemble(
   writeAtomically(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
   for (const node of layout.nodes) {
     const { home, config } = nodePaths(directory, node.id);
-    const planned = plannedConfig(directory, layout, node, settings, before);
+    const planned = previewNodeConfig(directory, layout, node, settings, before);
     writeMissingFiles(directory, layout, node, settings);
     for (const path of listDynamicFiles(home)) rewrite(path, (text) => withPorts(text, before, layout));
     if (readFileSync(config, "latin1") !== planned) writeAtomically(config, planned);
@@ -162,7 +162,7 @@ export function writeMissingFiles(
 }
 
 /** @returns The text that {@link writeEnsemble} would write to a node's zoo.cfg. */
-export function plannedConfig(
+export function previewNodeConfig(
   directory: string,
   layout: Layout,
   node: NodePlan,
@@ -171,7 +171,7 @@ export function plannedConfig(
 ): string {
   const { home, config, data } = nodePaths(directory, node.id);
   if (!existsSync(config)) return newNodeConfig(layout, node, data, settings);
-  return editedConfig(configText(config), { before, layout, home, data, settings });
+  return applyConfigEdits(readConfigText(config), { before, layout, home, data, settings });
 }
 
 interface Edits {
@@ -182,7 +182,7 @@ interface Edits {
   readonly settings: readonly Setting[];
 }
 
-function editedConfig(text: string, { before, layout, home, data, settings }: Edits): string {
+function applyConfigEdits(text: string, { before, layout, home, data, settings }: Edits): string {
   const moved = withSettings(withPorts(withNewDefaults(text), before, layout), [
     ["dataDir", data],
     ...settings,
@@ -201,7 +201,7 @@ function listDynamicFiles(home: string): string[] {
 }
 
 function rewrite(path: string, edit: (text: string) => string): void {
-  const text = configText(path);
+  const text = readConfigText(path);
   const edited = edit(text);
   if (edited !== text) writeAtomically(path, edited);
 }
@@ -210,8 +210,8 @@ function rewrite(path: string, edit: (text: string) => string): void {
  * Reads a file so that it can be edited and written back by {@link writeAtomically} without a change to other
  * bytes.
  */
-function configText(path: string): string {
-  return decodeLatin1(plainBytes(readFileSync(path)));
+function readConfigText(path: string): string {
+  return decodeLatin1(normalizeToUtf8(readFileSync(path)));
 }
 
 /** Writes a file atomically: a reader never sees half of it, and a full disk keeps the old one. */

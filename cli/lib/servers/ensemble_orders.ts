@@ -1,18 +1,20 @@
 /** Commands for a running local ensemble. Each throws a {@link CliError} if none runs in the directory. */
 import { type CliError, failure } from "../kit/errors.ts";
-import { dataDirFlag } from "../kit/local_ensemble.ts";
-import { selfName } from "../kit/self.ts";
-import { durationText } from "../kit/text/quantities.ts";
+import { formatDataDirFlag } from "../kit/local_ensemble.ts";
+import { getProgramName } from "../kit/self.ts";
+import { formatDuration } from "../kit/text/quantities.ts";
 import { askLauncher } from "./control_client.ts";
 import type { ControlReply, ControlRequest } from "./control_protocol.ts";
 import { readLayout } from "./ensemble_directory.ts";
 import type { NodeAction } from "./node_actions.ts";
-import { nodeTable } from "./node_table.ts";
+import { formatNodeTable } from "./node_table.ts";
 import { findLeaderId } from "./node_view.ts";
 import type { ServersAnswer } from "./servers_answer.ts";
 
 /** @returns The state of the launcher and its nodes. */
-export async function askState(dataDir: string): Promise<Extract<ControlReply, { kind: "status" }>> {
+export async function fetchEnsembleState(
+  dataDir: string,
+): Promise<Extract<ControlReply, { kind: "status" }>> {
   const reply = await sendCommand(dataDir, { command: "status" });
   if (reply.kind !== "status") throw unexpectedReplyError(reply);
   return reply;
@@ -20,15 +22,15 @@ export async function askState(dataDir: string): Promise<Extract<ControlReply, {
 
 /** Runs `ensemble status`, which succeeds if there is a leader. */
 export async function showEnsemble(dataDir: string): Promise<ServersAnswer> {
-  const { nodes, pid, upMs } = await askState(dataDir);
+  const { nodes, pid, upMs } = await fetchEnsembleState(dataDir);
   const leader = findLeaderId(nodes) ?? null;
   const connectionString = nodes.map(({ client }) => client).join(",");
   return {
     text: (options) =>
-      linesText([
-        ...nodeTable(nodes, options),
+      joinLines([
+        ...formatNodeTable(nodes, options),
         "",
-        `In ${dataDir} for ${durationText(upMs)} (process ${pid});${
+        `In ${dataDir} for ${formatDuration(upMs)} (process ${pid});${
           options.width === Infinity ? " " : "\n"
         }clients connect to ${connectionString}`,
         ...leader === null ? [options.paint("red", "There is no leader.")] : [],
@@ -55,7 +57,7 @@ export async function runNodeAction(
   const { results } = reply;
   const problems = results.filter(({ done }) => !done).map(({ message }) => message);
   return {
-    text: () => linesText(results.filter(({ done }) => done).map(({ message }) => message)),
+    text: () => joinLines(results.filter(({ done }) => done).map(({ message }) => message)),
     json: { command: action, results },
     isGood: problems.length === 0,
     problems,
@@ -63,7 +65,7 @@ export async function runNodeAction(
 }
 
 /** Runs `ensemble down`. */
-export async function takeDown(dataDir: string): Promise<ServersAnswer> {
+export async function stopLocalEnsemble(dataDir: string): Promise<ServersAnswer> {
   const reply = await sendCommand(dataDir, { command: "down" });
   if (reply.kind !== "down") throw unexpectedReplyError(reply);
   return {
@@ -80,13 +82,13 @@ async function sendCommand(dataDir: string, request: ControlRequest): Promise<Co
   const [problem, starts] = readLayout(dataDir) === undefined
     ? [`there is no ensemble in ${dataDir}`, "makes one"]
     : [`the ensemble in ${dataDir} is not running`, "starts it"];
-  throw failure(`${problem}: "${selfName()} ensemble${dataDirFlag(dataDir)}" ${starts}`);
+  throw failure(`${problem}: "${getProgramName()} ensemble${formatDataDirFlag(dataDir)}" ${starts}`);
 }
 
 function unexpectedReplyError({ kind }: ControlReply): CliError {
   return failure(`the launcher sent an unexpected answer: ${kind}`);
 }
 
-function linesText(lines: readonly string[]): string {
+function joinLines(lines: readonly string[]): string {
   return lines.map((line) => `${line}\n`).join("");
 }

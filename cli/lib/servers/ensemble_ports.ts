@@ -5,7 +5,7 @@ import { formatServer, type ServerAddress } from "../../../src/client/connection
 import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { readEnvironmentCredentials } from "../kit/connect/credentials.ts";
-import { askWord } from "../kit/connect/four_letter_word.ts";
+import { sendFourLetterWord } from "../kit/connect/four_letter_word.ts";
 import type { ServerPort } from "./port_probes.ts";
 import { parsePairs } from "./server_report.ts";
 
@@ -39,7 +39,7 @@ export async function findPorts(
     );
   const named = await askAll(servers);
   const member = named.find(({ srvr }) => srvr.get("Mode") !== "standalone");
-  if (member === undefined) return { ports: distinctPorts(named.flatMap(parseReportedPorts)) };
+  if (member === undefined) return { ports: deduplicatePorts(named.flatMap(parseReportedPorts)) };
   try {
     const membership = await fetchMembership(member, tls, timeoutMs);
     const unnamed = membership.servers.map(({ addresses: [{ host }], client, secureClient }) => ({
@@ -47,13 +47,13 @@ export async function findPorts(
       port: (tls === null ? client : secureClient)?.port ?? member.address.port,
     })).filter(({ host }) => !isWildcard(host) && !servers.some((each) => each.host === host));
     const told = [...named, ...await askAll(unnamed)];
-    const listed = listedPorts(membership, member.address.host);
-    return { membership, ports: distinctPorts([...told.flatMap(parseReportedPorts), ...listed]) };
+    const listed = listMemberPorts(membership, member.address.host);
+    return { membership, ports: deduplicatePorts([...told.flatMap(parseReportedPorts), ...listed]) };
   } catch (error) {
     const problem =
       `the members cannot be read at ${formatServer(member.address)}: ${(error as Error).message}. ` +
       "Add conf to its 4lw.commands.whitelist";
-    return { ports: distinctPorts(named.flatMap(parseReportedPorts)), problem };
+    return { ports: deduplicatePorts(named.flatMap(parseReportedPorts)), problem };
   }
 }
 
@@ -61,7 +61,7 @@ export async function findPorts(
  * @param ownHost Takes the place of 0.0.0.0, by which a server may list itself.
  * @returns The ports in the `server.N` lines.
  */
-export function listedPorts({ servers }: Membership, ownHost: string): ServerPort[] {
+export function listMemberPorts({ servers }: Membership, ownHost: string): ServerPort[] {
   return servers.flatMap(({ addresses, client, secureClient }) =>
     addresses.flatMap(({ host: listed, electionPort, quorumPort }): ServerPort[] => {
       const host = isWildcard(listed) ? ownHost : listed;
@@ -80,7 +80,7 @@ export function listedPorts({ servers }: Membership, ownHost: string): ServerPor
 }
 
 /** @returns Each port once. Port 0 stands for one that the system chooses, and is left out. */
-export function distinctPorts(ports: readonly ServerPort[]): ServerPort[] {
+export function deduplicatePorts(ports: readonly ServerPort[]): ServerPort[] {
   return [
     ...new Map(ports.filter(({ port }) => port > 0).map((each) => [formatServer(each), each])).values(),
   ];
@@ -93,7 +93,7 @@ async function ask(
   timeoutMs: number,
 ): Promise<Told | undefined> {
   const textOf = async (word: string) => {
-    const answer = await askWord(address, word, timeoutMs, tls);
+    const answer = await sendFourLetterWord(address, word, timeoutMs, tls);
     return answer.kind === "text" ? answer.text : "";
   };
   const srvr = parsePairs(await textOf("srvr"), ": ");

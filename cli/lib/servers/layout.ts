@@ -47,7 +47,7 @@ export function planLayout(
 }
 
 /** @returns The same nodes with another base port. */
-export function movedLayout(layout: Layout, basePort: number): Layout {
+export function withBasePort(layout: Layout, basePort: number): Layout {
   const nodes = layout.nodes.map((node, index) => ({ ...node, ...computeNodePorts(basePort, index) }));
   return { ...layout, basePort, nodes };
 }
@@ -80,7 +80,7 @@ export function connectionString(layout: Layout): string {
 }
 
 /** @returns For example `3 servers and 1 observer`. */
-export function sizeText(layout: Layout): string {
+export function describeEnsembleSize(layout: Layout): string {
   const voters = votersOf(layout);
   const observers = layout.nodes.length - voters;
   const voting = formatCount(voters, "server");

@@ -2,10 +2,10 @@
 import { computeWarningLevel, limitTable, type LimitUse } from "../../../src/admin/limit_table.ts";
 import { type TreeSizeStatus, treeWarningPart } from "../../../src/admin/status_view.ts";
 import { type HighCounter, sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
-import { bytesText } from "../kit/text/quantities.ts";
+import { formatBytes } from "../kit/text/quantities.ts";
 import type { Finding } from "./finding.ts";
 
-function sequenceFinding({ path, numbersLeft }: HighCounter): Omit<Finding, "where"> {
+function describeSequenceLimit({ path, numbersLeft }: HighCounter): Omit<Finding, "where"> {
   return {
     severity: numbersLeft === 0 ? "error" : "warning",
     seen: numbersLeft === 0
@@ -21,19 +21,19 @@ function sequenceFinding({ path, numbersLeft }: HighCounter): Omit<Finding, "whe
 const fullPart = 0.99;
 
 /** @returns Undefined if the tree is far from its limit. */
-function treeSizeFinding(size: TreeSizeStatus): Omit<Finding, "where"> | undefined {
+function checkTreeSize(size: TreeSizeStatus): Omit<Finding, "where"> | undefined {
   const { bytes, bytesMax, refusedWrites, largestSubtree } = size;
   const part = bytes / bytesMax;
   if (bytesMax === 0 || part < treeWarningPart) return undefined;
   const sentences = [
-    `the tree takes ${bytesText(bytes)}, which is ${Math.round(100 * part)} % of maxTreeBytes (${
-      bytesText(bytesMax)
+    `the tree takes ${formatBytes(bytes)}, which is ${Math.round(100 * part)} % of maxTreeBytes (${
+      formatBytes(bytesMax)
     })`,
     "A leader refuses writes beyond its limit" + (refusedWrites > 0 ? ` (${refusedWrites} so far)` : ""),
   ];
   if (largestSubtree !== undefined) {
     sentences.push(
-      `The largest subtree is ${largestSubtree.path}, with about ${bytesText(largestSubtree.bytes)}`,
+      `The largest subtree is ${largestSubtree.path}, with about ${formatBytes(largestSubtree.bytes)}`,
     );
   }
   return {
@@ -44,9 +44,9 @@ function treeSizeFinding(size: TreeSizeStatus): Omit<Finding, "where"> | undefin
   };
 }
 
-function clientLimitFinding({ name, used, max, refusals }: LimitUse): Omit<Finding, "where"> {
+function describeClientLimit({ name, used, max, refusals }: LimitUse): Omit<Finding, "where"> {
   const { unit, effect, advice } = limitTable[name];
-  const show = unit === "bytes" ? bytesText : String;
+  const show = unit === "bytes" ? formatBytes : String;
   const percent = Math.round(100 * used / max);
   return {
     severity: used / max < fullPart ? "warning" : "error",
@@ -62,7 +62,7 @@ function clientLimitFinding({ name, used, max, refusals }: LimitUse): Omit<Findi
  * @returns One finding about sequence numbers, one for each value of `maxTreeBytes` that the tree is near,
  *   and one for each limit on clients that a server is near.
  */
-export function limitFindings(
+export function collectLimitFindings(
   servers: readonly {
     readonly server: string;
     readonly highestCounter?: HighCounter;
@@ -73,12 +73,12 @@ export function limitFindings(
   const findings: Finding[] = [];
   const counted = servers.find(({ highestCounter }) => highestCounter !== undefined);
   if (counted !== undefined) {
-    findings.push({ ...sequenceFinding(counted.highestCounter!), where: counted.server });
+    findings.push({ ...describeSequenceLimit(counted.highestCounter!), where: counted.server });
   }
   const sized = servers.filter(({ treeSize }) => treeSize !== undefined);
-  for (const group of Map.groupBy(sized, ({ treeSize }) => bytesText(treeSize!.bytesMax)).values()) {
+  for (const group of Map.groupBy(sized, ({ treeSize }) => formatBytes(treeSize!.bytesMax)).values()) {
     const refusedWrites = group.reduce((sum, { treeSize }) => sum + treeSize!.refusedWrites, 0);
-    const finding = treeSizeFinding({ ...group[0].treeSize!, refusedWrites });
+    const finding = checkTreeSize({ ...group[0].treeSize!, refusedWrites });
     if (finding !== undefined) {
       findings.push({
         ...finding,
@@ -88,7 +88,7 @@ export function limitFindings(
   }
   for (const { server, limits = [] } of servers) {
     const near = limits.filter((limit) => limit.used >= computeWarningLevel(limit));
-    findings.push(...near.map((limit) => ({ ...clientLimitFinding(limit), where: server })));
+    findings.push(...near.map((limit) => ({ ...describeClientLimit(limit), where: server })));
   }
   return findings;
 }

@@ -61,7 +61,7 @@ export function newNodeConfig(
     : [];
   const chosen = new Map([["dataDir", dataDir], ...localSettings, ...alone, ...settings]);
   for (const [key, value] of chosen) text += `${key}=${escapeValue(value)}\n`;
-  for (const each of layout.nodes) text += `server.${each.id}=${serverLine(each)}\n`;
+  for (const each of layout.nodes) text += `server.${each.id}=${formatServerLine(each)}\n`;
   return text;
 }
 
@@ -70,7 +70,7 @@ export function withNewDefaults(text: string): string {
   return text.includes(containerCheck[0]) ? text : withSettings(text, [containerCheck]);
 }
 
-function serverLine({ role, clientPort, quorumPort, electionPort }: NodePlan): string {
+function formatServerLine({ role, clientPort, quorumPort, electionPort }: NodePlan): string {
   return `${nodeHost}:${quorumPort}:${electionPort}:${role};${nodeHost}:${clientPort}`;
 }
 

@@ -1,6 +1,6 @@
 import { showText } from "../kit/text/show.ts";
 import type { Style } from "../kit/text/style.ts";
-import { type Cell, type Column, tableLines, type TableOptions } from "../kit/text/table.ts";
+import { type Cell, type Column, formatTableLines, type TableOptions } from "../kit/text/table.ts";
 import type { Layout } from "./layout.ts";
 import { nodeHost } from "../kit/running_ensemble.ts";
 import type { NodeState, NodeView } from "./node_view.ts";
@@ -33,8 +33,8 @@ const liveColumns: readonly Column[] = [
  * @returns A table of the nodes' states. The last column says why a node is down, or which faults it was
  *   given.
  */
-export function nodeTable(nodes: readonly NodeView[], options: TableOptions): string[] {
-  return tableLines(
+export function formatNodeTable(nodes: readonly NodeView[], options: TableOptions): string[] {
+  return formatTableLines(
     liveColumns,
     nodes.map((node): Cell[] => [
       String(node.id),
@@ -69,8 +69,8 @@ const planColumns: readonly Column[] = [
 ];
 
 /** @returns A table of the nodes' roles, ports and directories. */
-export function planTable(layout: Layout, directory: string): string[] {
-  return tableLines(
+export function formatLayoutTable(layout: Layout, directory: string): string[] {
+  return formatTableLines(
     planColumns,
     layout.nodes.map((node): Cell[] => [
       String(node.id),

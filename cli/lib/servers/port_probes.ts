@@ -44,7 +44,7 @@ export function tryPorts(
   { needsTls = false } = {},
 ): Promise<TriedPort[]> {
   return Promise.all(ports.map(async (port): Promise<TriedPort> => {
-    const send = (probe: PortProbe, byTls: boolean) => attempt(port, probe, byTls, timeoutMs);
+    const send = (probe: PortProbe, byTls: boolean) => tryConnection(port, probe, byTls, timeoutMs);
     const plain = await send(portProbes[port.kind], false);
     // A server without TLS at its client port would log the handshake as a client's mistake.
     if (plain.isAnswered && port.kind === "client") return { ...port, open: "without TLS" };
@@ -62,7 +62,7 @@ export function tryPorts(
   }));
 }
 
-function attempt(
+function tryConnection(
   { host, port }: ServerAddress,
   probe: PortProbe,
   byTls: boolean,
@@ -89,7 +89,7 @@ function attempt(
     socket.once("connect", () => isConnected = true);
     socket.once(byTls ? "secureConnect" : "connect", () => {
       speaksTls = byTls;
-      socket.write(probe.request());
+      socket.write(probe.encodeRequest());
     });
     socket.on("data", (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]).subarray(0, 4096);
@@ -106,20 +106,20 @@ function attempt(
 }
 
 /** @returns A name such as `the election port zk1:3888`. */
-export function portName({ kind, host, port }: ServerPort): string {
+export function describePort({ kind, host, port }: ServerPort): string {
   return `the ${kind} port ${hostAndPort(host, port)}`;
 }
 
 /** @returns A sentence that says how an open port answers, and what the risk is. */
-export function openPortText(port: TriedPort): string {
+export function describeOpenPort(port: TriedPort): string {
   const harm = port.kind === "election" || port.kind === "quorum"
     ? ": anybody can join and read all data"
     : "";
-  return `${portName(port)} answers ${port.open}${harm}`;
+  return `${describePort(port)} answers ${port.open}${harm}`;
 }
 
 /** @returns How to close an open port. */
-export function openPortAdvice({ kind, open, speaksTls }: TriedPort): string {
+export function adviseOnOpenPort({ kind, open, speaksTls }: TriedPort): string {
   if (kind === "HTTP") {
     return "set admin.serverAddress=127.0.0.1, or admin.forceHttps=true and admin.needClientAuth=true";
   }

@@ -11,16 +11,16 @@ import { findMemoryLimit } from "../../../src/io/process/memory_limit.ts";
 import type { Notify } from "../../../src/io/process/service_manager.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import { type RunningServer, serve } from "../../../src/io/serve.ts";
-import { configSources } from "../server_files/config_sources.ts";
+import { collectConfigSources } from "../server_files/config_sources.ts";
 import { readWorkers, warnOfManyWorkers } from "./workers.ts";
-import { emptiedDirectories } from "../server_files/emptied_directory.ts";
+import { findVolatileDirectories } from "../server_files/emptied_directory.ts";
 import { ExitCode, wrongUsage } from "../kit/errors.ts";
 import { writeAll } from "../kit/output.ts";
-import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
+import { describePortOwner, findPortOwner } from "../kit/process/port_owner.ts";
 import { nothingToReload, onStopRequest } from "../kit/process/stop_signals.ts";
 import type { ServerFlags } from "../server_files/server_flags.ts";
-import { startFailure } from "./start_failure.ts";
-import { dataNearConfig } from "../server_files/data_near_config.ts";
+import { explainStartError } from "./start_failure.ts";
+import { findDataNearConfig } from "../server_files/data_near_config.ts";
 import { checkOpenFileLimit } from "./open_files.ts";
 
 /** How long a process may take to end by itself after a failed start, ms. */
@@ -43,13 +43,13 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   for (const { level, message, fields } of notices) logger[level](message, fields);
   warnOfManyWorkers(workers, logger);
   // A server without a config file is only a trial, so it gets no warning.
-  for (const { key, path, reason } of file === undefined ? [] : emptiedDirectories(config)) {
+  for (const { key, path, reason } of file === undefined ? [] : findVolatileDirectories(config)) {
     logger.warn(`The data will be lost: set ${key} to another directory, and move the data there`, {
       path,
       reason,
     });
   }
-  const nearby = dataNearConfig(config);
+  const nearby = findDataNearConfig(config);
   if (nearby !== undefined) logger.warn(nearby.seen, { remedy: `${nearby.advice}, and restart` });
 
   const sharedPorts = await findSharedPorts(config);
@@ -73,7 +73,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     // After an unexpected error a part of the server may still run. The process must end, since nothing could
     // stop that part.
     setTimeout(() => process.exit(), halfStartedMs).unref();
-    throw startFailure(error, config);
+    throw explainStartError(error, config);
   }
   for (const shared of sharedPorts) {
     logger.warn("Another program listens on this port, too: clients of localhost may reach either", {
@@ -87,7 +87,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   void server.serving.then((mode) => {
     logger.info("Serving", { mode, address: formatClientAddress(server), dataDir: config.storage.dataDir });
     // If the reader has closed stdout, the server keeps running.
-    writeAll(1, readyLine(server, mode, config, flags.json === true));
+    writeAll(1, formatReadyLine(server, mode, config, flags.json === true));
   });
 
   const failure = await Promise.race([stopAsked, server.failed]);
@@ -112,7 +112,7 @@ async function findSharedPorts({ client, tls }: ServerConfig): Promise<{ port: n
   const shared = [];
   for (const { host, port } of [client, tls?.port].filter((address) => address !== undefined)) {
     if (port === 0 || !ofLocalhost.has(host) || !await answersOnLoopback(port)) continue;
-    shared.push({ port, program: portOwnerText(findPortOwner(port)) });
+    shared.push({ port, program: describePortOwner(findPortOwner(port)) });
   }
   return shared;
 }
@@ -126,7 +126,7 @@ async function warnOfLoopbackName({ ensemble, serverId }: ServerConfig, logger: 
   for (const host of listHosts(true).filter((host) => !isNumeric(host))) {
     const address = chooseListenAddress(systemNames.lastKnown(host));
     if (address === undefined || !isLoopback(address)) continue;
-    const others = await Promise.all(listHosts(false).map((other) => systemNames.current(other)));
+    const others = await Promise.all(listHosts(false).map((other) => systemNames.resolveOrEmpty(other)));
     if (others.every((addresses) => addresses.length === 0 || addresses.some(isLoopback))) return;
     logger.warn("Other servers cannot connect: this server's name resolves to a loopback address here", {
       host,
@@ -195,7 +195,7 @@ async function openConsole(
 function load(file: string | undefined, flags: ServerFlags): LoadedConfig {
   let loaded: LoadedConfig;
   try {
-    loaded = loadServerConfig(configSources(file, flags));
+    loaded = loadServerConfig(collectConfigSources(file, flags));
   } catch (error) {
     if (error instanceof ConfigError) throw wrongUsage(error.message);
     throw error;
@@ -220,7 +220,7 @@ function waitForStopRequest(exitWithParent: boolean, logger: Logger): Promise<st
   });
 }
 
-function readyLine(server: RunningServer, mode: string, config: ServerConfig, json: boolean): string {
+function formatReadyLine(server: RunningServer, mode: string, config: ServerConfig, json: boolean): string {
   const { dataDir } = config.storage;
   // The runtime's clock counts from the start of the process.
   const startMs = Math.round(performance.now());

@@ -3,7 +3,7 @@ import { readSicknessLine } from "../../../src/admin/sickness_text.ts";
 import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
-import { askWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
+import { sendFourLetterWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
 import {
   parseMntrFigures,
   parsePairs,
@@ -62,7 +62,7 @@ export async function examineServer(
   timeoutMs: number,
   words: readonly EvidenceWord[] = ["srvr", "conf", "mntr", "cons", "hash"],
   ask: (server: ServerAddress, word: string, timeoutMs: number) => Promise<WordAnswer> = (server, word, ms) =>
-    (word === words[0] ? askOrExplain : askWord)(server, word, ms),
+    (word === words[0] ? askOrExplain : sendFourLetterWord)(server, word, ms),
 ): Promise<ServerEvidence> {
   const server = formatServer(address);
   const replies: Replies = {};
@@ -87,7 +87,7 @@ export async function readStatus(
   address: ServerAddress,
   timeoutMs: number,
   ask: typeof askOrExplain = (server, word, ms) =>
-    (word === "srvr" ? askOrExplain : askWord)(server, word, ms),
+    (word === "srvr" ? askOrExplain : sendFourLetterWord)(server, word, ms),
 ): Promise<ServerEvidence> {
   const server = formatServer(address);
   const srvr = await ask(address, "srvr", timeoutMs);
@@ -115,7 +115,7 @@ export function readReplies(server: string, replies: Replies): ServerEvidence {
       if (word === "srvr" || (word === "mntr" && text.includes("\nzk_"))) texts[word] = text;
     } else texts[word] = text;
   }
-  return { server, isServing, refused, ...readTexts(texts) };
+  return { server, isServing, refused, ...parseReplies(texts) };
 }
 
 /** @returns Why a server serves no clients, with advice that fits the other servers' replies. */
@@ -130,7 +130,7 @@ export function explainWaiting(
   );
 }
 
-function readTexts({ srvr, conf, mntr, cons, hash, dirs, envi }: Replies) {
+function parseReplies({ srvr, conf, mntr, cons, hash, dirs, envi }: Replies) {
   const finding = srvr === undefined ? undefined : readSrvr(srvr);
   return {
     report: finding?.kind === "serving" ? finding.report : undefined,

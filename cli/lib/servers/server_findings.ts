@@ -3,9 +3,9 @@ import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.
 import { describeSickness, hasFallenBehind, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { describeDiskError } from "../kit/connect/diagnosis.ts";
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
-import { bytesText, formatCount } from "../kit/text/quantities.ts";
+import { formatBytes, formatCount } from "../kit/text/quantities.ts";
 import type { Finding } from "./finding.ts";
-import { limitFindings } from "./limit_findings.ts";
+import { collectLimitFindings } from "./limit_findings.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import {
   type FollowerFault,
@@ -52,7 +52,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  { isUrgent: true, find: ({ failedLookups }) => lookupFinding(failedLookups) },
+  { isUrgent: true, find: ({ failedLookups }) => describeFailedLookups(failedLookups) },
   {
     isUrgent: true,
     find: ({ sickness }) =>
@@ -193,7 +193,7 @@ const table: readonly Row[] = [
   {
     find: ({ connections = [], conf }) => {
       const limit = Number(conf?.get("maxClientCnxns") ?? 0);
-      const [address, count] = busiestAddress(connections);
+      const [address, count] = findBusiestAddress(connections);
       if (limit === 0 || count < limit * 0.8) return undefined;
       return {
         severity: "warning",
@@ -221,7 +221,9 @@ const table: readonly Row[] = [
         severity: "warning",
         seen: rejected > 0
           ? `${rejected} requests were refused as too large`
-          : `a reply took ${bytesText(largest)}, and clients accept ${bytesText(defaultBytesMax)} by default`,
+          : `a reply took ${formatBytes(largest)}, and clients accept ${
+            formatBytes(defaultBytesMax)
+          } by default`,
         advice:
           "split large znodes and long lists of children, or raise jute.maxbuffer on all servers and clients",
       };
@@ -281,12 +283,12 @@ export function findUrgentFaults(servers: readonly ServerEvidence[]): Finding[] 
 
 export function findFollowerFaults(servers: readonly ServerEvidence[]): Finding[] {
   return servers.flatMap(({ server, figures = new Map() }) =>
-    (parseFollowerFaults(figures) ?? []).map((fault) => ({ ...followerFinding(fault), where: server }))
+    (parseFollowerFaults(figures) ?? []).map((fault) => ({ ...describeFollowerFault(fault), where: server }))
   );
 }
 
 export function findNearLimits(servers: readonly ServerEvidence[]): Finding[] {
-  return limitFindings(servers.map(({ server, figures = new Map() }) => ({
+  return collectLimitFindings(servers.map(({ server, figures = new Map() }) => ({
     server,
     highestCounter: parseHighestCounter(figures),
     treeSize: parseTreeSize(figures),
@@ -303,7 +305,7 @@ export function findDiskError({ figures }: ServerEvidence): Fault | undefined {
   };
 }
 
-function followerFinding(fault: FollowerFault): Fault {
+function describeFollowerFault(fault: FollowerFault): Fault {
   const server = `server ${fault.serverId}`;
   if ("lateAckMs" in fault) {
     return {
@@ -320,7 +322,7 @@ function followerFinding(fault: FollowerFault): Fault {
 }
 
 /** @returns One finding for all failed lookups, as a DNS outage fails them all; undefined without any. */
-function lookupFinding(lookups: readonly FailedLookup[] = []): Fault | undefined {
+function describeFailedLookups(lookups: readonly FailedLookup[] = []): Fault | undefined {
   if (lookups.length === 0) return undefined;
   const hostsOf = (some: readonly FailedLookup[]) => some.map(({ host }) => host).join(", ");
   const causes = [...Map.groupBy(lookups, ({ reason }) => reason)]
@@ -341,7 +343,7 @@ function readMntrNumber({ figures }: ServerEvidence, name: string): number {
   return Number(figures?.get(name) ?? 0);
 }
 
-function busiestAddress(connections: readonly string[]): [address: string, count: number] {
+function findBusiestAddress(connections: readonly string[]): [address: string, count: number] {
   const counts = new Map<string, number>();
   for (const line of connections) {
     const address = /^ \/(.*):\d+\[/.exec(line)?.[1] ?? "";

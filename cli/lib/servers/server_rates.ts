@@ -20,7 +20,7 @@ export function ratesBetween(
 ): ServerRates {
   if (before === undefined || (now.report?.received ?? 0) < (before.report?.received ?? 0)) return {};
   return {
-    requestsPerSecond: rate(before.report?.received, now.report?.received, seconds),
+    requestsPerSecond: computePerSecond(before.report?.received, now.report?.received, seconds),
     readMs: meanBetween(before, now, ["readlatency"]),
     writeMs: meanBetween(before, now, ["updatelatency"]),
     latencyMs: meanBetween(before, now, ["readlatency", "updatelatency"]),
@@ -29,13 +29,13 @@ export function ratesBetween(
 }
 
 /** @returns Undefined if a count is unknown or fell. */
-export function rate(
+export function computePerSecond(
   before: number | undefined,
   now: number | undefined,
   seconds: number,
 ): number | undefined {
   if (before === undefined || now === undefined || now < before || !(seconds > 0)) return undefined;
-  return rounded((now - before) / seconds);
+  return roundToTwoDecimals((now - before) / seconds);
 }
 
 /** Computes the mean of summary metrics between two readings. Apache's suffixes vary by metrics provider. */
@@ -51,10 +51,10 @@ function meanBetween(
       return sum + read(now) - read(before);
     }, 0);
   const [count, sum] = [grown("cnt", "count"), grown("sum", "sum")];
-  return count > 0 && sum >= 0 ? rounded(sum / count) : undefined;
+  return count > 0 && sum >= 0 ? roundToTwoDecimals(sum / count) : undefined;
 }
 
-function rounded(value: number): number {
+function roundToTwoDecimals(value: number): number {
   return Math.round(value * 100) / 100;
 }
 

@@ -4,7 +4,7 @@ import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import { type MonitorReport, readMntr } from "./server_report.ts";
-import { waitingText } from "./waiting.ts";
+import { formatWaitReason } from "./waiting.ts";
 
 /** @returns `unknown` if the server is not allowed to answer `srvr`. */
 export function stateOf(
@@ -20,7 +20,7 @@ export function readMonitorReport({ report, figures }: ServerEvidence): MonitorR
 }
 
 /** @returns The cause and the remedy. */
-export function sicknessAdvice(sickness: SicknessStatus): string {
+export function explainSickness(sickness: SicknessStatus): string {
   return `${describeSickness(sickness)}. Next: ${sicknessRemedy(sickness)}`;
 }
 
@@ -55,9 +55,9 @@ export function findServerProblem(
   }
   const waiting = explainWaiting(server, all);
   if (report !== undefined) {
-    return waiting && readMonitorReport(server) ? `serves only reads: ${waitingText(waiting)}` : null;
+    return waiting && readMonitorReport(server) ? `serves only reads: ${formatWaitReason(waiting)}` : null;
   }
-  if (waiting !== undefined) return `runs, but serves no clients: ${waitingText(waiting)}`;
+  if (waiting !== undefined) return `runs, but serves no clients: ${formatWaitReason(waiting)}`;
   const cause = leader === undefined
     ? "it has no quorum, or is still starting"
     : `it does not follow ${leader.server}, or not yet`;

@@ -2,7 +2,7 @@ import { DiskError } from "../../../src/base/disk.ts";
 import { hostAndPort } from "../../../src/base/host.ts";
 import { ListenError } from "../../../src/base/network.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
-import { settingsOfPort } from "../../../src/config/named_ports.ts";
+import { findSettingsForPort } from "../../../src/config/named_ports.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
 import {
@@ -12,24 +12,24 @@ import {
   NoDatabaseError,
   RecoveryError,
 } from "../../../src/storage/errors.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
-import { findPortOwner, type PortOwner, portOwnerText } from "../kit/process/port_owner.ts";
+import { quoteForShell } from "../kit/text/shell_word.ts";
+import { describePortOwner, findPortOwner, type PortOwner } from "../kit/process/port_owner.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
 
 /** @returns A message for the user about a failed start. An unexpected error is returned unchanged. */
-export function startFailure(error: unknown, config: ServerConfig): unknown {
+export function explainStartError(error: unknown, config: ServerConfig): unknown {
   if (error instanceof ConfigError) return wrongUsage(error.message);
   if (error instanceof GssError) {
     return failure(`cannot offer logins by Kerberos: ${error.message}`);
   }
-  if (error instanceof ListenError) return failure(listenFailure(error, config));
+  if (error instanceof ListenError) return failure(explainListenError(error, config));
   if (error instanceof DiskError) {
     return failure(`cannot use ${error.path}: ${error.reason}`);
   }
   const isDamage = error instanceof CorruptLogError ||
     (error instanceof RecoveryError && !(error instanceof NoDatabaseError));
   if (isDamage && config.ensemble === undefined) {
-    const server = shellWord(config.configFile ?? config.storage.dataDir);
+    const server = quoteForShell(config.configFile ?? config.storage.dataDir);
     return failure(
       `${error.message}. Put missing files back, or restore a backup. To continue with the data that is still readable: zoon backup repair ${server}`,
     );
@@ -47,7 +47,7 @@ interface PortUse {
   readonly remedy: string;
 }
 
-function portUse({ address }: ListenError, config: ServerConfig): PortUse {
+function describePortPurpose({ address }: ListenError, config: ServerConfig): PortUse {
   const id = config.serverId;
   const own = config.ensemble?.membership.servers.find((server) => server.id === id);
   for (const { host, quorumPort, electionPort } of own?.addresses ?? []) {
@@ -66,21 +66,21 @@ function portUse({ address }: ListenError, config: ServerConfig): PortUse {
 }
 
 /** @param ownerOf Finds the process that uses a port. */
-export function listenFailure(
+export function explainListenError(
   error: ListenError,
   config: ServerConfig,
   ownerOf: (port: number) => PortOwner | undefined = findPortOwner,
 ): string {
-  const { host, port, purpose, remedy } = portUse(error, config);
+  const { host, port, purpose, remedy } = describePortPurpose(error, config);
   const what = `cannot listen on ${hostAndPort(host === "" ? "0.0.0.0" : host, port)}${purpose}`;
   switch (error.code) {
     case "EADDRINUSE": {
-      const settings = settingsOfPort(config, port);
+      const settings = findSettingsForPort(config, port);
       if (settings.length > 1) return `${what}: ${settings.join(" and ")} are the same port; ${remedy}`;
       const owner = ownerOf(port);
       return owner?.outgoing === true
-        ? `${what}: ${portOwnerText(owner)}. Try again, or ${remedy}`
-        : `${what}: ${portOwnerText(owner)} uses it; stop that process, or ${remedy}`;
+        ? `${what}: ${describePortOwner(owner)}. Try again, or ${remedy}`
+        : `${what}: ${describePortOwner(owner)} uses it; stop that process, or ${remedy}`;
     }
     case "EACCES":
       return `${what}: permission denied (ports below 1024 need privileges)`;

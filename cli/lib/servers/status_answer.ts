@@ -1,6 +1,6 @@
 import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { explainWaiting, readStatus, type ServerEvidence } from "./server_evidence.ts";
-import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
+import { deduplicateServers, readConnectionString } from "../kit/connect/server_addresses.ts";
 import {
   findLeaders,
   findServerProblem,
@@ -8,10 +8,10 @@ import {
   readMonitorReport,
   stateOf,
 } from "./server_status.ts";
-import { statusText } from "./status_text.ts";
+import { formatStatus } from "./status_text.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { clientTls } from "../kit/connect/client_tls.ts";
-import { openPortText, type TriedPort, tryPorts } from "./port_probes.ts";
+import { getClientTls } from "../kit/connect/client_tls.ts";
+import { describeOpenPort, type TriedPort, tryPorts } from "./port_probes.ts";
 import type { ServersAnswer } from "./servers_answer.ts";
 
 /**
@@ -26,12 +26,12 @@ export async function askStatus(
   timeoutMs: number,
   voters?: readonly string[],
 ): Promise<ServersAnswer & { readonly nothingListens: boolean; readonly areAllLearners: boolean }> {
-  const addresses = await distinctServers(readConnectionString(hosts).servers);
+  const addresses = await deduplicateServers(readConnectionString(hosts).servers);
   const servers = await askAll(addresses, timeoutMs);
-  const open = await openPorts(addresses, servers, timeoutMs);
+  const open = await findOpenPorts(addresses, servers, timeoutMs);
   return {
-    text: ({ paint, width }) => statusText(servers, paint, width, voters) + formatOpenPorts(open ?? []),
-    json: { ...statusJson(servers), ...(open && { openPorts: open }) },
+    text: ({ paint, width }) => formatStatus(servers, paint, width, voters) + formatOpenPorts(open ?? []),
+    json: { ...statusToJson(servers), ...(open && { openPorts: open }) },
     isGood: findLeaders(servers).length === 1,
     areAllLearners: servers.every(isServingLearner),
     nothingListens: servers.every(({ nothingListens }) => nothingListens),
@@ -41,12 +41,12 @@ export async function askStatus(
 /**
  * @returns The ports of the ensemble that need no certificate; undefined unless this command connects by TLS.
  */
-async function openPorts(
+async function findOpenPorts(
   addresses: readonly ServerAddress[],
   servers: readonly ServerEvidence[],
   timeoutMs: number,
 ): Promise<TriedPort[] | undefined> {
-  const tls = clientTls();
+  const tls = getClientTls();
   const serving = addresses.filter((_, at) => servers[at].report !== undefined);
   if (tls === undefined || serving.length === 0) return undefined;
   const { findPorts } = await import("./ensemble_ports.ts");
@@ -66,12 +66,12 @@ async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): P
 
 function formatOpenPorts(ports: readonly TriedPort[]): string {
   if (ports.length === 0) return "";
-  const lines = ports.map((port) => `  ${openPortText(port)}\n`);
+  const lines = ports.map((port) => `  ${describeOpenPort(port)}\n`);
   return `\nOpen without a certificate ("zoon doctor" says how to close them):\n${lines.join("")}`;
 }
 
 /** @returns What `--json` prints. Values that a server does not report are left out. */
-function statusJson(servers: readonly ServerEvidence[]) {
+function statusToJson(servers: readonly ServerEvidence[]) {
   const leaders = findLeaders(servers);
   return {
     leader: leaders.length === 1 ? leaders[0].server : null,

@@ -1,12 +1,12 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
-import { durationText, formatCount, nounFor } from "../kit/text/quantities.ts";
+import { formatCount, formatDuration, nounFor } from "../kit/text/quantities.ts";
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
 import type { ServerEvidence } from "./server_evidence.ts";
 import { findUrgentFaults } from "./server_findings.ts";
 import type { MonitorReport } from "./server_report.ts";
-import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
+import { type Cell, type Column, formatTableLines } from "../kit/text/table.ts";
 import {
   findLeaders,
   findServerProblem,
@@ -41,13 +41,13 @@ const stateStyles: Readonly<Record<string, Style>> = {
  * @param voters Their client addresses, if a zoo.cfg lists them.
  * @returns The table, the problems of single servers, and a sentence about the leader.
  */
-export function statusText(
+export function formatStatus(
   servers: readonly ServerEvidence[],
   paint: Paint,
   width: number,
   voters?: readonly string[],
 ): string {
-  const lines = tableLines(columns, servers.map(formatRow), { width, paint });
+  const lines = formatTableLines(columns, servers.map(formatRow), { width, paint });
   const [leader] = findLeaders(servers);
   const problems = servers.flatMap((each) => {
     const problem = findServerProblem(each, servers, leader);
@@ -92,7 +92,7 @@ function formatRow(status: ServerEvidence): Cell[] {
     String(report.connections),
     String(report.outstanding),
     String(report.znodes),
-    uptimeMs === undefined ? "" : durationText(uptimeMs),
+    uptimeMs === undefined ? "" : formatDuration(uptimeMs),
     showText(report.version),
   ];
 }
@@ -109,7 +109,7 @@ function describeLeadership(
     const behind = count === undefined ? "" : `, ${count} ${nounFor(count, "txn")} behind`;
     return { text: `${server} is a copy made by zoon mirror. ${showText(mirror)}${behind}.`, style: null };
   }
-  if (leaders.length === 0) return { text: noLeaderText(servers, voters), style: "red" };
+  if (leaders.length === 0) return { text: explainNoLeader(servers, voters), style: "red" };
   if (leaders.length > 1) {
     const names = leaders.map(({ server }) => server).join(" and ");
     const why = "they belong to different ensembles, or one of them was leader until a moment ago";
@@ -121,7 +121,7 @@ function describeLeadership(
       ? { text: `${leader.server} serves, standalone.`, style: null }
       : { text: `${leader.server} is standalone: it forms no ensemble with the others.`, style: "yellow" };
   }
-  const learners = learnersText(readMonitorReport(leader));
+  const learners = describeLearners(readMonitorReport(leader));
   // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
   const isOneBehind = servers.some((each) => hasFallenBehind(each.sickness)) ||
     readMonitorReport(leader)?.followerFaults?.some((fault) => "lateAckMs" in fault);
@@ -142,7 +142,7 @@ function countsDisconnectedLearner(leader: ServerEvidence, servers: readonly Ser
 }
 
 /** @returns Why there is no leader. In most cases too few servers run. */
-function noLeaderText(servers: readonly ServerEvidence[], listed?: readonly string[]): string {
+function explainNoLeader(servers: readonly ServerEvidence[], listed?: readonly string[]): string {
   if (servers.every(isServingLearner)) {
     const role = servers[0].report?.mode === "follower" ? "a follower" : "an observer";
     const state = servers.length === 1
@@ -195,7 +195,7 @@ function countVoters(
 }
 
 /** `2 followers (1 of them without a vote) and 1 observer`; null if the leader does not report it. */
-function learnersText(monitor: MonitorReport | null): string | null {
+function describeLearners(monitor: MonitorReport | null): string | null {
   if (monitor?.syncedFollowers === undefined) return null;
   const { syncedFollowers, syncedNonVotingFollowers = 0, syncedObservers = 0 } = monitor;
   const voteless = syncedNonVotingFollowers === 0

@@ -33,7 +33,7 @@ export function parseWaiting(figures: ReadonlyMap<string, string> | undefined): 
     : { seen: `it needs the data of a leader (${damage})`, next: "see its log" };
 }
 
-export function waitingText({ seen, next }: Waiting): string {
+export function formatWaitReason({ seen, next }: Waiting): string {
   return `${seen}. Next: ${next}`;
 }
 

@@ -5,7 +5,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import type { WorkersOptions } from "../../../src/io/workers/start_with_workers.ts";
 import { serverProcessesMax } from "../../../src/workers/worker_limits.ts";
 import { wrongUsage } from "../kit/errors.ts";
-import { selfCommand } from "../kit/self.ts";
+import { getOwnCommand } from "../kit/self.ts";
 import type { ServerFlags } from "../server_files/server_flags.ts";
 
 const countSchema = z.pipe(
@@ -46,7 +46,7 @@ export function readWorkers(
   if (config.client === undefined && config.tls?.port === undefined) {
     throw wrongUsage(`--workers ${workers} needs a port for clients, and none is configured`);
   }
-  return { count: count.data - 1, command: [...selfCommand(), "server-worker"], logLevel, logFormat };
+  return { count: count.data - 1, command: [...getOwnCommand(), "server-worker"], logLevel, logFormat };
 }
 
 /** Warns if there are more processes than cores. */

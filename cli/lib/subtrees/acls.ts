@@ -3,7 +3,7 @@ import { type Acl, type NodeAcl, openAcl, Perms, type ZooKeeper } from "../../..
 import { hasUserAndHash } from "../../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../../src/auth/ip_auth.ts";
 import { findIdProblem } from "../../../src/protocol/acl.ts";
-import { hasHiddenHash, permsText } from "../kit/text/acl_text.ts";
+import { formatPerms, hasHiddenHash } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Logins } from "./logins.ts";
 
@@ -64,7 +64,7 @@ function hideHash({ scheme, id }: Acl): string | null {
 export function showAcl(acl: readonly Acl[], showsHashes: boolean): string {
   return showText(
     acl.map((entry) =>
-      `${entry.scheme}:${showsHashes ? entry.id : hideHash(entry)}:${permsText(entry.perms)}`
+      `${entry.scheme}:${showsHashes ? entry.id : hideHash(entry)}:${formatPerms(entry.perms)}`
     )
       .join(","),
   );

@@ -164,7 +164,7 @@ class Apply {
     for (const loss of await advanceCounters(this.#client, this.#plan.counters, this.#abandon, onAdvanced)) {
       onLoss?.(loss);
     }
-    await this.#acls.limitParents();
+    await this.#acls.setFinalParentAcls();
   }
 
   async #cleanUp(): Promise<void> {
@@ -214,7 +214,9 @@ async function addChanges(
     const { action, path } = change;
     if (action === "create") {
       const { znode } = change;
-      const acl = LimitedParents.needsEntries(change) ? await parents.extend(znode.acl) : znode.acl;
+      const acl = LimitedParents.needsExtraAclEntries(change)
+        ? await parents.addOwnEntries(znode.acl)
+        : znode.acl;
       if (acl !== znode.acl) extended.push(change);
       multi.create(path, znode.data, makeCreateOptions(znode, acl));
     } else if (action === "setData" || action === "rewrite") {

@@ -1,6 +1,6 @@
 /** Explains a stopped apply: why it stopped, what was written, which ACLs are left, and what to do. */
 import { errorName, type ZkError, type ZooKeeper } from "../../../mod.ts";
-import { isOutcomeUnknown, zkErrorSentence } from "../kit/error_text.ts";
+import { formatZkError, isOutcomeUnknown } from "../kit/error_text.ts";
 import { CliError, ExitCode } from "../kit/errors.ts";
 import { explainRefusal } from "../kit/explain_refusal.ts";
 import { formatCount } from "../kit/text/quantities.ts";
@@ -42,7 +42,7 @@ export async function explainApply(
   return new CliError(isUnknown ? ExitCode.unknown : ExitCode.failed, lines.join("\n"), {
     code: context.code ?? (refusal === null ? "INTERRUPTED" : errorName(refusal.code)),
     path: context.path ?? refusal?.path ?? undefined,
-    sentence: refusal === null ? reason : zkErrorSentence(refusal),
+    sentence: refusal === null ? reason : formatZkError(refusal),
     cause: error,
   });
 }

@@ -21,9 +21,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { CliError, failure, wrongUsage } from "../kit/errors.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
+import { describeFileError } from "../kit/files/file_reason.ts";
 import { showText } from "../kit/text/show.ts";
-import { type Fact, hashFacts } from "./plan_id.ts";
+import { type Fact, hashPlanSteps } from "./plan_id.ts";
 import { formatShortList } from "./plan_text.ts";
 import { countChildren, joinSubtreePath, type ZnodeContent } from "./subtree.ts";
 import { dataFile, type FileOptions, filesPerTurn, pausePeriodically } from "./subtree_directory.ts";
@@ -116,7 +116,7 @@ export async function planDirectory(
 /** The id covers the new files and the files that they replace. For a deleted file it covers the size. */
 export function identifyDirectoryPlan({ directory, files, changes }: DirectoryPlan): string {
   try {
-    return hashFacts(
+    return hashPlanSteps(
       changes.values().flatMap(({ action, relativePath: path, isDirectory }): Fact[] => {
         const line = `${action} ${path}\0`;
         if (action === "delete") return [[`${line}${isDirectory ? "" : lstatSync(directory + path).size}`]];
@@ -292,7 +292,7 @@ async function writeFiles(staging: string, plan: DirectoryPlan, options: FileOpt
 function explainFileError(error: unknown, directory: string, state: string): CliError {
   return error instanceof CliError
     ? error
-    : failure(`Cannot write ${directory}: ${fileReason(error)}. ${state}`);
+    : failure(`Cannot write ${directory}: ${describeFileError(error)}. ${state}`);
 }
 
 function refuseName(root: string, relativePath: string, reason: string): CliError {

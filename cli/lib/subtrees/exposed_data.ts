@@ -22,7 +22,7 @@ export type Exposure = keyof typeof exposures;
  * @param readAcl Gives the ACL of a znode that exists; undefined if this client may not read it.
  * @returns The exposed znodes by path.
  */
-export async function findExposed(
+export async function findExposedZnodes(
   sources: readonly SourceZnode[],
   changes: readonly Change[],
   readAcl: (path: string) => Promise<readonly Acl[] | undefined>,

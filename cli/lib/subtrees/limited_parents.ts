@@ -5,7 +5,7 @@
  * first gets its ACL and more entries, which give all rights to this client alone. They are removed once all
  * children are there. Others never have more rights than the ACL gives them.
  *
- * The entries name the logins of this client. If it has none, it gets {@link ownLogin}: an entry for its
+ * The entries name the logins of this client. If it has none, it gets {@link loadOwnLogin}: an entry for its
  * address would let in everybody on the same machine.
  */
 import { type Acl, NoAuthError, Perms, type ZooKeeper } from "../../../mod.ts";
@@ -13,7 +13,7 @@ import { parentPath } from "../../../src/protocol/path.ts";
 import { hasHiddenHash } from "../kit/text/acl_text.ts";
 import { isAuthEntry } from "./acls.ts";
 import { type Logins, readLogins } from "./logins.ts";
-import { ownLogin, ownUser } from "./own_login.ts";
+import { loadOwnLogin, ownUser } from "./own_login.ts";
 import type { ZnodeContent } from "./subtree.ts";
 
 /**
@@ -53,17 +53,17 @@ export class LimitedParents {
   }
 
   /** True if a new znode needs the additional entries, so that this client can create its children. */
-  static needsEntries({ znode, isParent }: Source): boolean {
+  static needsExtraAclEntries({ znode, isParent }: Source): boolean {
     return isParent && !allows(znode.acl, znode.sequence === undefined ? Perms.create : counterPerms);
   }
 
-  /** True if the additional entries name {@link ownLogin}. */
+  /** True if the additional entries name {@link loadOwnLogin}. */
   get hasOwnLogin(): boolean {
     return this.#hasOwnLogin;
   }
 
   /** @returns The ACL with the additional entries; the same object if it cannot shut this client out. */
-  async extend(acl: readonly Acl[]): Promise<readonly Acl[]> {
+  async addOwnEntries(acl: readonly Acl[]): Promise<readonly Acl[]> {
     return allows(acl, Perms.all) || !await this.#logIn() ? acl : withOwnEntries(acl);
   }
 
@@ -102,7 +102,7 @@ export class LimitedParents {
    *
    * @param acls Those that this client could read.
    */
-  async findsOwnEntries(acls: readonly (readonly Acl[])[]): Promise<boolean> {
+  async isAdmittedOnlyByOwnEntries(acls: readonly (readonly Acl[])[]): Promise<boolean> {
     const ids = new Set(
       acls.filter((acl) => !hasHiddenHash(acl)).flatMap(listOwnEntries).map(({ id }) => id),
     );
@@ -158,7 +158,7 @@ export class LimitedParents {
     const logins = await this.#readLogins() ?? [];
     if (logins.some(({ scheme }) => scheme === "super")) return false;
     this.#hasOwnLogin = logins.length === 0;
-    if (this.#hasOwnLogin) await this.#client.addAuth("digest", ownLogin());
+    if (this.#hasOwnLogin) await this.#client.addAuth("digest", loadOwnLogin());
     return true;
   }
 

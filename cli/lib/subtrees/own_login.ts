@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { plainText } from "../../../src/base/text.ts";
-import { statePath } from "../kit/files/state_path.ts";
+import { normalizeText } from "../../../src/base/text.ts";
+import { resolveStateFilePath } from "../kit/files/state_path.ts";
 
 export const ownUser = "zoon-restore";
 
@@ -16,8 +16,8 @@ let unsaved: string | undefined;
  *
  * @returns Such as `zoon-restore:PASSWORD`.
  */
-export function ownLogin(env: Readonly<Record<string, string | undefined>> = process.env): string {
-  const file = statePath("restore_login", env);
+export function loadOwnLogin(env: Readonly<Record<string, string | undefined>> = process.env): string {
+  const file = resolveStateFilePath("restore_login", env);
   const password = (file && readPassword(file)) ?? (unsaved ??= randomBytes(24).toString("hex"));
   return `${ownUser}:${password}`;
 }
@@ -31,7 +31,7 @@ function readPassword(file: string): string | undefined {
     // The file already exists, or cannot be written.
   }
   try {
-    return plainText(readFileSync(file)).trim() || undefined;
+    return normalizeText(readFileSync(file)).trim() || undefined;
   } catch {
     return undefined;
   }

@@ -13,7 +13,7 @@ import { LimitedParents, withOwnEntries } from "./limited_parents.ts";
 import type { TargetZnode } from "./pending_writes.ts";
 import { type Counter, planCounters } from "./sequence_counters.ts";
 import { countChildren, joinSubtreePath, type ZnodeContent } from "./subtree.ts";
-import { multiBytesMax, neededBufferBytes, noSize, type Size, WriteSizes } from "./write_sizes.ts";
+import { computeNeededBufferBytes, multiBytesMax, noSize, type Size, WriteSizes } from "./write_sizes.ts";
 
 /** Maximum changes per batch of a non-atomic plan. Other clients wait while a server writes a batch. */
 const batchChangesMax = 2_000;
@@ -127,7 +127,7 @@ export async function completePlan(
   let largest = { bytes: 0, path: "" };
   const lengths = changes.map((change) => {
     const size = measureChange(change, sizes);
-    const bytes = neededBufferBytes(size);
+    const bytes = computeNeededBufferBytes(size);
     if (bytes > largest.bytes) largest = { bytes, path: change.path };
     return isInMulti(change) ? size.txnBytes : 0;
   });
@@ -220,7 +220,7 @@ export function measureChange(change: Change, sizes: WriteSizes): Size {
 function findLargestAcl(change: Change): readonly Acl[] | undefined {
   if (change.action === "setAcl") return withOwnEntries([...change.oldAcl, ...change.znode.acl]);
   if (change.action !== "create") return undefined;
-  return LimitedParents.needsEntries(change) ? withOwnEntries(change.znode.acl) : change.znode.acl;
+  return LimitedParents.needsExtraAclEntries(change) ? withOwnEntries(change.znode.acl) : change.znode.acl;
 }
 
 export function makeCreateOptions({ acl: own, kind = "persistent" }: ZnodeContent, acl = own): CreateOptions {

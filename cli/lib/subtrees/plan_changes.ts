@@ -9,7 +9,7 @@ import { isReservedPath } from "../kit/explain_refusal.ts";
 import { hasHiddenHash, isOpenAcl } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import { fetchAcl, findLockout, findViolatedIdSyntax, isAuthEntry, isSameAcl } from "./acls.ts";
-import { type Exposure, exposures, findExposed } from "./exposed_data.ts";
+import { type Exposure, exposures, findExposedZnodes } from "./exposed_data.ts";
 import { hasOwnEntries, LimitedParents, withoutOwnEntries } from "./limited_parents.ts";
 import type { Logins } from "./logins.ts";
 import { newZnode, type PendingWrites, type TargetZnode, toTargetZnode } from "./pending_writes.ts";
@@ -132,7 +132,7 @@ class Planner {
     const refusal = this.#findChildOfEphemeral(changes) ?? this.#findLockout(changes);
     if (acls === "inherit") changes = await this.#inheritAcls(changes);
     const { counters, warnings } = planCounters(sources, changes, this.#foundParents);
-    const exposed = await findExposed(sources, changes, (path) => this.#peekAcl(path), signal);
+    const exposed = await findExposedZnodes(sources, changes, (path) => this.#peekAcl(path), signal);
     return await completePlan(this.#client, {
       changes,
       counters,
@@ -161,7 +161,7 @@ class Planner {
       });
       this.#options.onCompared?.(++this.#compared);
     });
-    await this.#refuseClosed();
+    await this.#refuseUnreadableZnodes();
     const hasOthers = this.#options.pending !== undefined || this.#unmatchedChildren !== 0;
     return compared.flat().concat(deleteOthers && hasOthers ? await this.#planDeletes(sources) : []);
   }
@@ -172,9 +172,11 @@ class Planner {
    *
    * @throws {NoAuthError} If there is no sign of an interrupted run.
    */
-  async #refuseClosed(): Promise<void> {
+  async #refuseUnreadableZnodes(): Promise<void> {
     const [refusal] = this.#closed.values();
-    if (refusal !== undefined && !await this.#parents.findsOwnEntries(this.#readAcls)) throw refusal;
+    if (refusal !== undefined && !await this.#parents.isAdmittedOnlyByOwnEntries(this.#readAcls)) {
+      throw refusal;
+    }
   }
 
   /** An empty source is usually a wrong directory, or a volume that was not mounted. */
@@ -286,7 +288,8 @@ class Planner {
     }
     const change = this.#compareData(source, old);
     const hasNewData = change.action === "setData";
-    const comparesAcl = this.#comparesAcls || (znode.acl.length > 0 && LimitedParents.needsEntries(source));
+    const comparesAcl = this.#comparesAcls ||
+      (znode.acl.length > 0 && LimitedParents.needsExtraAclEntries(source));
     const found = comparesAcl || (hasNewData && isShown) ? await this.#readAcl(path) : undefined;
     const changes = [hasNewData && isShown ? { ...change, old: { ...old, acl: found?.oldAcl } } : change];
     if (found === undefined || !comparesAcl) return changes;
@@ -295,7 +298,7 @@ class Planner {
     // Always remove the ACL entries that an interrupted run has left, whatever the flags say.
     const isUnfinished = hasOwnEntries(oldAcl) &&
       isSameAcl(znode.acl, withoutOwnEntries(oldAcl), this.#users);
-    if (!isUnfinished && !this.#isOtherAcl(source, oldAcl)) return changes;
+    if (!isUnfinished && !this.#hasDifferentAcl(source, oldAcl)) return changes;
     const action = isUnfinished || acls === "replace" ? "setAcl" : "keepAcl";
     const hasChildren = isParent || (deleteOthers === true && old.children > 0);
     const aclChange: Change = {
@@ -323,7 +326,7 @@ class Planner {
     return { action: "same", path, version: existing === "update" ? old.version : undefined };
   }
 
-  #isOtherAcl({ path, znode }: SourceZnode, oldAcl: readonly Acl[]): boolean {
+  #hasDifferentAcl({ path, znode }: SourceZnode, oldAcl: readonly Acl[]): boolean {
     if (!this.#comparesAcls) return false;
     if (!isSameAcl(znode.acl, oldAcl, this.#users)) return true;
     if (hasHiddenHash(oldAcl)) this.#hiddenAcls.push(path);

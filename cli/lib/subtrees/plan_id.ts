@@ -1,7 +1,7 @@
 /** A dry run prints the id of its plan. With `--plan ID`, an apply writes only a plan with that id. */
 import { createHash, scryptSync } from "node:crypto";
 import { failure } from "../kit/errors.ts";
-import { aclKey } from "../kit/text/acl_text.ts";
+import { computeAclKey } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import { isDrift, isWrite, type Plan } from "./plan.ts";
 
@@ -13,7 +13,7 @@ const guessingCost = 2 ** 10;
 /** A line that describes a step, and the data that it writes. */
 export type Fact = readonly [line: string, data?: Uint8Array | null];
 
-export function hashFacts(facts: Iterable<Fact>): string {
+export function hashPlanSteps(facts: Iterable<Fact>): string {
   const dataHash = createHash("sha256");
   let lines = "";
   for (const [line, data] of facts) {
@@ -26,18 +26,21 @@ export function hashFacts(facts: Iterable<Fact>): string {
 
 /** The id covers what the plan writes, and the state of each znode that it replaces or deletes. */
 export function identifyPlan(plan: Plan): string {
-  return hashFacts(listFacts(plan));
+  return hashPlanSteps(listStepsToHash(plan));
 }
 
-function* listFacts({ changes, counters }: Plan): Generator<Fact> {
+function* listStepsToHash({ changes, counters }: Plan): Generator<Fact> {
   for (const change of changes) {
     if (!isWrite(change) && !isDrift(change)) continue;
     const { action, path } = change;
     const line = `${action} ${path}\0`;
     if (action === "create") {
-      yield [`${line}${aclKey(change.znode.acl)} ${JSON.stringify(change.znode.kind)}`, change.znode.data];
+      yield [
+        `${line}${computeAclKey(change.znode.acl)} ${JSON.stringify(change.znode.kind)}`,
+        change.znode.data,
+      ];
     } else if (action === "setAcl" || action === "keepAcl") {
-      yield [`${line}${change.aclVersion} ${aclKey(change.znode.acl)}`];
+      yield [`${line}${change.aclVersion} ${computeAclKey(change.znode.acl)}`];
     } else if (action === "setData" || action === "delete") {
       // The zxid distinguishes a znode from an earlier one with the same path and version.
       yield [
@@ -54,7 +57,7 @@ function* listFacts({ changes, counters }: Plan): Generator<Fact> {
 }
 
 /** @param reviewed The value of `--plan`. @throws {CliError} If the plan has a different id. */
-export function requireReviewed(reviewed: string | undefined, identify: () => string): void {
+export function requireMatchingPlanId(reviewed: string | undefined, identify: () => string): void {
   if (reviewed === undefined || reviewed === identify()) return;
   throw failure(
     `The plan is not "${

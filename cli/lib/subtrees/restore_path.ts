@@ -3,12 +3,12 @@ import { withChroot } from "../../../src/client/connection_string.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { CliError } from "../kit/errors.ts";
 import { LineOutput, writeErr, writeOut } from "../kit/output.ts";
-import { exitCodeAfter, interruptedTooLate, Interruption } from "../kit/process/interruption.ts";
-import { stopSignals } from "../kit/process/stop_signals.ts";
+import { interruptedTooLate, Interruption, signalToExitCode } from "../kit/process/interruption.ts";
+import { listStopSignals } from "../kit/process/stop_signals.ts";
 import { formatCount } from "../kit/text/quantities.ts";
 import { progressLine } from "../kit/text/reading_progress.ts";
 import type { Change, Plan } from "./plan.ts";
-import { formatPlanId, identifyPlan, requireReviewed } from "./plan_id.ts";
+import { formatPlanId, identifyPlan, requireMatchingPlanId } from "./plan_id.ts";
 import { describeDryRun, formatStep, summarizeSteps } from "./plan_text.ts";
 import { applyRestore, checkRestore, planRestore, type RestoreOptions } from "./restore_subtree.ts";
 import { showSteps } from "./show_plan.ts";
@@ -45,7 +45,7 @@ export async function restorePath(
   rules: Pick<RestoreOptions, "existing" | "deleteOthers">,
   flags: PlanFlags,
 ): Promise<void> {
-  const parents = to === undefined ? await missingParents(client, path) : [];
+  const parents = to === undefined ? await findMissingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
   const znodes = withParents(tree, client.chroot, parents, path, (to ?? path).slice(first.length));
   const { dryRun = false, json } = flags;
@@ -57,8 +57,8 @@ export async function restorePath(
     signal: new AbortController().signal,
     onCompared: (count) => progressLine.update(() => `${formatCount(count, "znode")} compared`),
   }).finally(() => progressLine.clear());
-  for (const warning of plan.warnings) note(warning);
-  requireReviewed(flags.plan, () => identifyPlan(plan));
+  for (const warning of plan.warnings) printNotice(warning);
+  requireMatchingPlanId(flags.plan, () => identifyPlan(plan));
   if (dryRun) {
     for (const line of showPlan(plan, flags)) output.print(line);
     output.end();
@@ -67,10 +67,10 @@ export async function restorePath(
   const changes: Change[] = [];
   await delaySignals(async (interruption) => {
     await applyRestore(client, plan, {
-      ...interruption.delay(),
+      ...interruption.deferInterrupt(),
       wasReviewed: flags.plan !== undefined,
-      onLoss: note,
-      onAdvanced: (counter) => note(formatStep(counter, "done")),
+      onLoss: printNotice,
+      onAdvanced: (counter) => printNotice(formatStep(counter, "done")),
       onWritten(written) {
         for (const change of written) {
           const { action, path } = change;
@@ -87,8 +87,8 @@ export async function restorePath(
 
 /** Delays the exit on a signal until `work` has stopped and reported the state that it leaves. */
 async function delaySignals(work: (interruption: Interruption) => Promise<void>): Promise<void> {
-  const interruption = new Interruption(note);
-  const signals = stopSignals();
+  const interruption = new Interruption(printNotice);
+  const signals = listStopSignals();
   let received: NodeJS.Signals | undefined;
   const onSignal = (signal: NodeJS.Signals) => {
     received ??= signal;
@@ -97,20 +97,20 @@ async function delaySignals(work: (interruption: Interruption) => Promise<void>)
   for (const signal of signals) process.on(signal, onSignal);
   try {
     await work(interruption);
-    if (received !== undefined) note(interruptedTooLate);
+    if (received !== undefined) printNotice(interruptedTooLate);
   } catch (error) {
     if (received === undefined || !(error instanceof CliError)) throw error;
-    note(error.message);
+    printNotice(error.message);
   } finally {
     for (const signal of signals) process.off(signal, onSignal);
   }
   if (received === undefined) return;
   process.kill(process.pid, received);
   // A signal does not kill the first process of a container.
-  process.exit(exitCodeAfter(received));
+  process.exit(signalToExitCode(received));
 }
 
-function note(sentence: string): void {
+function printNotice(sentence: string): void {
   writeErr(`zoon: ${sentence}\n`);
 }
 
@@ -132,7 +132,7 @@ function* showPlan(plan: Plan, { json, showData }: PlanFlags): Generator<string>
 }
 
 /** @returns The znodes above a path that do not exist, the topmost first. */
-async function missingParents(client: ZooKeeper, path: string): Promise<string[]> {
+async function findMissingParents(client: ZooKeeper, path: string): Promise<string[]> {
   const parents: string[] = [];
   for (let slash = path.lastIndexOf("/"); slash > 0; slash = path.lastIndexOf("/", slash - 1)) {
     const parent = path.slice(0, slash);

@@ -5,7 +5,7 @@
 import { MultiError, NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { failure } from "../kit/errors.ts";
 import { isReservedPath } from "../kit/explain_refusal.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
+import { quoteForShell } from "../kit/text/shell_word.ts";
 import { fetchAcl } from "./acls.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
 import { type ApplyContext, explainApply } from "./explain_apply.ts";
@@ -128,7 +128,7 @@ export async function moveSubtree(
       remedy: `If ${from} still exists, move it again`,
       aclRemedy: "setAcl removes the extra entries, which are the last ones",
     }
-    : { remedy: `${from} is unchanged. ${describeCompletion(move, `deleteall ${shellWord(from)}`)}` };
+    : { remedy: `${from} is unchanged. ${describeCompletion(move, `deleteall ${quoteForShell(from)}`)}` };
   // The copy gets its counters and final ACLs before anything is deleted.
   const first = isAtomic ? whole : await planCreation(client, to, nodes);
   await write(client, first, options, advice).catch((error: unknown) => {
@@ -136,7 +136,8 @@ export async function moveSubtree(
   });
   if (isAtomic) return;
   await write(client, await completePlan(client, { changes: deletes, counters: [], warnings: [] }), options, {
-    remedy: `${to} is complete, and ${from} still has the rest. deleteall ${shellWord(from)} deletes that, ` +
+    remedy:
+      `${to} is complete, and ${from} still has the rest. deleteall ${quoteForShell(from)} deletes that, ` +
       "including anything that other clients have written there since",
     earlier: first.changes,
   });
@@ -145,8 +146,8 @@ export async function moveSubtree(
 /** A second `cp` or `mv` would refuse the target, which exists now. */
 function describeCompletion({ from, to }: Copy, ...more: string[]): string {
   const commands = [
-    `export ${shellWord(from)} FILE`,
-    `import -f --if-different ${shellWord(to)} FILE`,
+    `export ${quoteForShell(from)} FILE`,
+    `import -f --if-different ${quoteForShell(to)} FILE`,
     ...more,
   ];
   return `To complete the copy, run in zoon shell: ${

@@ -1,7 +1,7 @@
 /** Deletes whole subtrees, although others may change them meanwhile. */
 import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { failure } from "../kit/errors.ts";
-import { zkErrorSentence } from "../kit/error_text.ts";
+import { formatZkError } from "../kit/error_text.ts";
 import { isReservedPath } from "../kit/explain_refusal.ts";
 import { deleteAtOnce } from "./keeper_server.ts";
 import { forEachPipelined, groupPaths } from "./subtree.ts";
@@ -58,7 +58,7 @@ export async function deleteSubtree(
       if (deleted === before) onFound?.(count);
     };
     try {
-      for await (const paths of childrenFirst(client, root, { signal, onFound: onListed })) {
+      for await (const paths of listChildrenFirst(client, root, { signal, onFound: onListed })) {
         if (batch > 0) await deleteInBatches(client, paths, batch, signal, done);
         else await deleteSingly(client, paths, signal, done);
       }
@@ -77,7 +77,7 @@ export async function deleteSubtree(
  * @returns The paths of a subtree in portions, each znode after all that are below it.
  * @throws As {@link walk}.
  */
-async function* childrenFirst(
+async function* listChildrenFirst(
   client: ZooKeeper,
   root: string,
   options: WalkOptions,
@@ -143,7 +143,7 @@ function explainDeleteFailure(root: string, error: unknown, deleted: number): un
     return failure(message, {
       code: "NOAUTH",
       path: error.path ?? root,
-      sentence: zkErrorSentence(error),
+      sentence: formatZkError(error),
       cause: error,
     });
   }

@@ -15,7 +15,7 @@ import { type Dirent, readdirSync, readFileSync, realpathSync, type Stats, statS
 import { isAbsolute, join, relative, sep } from "node:path";
 import { pathProblem } from "../../../src/protocol/path.ts";
 import { CliError, interrupted, wrongUsage } from "../kit/errors.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
+import { describeFileError } from "../kit/files/file_reason.ts";
 import { pause } from "../kit/pause.ts";
 import { showText } from "../kit/text/show.ts";
 import { guessSequence } from "./sequence_counters.ts";
@@ -75,7 +75,7 @@ export async function readDirectory(directory: string, options: FileOptions): Pr
   } catch (error) {
     throw error instanceof CliError
       ? error
-      : wrongUsage(`Cannot read ${showText(file)}: ${fileReason(error)}`);
+      : wrongUsage(`Cannot read ${showText(file)}: ${describeFileError(error)}`);
   }
   return { znodes, hidden };
 }

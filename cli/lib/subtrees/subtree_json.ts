@@ -26,10 +26,10 @@ import { decodeText, LineError } from "../../../src/base/text.ts";
 import { findClosestWord } from "../../../src/base/nearest.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { pathProblem } from "../../../src/protocol/path.ts";
-import { isOpenAcl, parseAclEntry, permsText } from "../kit/text/acl_text.ts";
+import { formatPerms, isOpenAcl, parseAclEntry } from "../kit/text/acl_text.ts";
 import { wrongUsage } from "../kit/errors.ts";
-import { lineOfKeys, parseJson } from "../kit/text/json_lines.ts";
-import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
+import { findLineOfKeyPath, parseJson } from "../kit/text/json_lines.ts";
+import { fromBase64, toBase64, tryDecodeUtf8 } from "../kit/text/show.ts";
 import { findNumberedParents, guessSequence } from "./sequence_counters.ts";
 import type { ZnodeContent } from "./subtree.ts";
 
@@ -85,7 +85,7 @@ export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): str
       ...(data === null ? {} : { data: dataToJson(data) }),
       ...(isOpenAcl(acl)
         ? {}
-        : { acl: acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permsText(perms)}`) }),
+        : { acl: acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${formatPerms(perms)}`) }),
       ...(typeof kind === "object" ? kind : kind === "container" ? { container: true } : {}),
       ...(numbered.has(relativePath) ? { sequence } : {}),
     };
@@ -102,7 +102,7 @@ export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): str
 }
 
 function dataToJson(data: Uint8Array): string | { base64: string } {
-  return utf8Text(data) ?? { base64: toBase64(data) };
+  return tryDecodeUtf8(data) ?? { base64: toBase64(data) };
 }
 
 /** True if the bytes begin like a JSON object, as no snapshot does. */
@@ -140,7 +140,7 @@ export function subtreeFromJson(text: string): { readonly path: string; readonly
     }
     if (!(error instanceof WrongValue)) throw error;
     const place = error.keys.length === 0 ? "" : `${error.keys.join(".")}: `;
-    const line = lineOfKeys(text, error.keys);
+    const line = findLineOfKeyPath(text, error.keys);
     throw wrongUsage(
       `This is not a subtree that "export" wrote: ${place}${error.message} (line ${line})`,
     );

@@ -51,7 +51,7 @@ export class TemporaryAcls {
       // The readers of the old data must not see the new data, nor the other way round.
       const acl = await (hasNewData
         ? this.#parents.makeInterimAcl(oldAcl, znode.acl)
-        : this.#parents.extend(znode.acl));
+        : this.#parents.addOwnEntries(znode.acl));
       if (signal.aborted) {
         return;
       }
@@ -84,7 +84,11 @@ export class TemporaryAcls {
     return this.#forEachInterim(async (change) => {
       const { path, znode, isParent, hasNewData, aclVersion } = change;
       const interim = this.#interim.get(change);
-      const acl = !isParent ? znode.acl : hasNewData ? await this.#parents.extend(znode.acl) : interim!;
+      const acl = !isParent
+        ? znode.acl
+        : hasNewData
+        ? await this.#parents.addOwnEntries(znode.acl)
+        : interim!;
       if (acl !== interim) await this.#replace(path, acl, aclVersion + 1);
       if (acl === znode.acl) this.#final.add(change);
       else this.#extended.set(change, aclVersion + (acl === interim ? 1 : 2));
@@ -97,7 +101,7 @@ export class TemporaryAcls {
    *
    * @throws {ZkError}
    */
-  limitParents(): Promise<void> {
+  setFinalParentAcls(): Promise<void> {
     const parents = [...this.#extended].sort(([one], [other]) => other.path.length - one.path.length);
     return this.#forEach(parents, (hasFailed) => hasFailed, async ([change, version]) => {
       await this.#replace(change.path, findWrittenAcl(change), version).catch((error: unknown) => {
@@ -116,7 +120,7 @@ export class TemporaryAcls {
     const written = committed.flatMap((change) =>
       change.action === "create" || change.action === "setAcl" ? change : []
     );
-    if (await this.#parents.keepsAccess(parent.path, written)) await this.limitParents();
+    if (await this.#parents.keepsAccess(parent.path, written)) await this.setFinalParentAcls();
   }
 
   /** True if the znode is known to have the ACL of this change. */

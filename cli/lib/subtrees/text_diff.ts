@@ -1,7 +1,7 @@
 import { structuredPatch } from "diff";
-import { dataExcerpt } from "../kit/text/data_excerpt.ts";
+import { formatDataExcerpt } from "../kit/text/data_excerpt.ts";
 import { formatCount, groupDigits } from "../kit/text/quantities.ts";
-import { showText, utf8Text } from "../kit/text/show.ts";
+import { showText, tryDecodeUtf8 } from "../kit/text/show.ts";
 
 /** Maximum number of added and removed lines. The time for a diff grows with its square. */
 const editsMax = 1_000;
@@ -18,10 +18,10 @@ const invisible = /(?! )[\p{Cf}\p{Z}]|(?<![ \t])[ \t]+$/gu;
 /** @returns The lines of a unified diff, safe for a terminal. Binary data gets a single line. */
 export function diffData(before: Uint8Array | null, after: Uint8Array | null): string[] {
   const [old, now] = [before, after].map((data) =>
-    data === null ? "" : data.includes(0) ? null : utf8Text(data)
+    data === null ? "" : data.includes(0) ? null : tryDecodeUtf8(data)
   );
   if (old === null || now === null || old === now) {
-    const at = before?.length && after?.length ? countCommon(before, after) : 0;
+    const at = before?.length && after?.length ? measureCommonPrefix(before, after) : 0;
     return [
       `(${describe(before)} -> ${describe(after)}${
         at > 0 ? `; the first ${groupDigits(at)} are the same` : ""
@@ -53,7 +53,7 @@ export function diffSizes(before: Uint8Array | null, after: Uint8Array | null, i
 /** True if an excerpt shows all of the data, and each of its characters. */
 export function fitsExcerpt(data: Uint8Array | null): boolean {
   if (data === null) return true;
-  const text = dataExcerpt(data);
+  const text = formatDataExcerpt(data);
   return !text.endsWith(` bytes)`) && !text.includes("\t") && text.search(invisible) < 0;
 }
 
@@ -63,18 +63,18 @@ function showLines(lines: readonly string[]): string[] {
   return lines.map((line, at) => {
     const [mark, text, partner] = [line[0], line.slice(1), partners.get(at)];
     if (mark !== "-" && mark !== "+") return mark + showText(cutAround(text, 0, contextChars));
-    return mark + (partner === undefined ? revealText(text) : showChange(text, partner));
+    return mark + (partner === undefined ? escapeInvisible(text) : showChange(text, partner));
   });
 }
 
 /** @param partner The line that `text` replaces, or that replaces `text`. */
 function showChange(text: string, partner: string): string {
-  if (text.length <= wholeChars && !text.includes("\t")) return revealText(text);
-  const start = countCommon(text, partner);
+  if (text.length <= wholeChars && !text.includes("\t")) return escapeInvisible(text);
+  const start = measureCommonPrefix(text, partner);
   let end = text.length;
   const shift = partner.length - end;
   while (end > start && end + shift > start && text[end - 1] === partner[end + shift - 1]) end--;
-  const shown = revealText(cutAround(text, start, end));
+  const shown = escapeInvisible(cutAround(text, start, end));
   return text.slice(start, end).includes("\t") ? shown.replaceAll("\t", "\\t") : shown;
 }
 
@@ -99,7 +99,7 @@ function cutAround(text: string, start: number, end: number): string {
   return `${from > 0 ? "…" : ""}${text.slice(from, to).toWellFormed()}${to < text.length ? "…" : ""}`;
 }
 
-function revealText(text: string): string {
+function escapeInvisible(text: string): string {
   return showText(text).replace(
     invisible,
     (found) => Buffer.from(found).toString("hex").replace(/../g, "\\x$&"),
@@ -107,7 +107,7 @@ function revealText(text: string): string {
 }
 
 /** @returns The length of the common prefix. */
-function countCommon(one: ArrayLike<unknown>, other: ArrayLike<unknown>): number {
+function measureCommonPrefix(one: ArrayLike<unknown>, other: ArrayLike<unknown>): number {
   let length = 0;
   while (length < one.length && one[length] === other[length]) length++;
   return length;

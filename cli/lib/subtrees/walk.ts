@@ -8,7 +8,7 @@
 import { NoAuthError, NoNodeError, type Stat, type WatchListener, type ZooKeeper } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { interrupted } from "../kit/errors.ts";
-import { collectIfLarge, pause } from "../kit/pause.ts";
+import { collectGarbageIfNeeded, pause } from "../kit/pause.ts";
 import { ChildList } from "./child_list.ts";
 import { ReadBatches } from "./read_batches.ts";
 import { kindOf } from "./znode_kind.ts";
@@ -96,7 +96,7 @@ export async function* walk(
     const parents = yield* visitFrom(starts, reader, options);
     starts = [];
     for (const parent of parents) {
-      const child = childVisit(parent, 0);
+      const child = createChildVisit(parent, 0);
       if (child !== null) (parent.isCrowded ? crowded : starts).push(child);
     }
     if (starts.length === 0) [starts, crowded] = [crowded, []];
@@ -175,7 +175,7 @@ class Visit implements Visited {
 }
 
 /** @returns The first child at or after the index `from` that is not skipped. */
-function childVisit(parent: Visit, from: number): Visit | null {
+function createChildVisit(parent: Visit, from: number): Visit | null {
   const children = parent.children!;
   for (let place = from; place < children.length; place++) {
     const name = children.nameAt(place);
@@ -225,9 +225,9 @@ class ReadAhead implements Disposable {
   async waitFor(visit: Visit): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#awaited = { visit, wake: resolve };
-    this.#pump();
+    this.#sendNextRequests();
     await (visit.state === "known" ? pause() : promise);
-    collectIfLarge();
+    collectGarbageIfNeeded();
     this.#awaited = null;
   }
 
@@ -239,20 +239,20 @@ class ReadAhead implements Disposable {
     this.#ahead--;
   }
 
-  #pump(): void {
+  #sendNextRequests(): void {
     if (this.#isEnded) return;
     if (this.#inFlight > walkRequestsLow && this.#awaited?.visit.state !== "waiting") return;
     for (let visit = this.#first; visit !== null;) {
       const isFull = this.#inFlight >= walkRequestsMax || this.#ahead >= walkAheadMax;
       if (isFull && visit !== this.#awaited?.visit) return;
-      visit = visit.state === "waiting" ? this.#ask(visit) : visit.after;
+      visit = visit.state === "waiting" ? this.#requestZnode(visit) : visit.after;
     }
   }
 
   /** Starts to read a znode. @returns The next znode that has not been read yet. */
-  #ask(visit: Visit): Visit | null {
+  #requestZnode(visit: Visit): Visit | null {
     const { origin } = visit;
-    visit.nextSibling = origin && childVisit(origin.parent, origin.place + 1);
+    visit.nextSibling = origin && createChildVisit(origin.parent, origin.place + 1);
     this.#insert(visit.nextSibling, visit);
     const next = visit.after;
     if (this.#stopsDescentAt(visit)) {
@@ -286,7 +286,7 @@ class ReadAhead implements Disposable {
     }
     this.#inFlight--;
     this.#onKnown(visit);
-    this.#pump();
+    this.#sendNextRequests();
   }
 
   async #list(visit: Visit): Promise<void> {
@@ -301,7 +301,7 @@ class ReadAhead implements Disposable {
       visit.hasOnlyLeaves = await this.#countBelow(visit.path) === children.length;
     }
     visit.children = children;
-    if (!byLevel) visit.firstChild = childVisit(visit, 0);
+    if (!byLevel) visit.firstChild = createChildVisit(visit, 0);
     this.#insert(visit.firstChild, visit);
     onFound?.(this.#found += children.length);
   }

@@ -45,7 +45,7 @@ export function addSizes(one: Size, other: Size): Size {
 }
 
 /** @returns The `jute.maxbuffer` that a multi needs for operations of this size. */
-export function neededBufferBytes({ requestBytes, txnBytes }: Size): number {
+export function computeNeededBufferBytes({ requestBytes, txnBytes }: Size): number {
   return Math.max(requestBytes + requestFrameBytes, txnBytes + txnFrameBytes - txnExtraBytes);
 }
 

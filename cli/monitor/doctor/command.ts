@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { milliseconds } from "../../lib/kit/flags.ts";
+import { createMillisecondsParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -28,7 +28,7 @@ export function defineDoctorCommand() {
     .option(
       "--timeout <time>",
       "timeout for each answer, in ms or with a unit such as 5s (default: 2s for a server's first answer, then 5s)",
-      milliseconds(600_000),
+      createMillisecondsParser(600_000),
     )
     .option("--json", "print one JSON object")
     .addHelpText("after", more)

@@ -1,9 +1,9 @@
-import { hostsToAsk } from "../../lib/server_files/installed_server.ts";
+import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { askOrExplain } from "../../lib/kit/connect/diagnosis.ts";
-import { askWord } from "../../lib/kit/connect/four_letter_word.ts";
-import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { choosePaint, isScreen, type Paint } from "../../lib/kit/text/style.ts";
+import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
+import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { chooseStyler, isCursorTerminal, type Paint } from "../../lib/kit/text/style.ts";
 import { checkFiles } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import { checkLog } from "../../lib/checks/log_checks.ts";
@@ -38,12 +38,12 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
   const findings = zooCfg === undefined ? [] : await checkFiles(zooCfg, timeout);
   if (log !== undefined) findings.push(...checkLog(log));
   if ((zooCfg === undefined && log === undefined) || server !== undefined) {
-    const hosts = server ?? await hostsToAsk();
-    const addresses = await distinctServers(readConnectionString(hosts).servers);
-    const ask: typeof askWord = (address, word) =>
+    const hosts = server ?? await chooseDefaultServers();
+    const addresses = await deduplicateServers(readConnectionString(hosts).servers);
+    const ask: typeof sendFourLetterWord = (address, word) =>
       word === "srvr"
         ? askOrExplain(address, word, flags.timeout ?? firstAnswerMsMax)
-        : askWord(address, word, timeout);
+        : sendFourLetterWord(address, word, timeout);
     const evidence = await Promise.all(addresses.map(async (address) => {
       const first = await examineServer(address, timeout, undefined, ask);
       // The server's role changed between two four-letter words, so the replies are inconsistent.
@@ -60,13 +60,15 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
   }
   findings.sort((one, other) => severities.indexOf(one.severity) - severities.indexOf(other.severity));
   writeOut(
-    json === true ? `${JSON.stringify({ findings })}\n` : findingsText(findings, choosePaint(isScreen())),
+    json === true
+      ? `${JSON.stringify({ findings })}\n`
+      : formatFindings(findings, chooseStyler(isCursorTerminal())),
   );
   const worst = findings[0]?.severity ?? "note";
   return { note: 0, warning: 1, error: 2 }[worst];
 }
 
-function findingsText(findings: readonly Finding[], paint: Paint): string {
+function formatFindings(findings: readonly Finding[], paint: Paint): string {
   const lines = findings.map(({ severity, where, seen, advice }) =>
     `${paint(styles[severity], severity)}  ${where}: ${seen}\n       → ${advice}\n`
   );

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { milliseconds } from "../../lib/kit/flags.ts";
+import { createMillisecondsParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -28,7 +28,7 @@ export function defineHealthCommand() {
     .option(
       "--timeout <time>",
       "timeout for the answer, in ms or with a unit such as 5s",
-      milliseconds(600_000),
+      createMillisecondsParser(600_000),
       2_000,
     )
     .addHelpText("after", more)

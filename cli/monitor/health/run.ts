@@ -4,8 +4,8 @@ import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_ad
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
-import { findServerProblem, sicknessAdvice, stateOf } from "../../lib/servers/server_status.ts";
-import { namedServers } from "../../lib/kit/connect/named_servers.ts";
+import { explainSickness, findServerProblem, stateOf } from "../../lib/servers/server_status.ts";
+import { readServersVariable } from "../../lib/kit/connect/named_servers.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { locateInstalledServer, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
 
@@ -20,7 +20,9 @@ export async function runHealth(
   mustServe: boolean,
   timeoutMs: number,
 ): Promise<ExitCode> {
-  const address = zooCfg === undefined ? server ?? ownServer() : locateServerByZooCfg(zooCfg, server).own;
+  const address = zooCfg === undefined
+    ? server ?? chooseDefaultServer()
+    : locateServerByZooCfg(zooCfg, server).own;
   if (address === undefined) {
     throw wrongUsage(
       `the dataDir of ${zooCfg} has no readable myid that matches one of its servers: name the server with -s`,
@@ -28,7 +30,7 @@ export async function runHealth(
   }
   const status = await readStatus(await resolveAddress(address), timeoutMs);
   const { report, sickness } = status;
-  const advice = sickness && showText(sicknessAdvice(sickness));
+  const advice = sickness && showText(explainSickness(sickness));
   if (mustServe && hasFallenBehind(sickness)) {
     writeErr(`zoon: ${status.server} is not ready: ${advice}\n`);
     return ExitCode.failed;
@@ -43,8 +45,8 @@ export async function runHealth(
 }
 
 /** Uses `ZOON_SERVER` only if it names one server: in a container it may list a whole ensemble. */
-function ownServer(): string {
-  const named = namedServers();
+function chooseDefaultServer(): string {
+  const named = readServersVariable();
   if (named !== undefined && !named.includes(",") && !named.startsWith(srvScheme)) return named;
   return locateInstalledServer()?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
 }

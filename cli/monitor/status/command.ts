@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { milliseconds } from "../../lib/kit/flags.ts";
+import { createMillisecondsParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -25,7 +25,7 @@ export function defineStatusCommand() {
     .option(
       "--timeout <time>",
       "timeout for each server, in ms or with a unit such as 5s",
-      milliseconds(600_000),
+      createMillisecondsParser(600_000),
       2_000,
     )
     .option("--json", "print one JSON object")

@@ -1,8 +1,8 @@
-import { namedServers } from "../../lib/kit/connect/named_servers.ts";
+import { readServersVariable } from "../../lib/kit/connect/named_servers.ts";
 import type { ExitCode } from "../../lib/kit/errors.ts";
-import { howToStart } from "../../lib/kit/files/installed_config.ts";
+import { adviseOnStartingServer } from "../../lib/kit/files/installed_config.ts";
 import { writeErr } from "../../lib/kit/output.ts";
-import { hostsToAsk, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
+import { chooseDefaultServers, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
 import { printAnswer } from "../../lib/servers/servers_answer.ts";
 import { askStatus } from "../../lib/servers/status_answer.ts";
 
@@ -16,9 +16,13 @@ export interface StatusFlags {
 /** Asks the servers and prints a table. @throws {CliError} The connection string is not valid. */
 export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags): Promise<ExitCode> {
   const listed = zooCfg === undefined ? undefined : locateServerByZooCfg(zooCfg, server);
-  const answer = await askStatus(listed?.all ?? server ?? await hostsToAsk(), timeout, listed?.voters);
+  const answer = await askStatus(
+    listed?.all ?? server ?? await chooseDefaultServers(),
+    timeout,
+    listed?.voters,
+  );
   const exitCode = printAnswer(answer, json === true);
-  const isNoneHere = (zooCfg ?? server ?? namedServers()) === undefined && answer.nothingListens;
-  if (isNoneHere && json !== true) writeErr(`\n${howToStart()}.\n`);
+  const isNoneHere = (zooCfg ?? server ?? readServersVariable()) === undefined && answer.nothingListens;
+  if (isNoneHere && json !== true) writeErr(`\n${adviseOnStartingServer()}.\n`);
   return exitCode;
 }

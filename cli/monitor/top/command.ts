@@ -1,5 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { durationMs, milliseconds, wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createMillisecondsParser, parseDurationFlag, wholeNumberParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -20,16 +20,17 @@ export function defineTopCommand() {
     .description("Show live request rates, latencies and the busiest clients.")
     .option("-s, --server <hosts>", "servers to watch: host:port,host:port…")
     .addOption(
-      new Option("-i, --interval <time>", "time between two measurements").argParser(durationMs).default(
-        2_000,
-        "2s",
-      ),
+      new Option("-i, --interval <time>", "time between two measurements").argParser(parseDurationFlag)
+        .default(
+          2_000,
+          "2s",
+        ),
     )
     .option("-n, --count <n>", "exit after this many measurements", wholeNumberParser(1, 1_000_000_000))
     .option(
       "--timeout <time>",
       "timeout for each answer, in ms or with a unit such as 5s",
-      milliseconds(600_000),
+      createMillisecondsParser(600_000),
       2_000,
     )
     .option("--json", "print one JSON object per interval")

@@ -1,7 +1,7 @@
 import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import { explainWaiting, type ServerEvidence } from "../../lib/servers/server_evidence.ts";
-import { countLagTxns, rate, ratesBetween } from "../../lib/servers/server_rates.ts";
-import { waitingText } from "../../lib/servers/waiting.ts";
+import { computePerSecond, countLagTxns, ratesBetween } from "../../lib/servers/server_rates.ts";
+import { formatWaitReason } from "../../lib/servers/waiting.ts";
 
 /**
  * Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement.
@@ -59,15 +59,17 @@ export interface Measurement {
 }
 
 /** Compares two measurements of the same servers. Without an earlier one there are no rates. */
-export function loadBetween(earlier: Measurement | undefined, now: Measurement): EnsembleLoad {
+export function computeEnsembleLoad(earlier: Measurement | undefined, now: Measurement): EnsembleLoad {
   const seconds = earlier === undefined ? NaN : (now.atMs - earlier.atMs) / 1000;
   const servers = now.servers.map((server, at) =>
-    serverLoad(earlier?.servers[at], server, seconds, now.servers)
+    computeServerLoad(earlier?.servers[at], server, seconds, now.servers)
   );
   const rates = servers.flatMap(({ requestsPerSecond }) => requestsPerSecond ?? []);
-  const clients = now.servers.flatMap((server, at) => clientLoads(earlier?.servers[at], server, seconds));
+  const clients = now.servers.flatMap((server, at) =>
+    computeClientLoads(earlier?.servers[at], server, seconds)
+  );
   return {
-    writesPerSecond: rate(
+    writesPerSecond: computePerSecond(
       parseZxidCounter(newestZxid(earlier?.servers ?? [])),
       parseZxidCounter(newestZxid(now.servers)),
       seconds,
@@ -81,7 +83,7 @@ export function loadBetween(earlier: Measurement | undefined, now: Measurement):
   };
 }
 
-function serverLoad(
+function computeServerLoad(
   before: ServerEvidence | undefined,
   now: ServerEvidence,
   seconds: number,
@@ -94,7 +96,7 @@ function serverLoad(
   return {
     server,
     state: describeServerState(now),
-    problem: problem ?? (waiting && waitingText(waiting)),
+    problem: problem ?? (waiting && formatWaitReason(waiting)),
     sickness,
     ...rates,
     outstanding: report?.outstanding,
@@ -130,7 +132,7 @@ function parseZxidCounter(zxid: string | undefined): number | undefined {
 const connectionPattern =
   /^ \/(\S+)\[\d+\]\(queued=(\d+),recved=(\d+),sent=\d+,sid=(0x[0-9a-f]+),lop=(\w+).*,maxlat=(\d+)/;
 
-function clientLoads(
+function computeClientLoads(
   before: ServerEvidence | undefined,
   now: ServerEvidence,
   seconds: number,
@@ -138,7 +140,7 @@ function clientLoads(
   const earlier = new Map(readConnections(before).map((each) => [`${each.client} ${each.session}`, each]));
   return readConnections(now).flatMap(({ received, ...client }) => {
     const start = earlier.get(`${client.client} ${client.session}`)?.received ?? 0;
-    const requestsPerSecond = rate(start, received, seconds) ?? 0;
+    const requestsPerSecond = computePerSecond(start, received, seconds) ?? 0;
     return requestsPerSecond === 0 ? [] : [{ ...client, server: now.server, requestsPerSecond }];
   });
 }

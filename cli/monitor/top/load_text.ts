@@ -1,9 +1,9 @@
-import { bytesText } from "../../lib/kit/text/quantities.ts";
+import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { Paint } from "../../lib/kit/text/style.ts";
-import { type Column, cut, tableLines } from "../../lib/kit/text/table.ts";
+import { type Column, cut, formatTableLines } from "../../lib/kit/text/table.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { wrapText } from "../../lib/kit/text/wrap_text.ts";
-import { sicknessAdvice } from "../../lib/servers/server_status.ts";
+import { explainSickness } from "../../lib/servers/server_status.ts";
 import type { EnsembleLoad, ServerLoad } from "./load.ts";
 
 const serverColumns: readonly Column[] = [
@@ -28,7 +28,7 @@ const clientColumns: readonly Column[] = [
 ];
 
 /** @returns One screen of lines: the ensemble, its servers, and as many clients as there is room for. */
-export function loadLines(
+export function formatLoadScreen(
   load: EnsembleLoad,
   { width, rows, paint }: { width: number; rows: number; paint: Paint },
 ): string[] {
@@ -36,14 +36,16 @@ export function loadLines(
   const watches = known.reduce((sum, { watches = 0 }) => sum + watches, 0);
   const znodes = Math.max(0, ...known.map(({ znodes = 0 }) => znodes));
   const head =
-    `${countText(load.requestsPerSecond)} requests/s  ${countText(load.writesPerSecond)} writes/s  ` +
-    `${countText(znodes)} znodes  ${countText(watches)} watches`;
+    `${formatCountOrDash(load.requestsPerSecond)} requests/s  ${
+      formatCountOrDash(load.writesPerSecond)
+    } writes/s  ` +
+    `${formatCountOrDash(znodes)} znodes  ${formatCountOrDash(watches)} watches`;
   const lines = [
     cut(head, width),
     "",
-    ...tableLines(serverColumns, load.servers.map(serverRow), { width, paint }),
+    ...formatTableLines(serverColumns, load.servers.map(serverRow), { width, paint }),
     ...load.servers.flatMap(({ server, problem, sickness }) =>
-      [problem, sickness && sicknessAdvice(sickness)].filter((text) => text !== undefined)
+      [problem, sickness && explainSickness(sickness)].filter((text) => text !== undefined)
         .flatMap((text) => wrapText(`${server}: ${showText(text)}`, width))
     ).map((line) => cut(line, width)),
   ];
@@ -53,12 +55,12 @@ export function loadLines(
     client.client,
     client.server,
     client.session,
-    countText(client.requestsPerSecond),
+    formatCountOrDash(client.requestsPerSecond),
     String(client.queued),
     String(client.maxLatencyMs),
     client.lastRequest,
   ]);
-  return [...lines, "", ...tableLines(clientColumns, clients, { width, paint })];
+  return [...lines, "", ...formatTableLines(clientColumns, clients, { width, paint })];
 }
 
 function serverRow(load: ServerLoad) {
@@ -67,16 +69,16 @@ function serverRow(load: ServerLoad) {
   return [
     load.server,
     isServing ? load.state : { text: load.state, style: "red" as const },
-    countText(load.requestsPerSecond),
+    formatCountOrDash(load.requestsPerSecond),
     times.map((ms) => ms === undefined ? "-" : String(ms)).join("/"),
-    countText(load.outstanding),
-    countText(load.connections),
-    countText(load.lagTxns),
-    load.diskBytes === undefined ? "-" : bytesText(load.diskBytes),
+    formatCountOrDash(load.outstanding),
+    formatCountOrDash(load.connections),
+    formatCountOrDash(load.lagTxns),
+    load.diskBytes === undefined ? "-" : formatBytes(load.diskBytes),
   ];
 }
 
 /** @returns `12,345`; `-` if unknown. */
-function countText(count: number | undefined): string {
+function formatCountOrDash(count: number | undefined): string {
   return count === undefined ? "-" : Math.round(count).toLocaleString("en-US");
 }

@@ -1,13 +1,13 @@
 import { isatty } from "node:tty";
 import { type EvidenceWord, examineServer } from "../../lib/servers/server_evidence.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
-import { hostsToAsk } from "../../lib/server_files/installed_server.ts";
+import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
-import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
-import { type EnsembleLoad, loadBetween, type Measurement } from "./load.ts";
-import { loadLines } from "./load_text.ts";
+import { chooseStyler, isCursorTerminal } from "../../lib/kit/text/style.ts";
+import { computeEnsembleLoad, type EnsembleLoad, type Measurement } from "./load.ts";
+import { formatLoadScreen } from "./load_text.ts";
 
 export interface TopFlags {
   readonly server?: string;
@@ -30,13 +30,13 @@ const ctrlC = "\x03";
  * @throws {CliError} The connection string is not valid.
  */
 export async function runTop({ server, interval, count, timeout, json }: TopFlags): Promise<ExitCode> {
-  const hosts = server ?? await hostsToAsk();
-  const addresses = await distinctServers(readConnectionString(hosts).servers);
+  const hosts = server ?? await chooseDefaultServers();
+  const addresses = await deduplicateServers(readConnectionString(hosts).servers);
   const measure = async (): Promise<Measurement> => {
     const servers = await Promise.all(addresses.map((each) => examineServer(each, timeout, words)));
     return { atMs: performance.now(), servers };
   };
-  const isLive = json !== true && isScreen();
+  const isLive = json !== true && isCursorTerminal();
   const times = count ?? (isLive || json === true ? Infinity : 1);
   const stopped = Promise.withResolvers<"stopped">();
   const pause = () => Promise.race([stopped.promise, Bun.sleep(Math.max(interval, shortestIntervalMs))]);
@@ -44,14 +44,16 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
   const release = isLive ? enterFullScreen(() => stopped.resolve("stopped")) : () => {};
   try {
     let earlier = await measure();
-    if (isLive) draw(loadBetween(undefined, earlier));
+    if (isLive) draw(computeEnsembleLoad(undefined, earlier));
     for (let done = 0; done < times; done++) {
       if (await pause() === "stopped") break;
       const now = await measure();
-      const load = loadBetween(earlier, now);
+      const load = computeEnsembleLoad(earlier, now);
       if (isLive) draw(load);
       else if (json === true) writeOut(`${JSON.stringify({ time: new Date().toISOString(), ...load })}\n`);
-      else writeOut(loadLines(load, { width: 80, rows: 24, paint: choosePaint(false) }).join("\n") + "\n");
+      else {writeOut(
+          formatLoadScreen(load, { width: 80, rows: 24, paint: chooseStyler(false) }).join("\n") + "\n",
+        );}
       earlier = now;
     }
     return earlier.servers.some(({ isServing }) => isServing) ? ExitCode.done : ExitCode.failed;
@@ -64,7 +66,7 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
 function draw(load: EnsembleLoad): void {
   const [columns, rows] = [process.stdout.columns || 80, process.stdout.rows || 24];
   // The last column and row stay free: some terminals scroll when they are filled.
-  const lines = loadLines(load, { width: columns - 1, rows: rows - 1, paint: choosePaint(true) });
+  const lines = formatLoadScreen(load, { width: columns - 1, rows: rows - 1, paint: chooseStyler(true) });
   writeOut(`\x1b[H${lines.map((line) => `${line}\x1b[K\r\n`).join("")}\x1b[J`);
 }
 

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { milliseconds } from "../../lib/kit/flags.ts";
+import { createMillisecondsParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -21,7 +21,7 @@ export function defineUpgradeCheckCommand() {
     .option(
       "--timeout <time>",
       "timeout for each answer, in ms or with a unit such as 5s",
-      milliseconds(600_000),
+      createMillisecondsParser(600_000),
       5_000,
     )
     .option("--json", "print one JSON object")

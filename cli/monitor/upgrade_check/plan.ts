@@ -5,7 +5,7 @@ import type { Finding } from "../../lib/servers/finding.ts";
 import { checkHealth } from "../../lib/checks/server_checks.ts";
 import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
 import type { ServerReport } from "../../lib/servers/server_report.ts";
-import { checkRunningTreeFit, treeLimitChanges } from "./tree_fit.ts";
+import { checkRunningTreeFit, describeNewTreeLimit } from "./tree_fit.ts";
 
 /** Whether and how to upgrade. */
 export interface UpgradePlan {
@@ -91,7 +91,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
       advice: "upgrade Apache's servers to one of those first",
     });
   }
-  obstacles.push(...missingFollowers(servers), ...servers.flatMap(checkRunningTreeFit));
+  obstacles.push(...checkFollowersSynced(servers), ...servers.flatMap(checkRunningTreeFit));
   const order = servers.flatMap(({ server, report }) =>
     report === undefined || isThisBuild(report) ? [] : [{
       server,
@@ -115,12 +115,12 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
     obstacles,
     ...hasApacheMember && { first: snapshotOnlyAdvice },
     order,
-    changes: [...changes, ...treeLimitChanges(servers)],
+    changes: [...changes, ...describeNewTreeLimit(servers)],
   };
 }
 
 /** While a voter is behind or down, stopping another one could end the quorum. */
-function missingFollowers(servers: readonly ServerEvidence[]): Finding[] {
+function checkFollowersSynced(servers: readonly ServerEvidence[]): Finding[] {
   const leader = servers.find(({ report }) => report?.mode === "leader");
   const synced = leader?.figures?.get("synced_followers");
   if (leader === undefined || synced === undefined) return [];

@@ -16,8 +16,8 @@ import { examineServer } from "../../lib/servers/server_evidence.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { configSources } from "../../lib/server_files/config_sources.ts";
+import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
 import { checkTreeFit } from "./tree_fit.ts";
 
@@ -37,13 +37,13 @@ export async function runUpgradeCheck(
 ): Promise<ExitCode> {
   const plan = existsSync(target) ? planForFiles(target) : await planForServers(target, timeout);
   const mayGo = plan.obstacles.length === 0;
-  writeOut(json === true ? `${JSON.stringify({ mayUpgrade: mayGo, ...plan })}\n` : planText(plan));
+  writeOut(json === true ? `${JSON.stringify({ mayUpgrade: mayGo, ...plan })}\n` : formatUpgradePlan(plan));
   return mayGo ? ExitCode.done : ExitCode.failed;
 }
 
 async function planForServers(hosts: string, timeoutMs: number): Promise<UpgradePlan> {
   if (/^[./]/.test(hosts)) throw wrongUsage(`${hosts} does not exist`);
-  const addresses = await distinctServers(readConnectionString(hosts).servers);
+  const addresses = await deduplicateServers(readConnectionString(hosts).servers);
   const words = ["srvr", "conf", "mntr", "hash"] as const;
   return planUpgrade(await Promise.all(addresses.map((each) => examineServer(each, timeoutMs, words))));
 }
@@ -54,7 +54,7 @@ const logging = { logLevel: "info", logFormat: "text" } as const;
 function findZooCfg(directory: string): string {
   const usual = join(directory, "zoo.cfg");
   try {
-    const { apache } = readEnvFiles(usual, {}, configSources(usual, logging)).main;
+    const { apache } = readEnvFiles(usual, {}, collectConfigSources(usual, logging)).main;
     const name = resolveText(apache.valueOf("ZOOCFG") ?? []) || "zoo.cfg";
     return name.includes("/") ? name : join(directory, name);
   } catch (error) {
@@ -78,7 +78,9 @@ function planForFiles(path: string): UpgradePlan {
   const changes = findings.filter(({ severity }) => severity === "warning").map(({ seen }) => seen);
   if (obstacles.length > 0) return { obstacles, order: [], changes };
   const { config, notices } = loadServerConfig(
-    isDataDir ? configSources(undefined, { ...logging, dataDir: path }) : configSources(zooCfg, logging),
+    isDataDir
+      ? collectConfigSources(undefined, { ...logging, dataDir: path })
+      : collectConfigSources(zooCfg, logging),
   );
   for (const { message, fields: { setting, line, remedy, flags } } of notices) {
     if (flags !== undefined) changes.push(`${message}: ${flags}`);
@@ -144,7 +146,7 @@ function servesObserversByPort({ settings, ensemble, serverId }: ServerConfig): 
   return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;
 }
 
-function planText({ obstacles, first, order, changes, data }: UpgradePlan): string {
+function formatUpgradePlan({ obstacles, first, order, changes, data }: UpgradePlan): string {
   const lines: string[] = [];
   if (data !== undefined) lines.push(data);
   if (first !== undefined) lines.push(`First ${first}.`);

@@ -1,7 +1,7 @@
 /** Checks that a tree is within this version's default of `maxTreeBytes`. */
 import { memoryShares } from "../../../src/base/memory_budget.ts";
 import { znodeOverheadBytes } from "../../../src/tree/tree_bytes.ts";
-import { bytesText } from "../../lib/kit/text/quantities.ts";
+import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
 import { parseTreeSize } from "../../lib/servers/server_report.ts";
@@ -10,7 +10,7 @@ const mebibyte = 2 ** 20;
 const stepMib = 256;
 
 /** @returns The memory, in MiB, that a server needs for its default limit to allow this tree. */
-function neededMib(treeBytes: number): number {
+function computeRequiredMemoryMib(treeBytes: number): number {
   let mib = stepMib;
   while (memoryShares(mib * mebibyte).tree < treeBytes) mib += stepMib;
   return mib;
@@ -24,10 +24,10 @@ export function checkTreeFit(where: string, treeBytes: number, memoryBytes: numb
     severity: "error",
     where,
     seen:
-      `the tree takes ${bytesText(treeBytes)}. With ${Math.round(memoryBytes / mebibyte)} MiB of memory ` +
-      `the default of maxTreeBytes is now ${bytesText(bytesMax)}, so writes would be refused`,
+      `the tree takes ${formatBytes(treeBytes)}. With ${Math.round(memoryBytes / mebibyte)} MiB of memory ` +
+      `the default of maxTreeBytes is now ${formatBytes(bytesMax)}, so writes would be refused`,
     advice: `delete znodes. Or restart each server with ${
-      neededMib(treeBytes)
+      computeRequiredMemoryMib(treeBytes)
     } MiB or more, or with maxTreeBytes in zoo.cfg`,
   }];
 }
@@ -44,16 +44,16 @@ export function checkRunningTreeFit({ server, report, figures }: ServerEvidence)
 }
 
 /** @returns A note about a large tree on servers that report neither a limit nor their memory. */
-export function treeLimitChanges(servers: readonly ServerEvidence[]): string[] {
+export function describeNewTreeLimit(servers: readonly ServerEvidence[]): string[] {
   const figures = servers.find(({ figures }) => figures?.has("znode_count") && !figures.has("tree_bytes"))
     ?.figures;
   if (figures === undefined) return [];
   const bytes = Number(figures.get("approximate_data_size")) +
     Number(figures.get("znode_count")) * znodeOverheadBytes;
-  const mib = neededMib(bytes);
+  const mib = computeRequiredMemoryMib(bytes);
   return mib === stepMib ? [] : [
     `maxTreeBytes limits the tree: for its ${
-      bytesText(bytes)
+      formatBytes(bytes)
     }, each server needs ${mib} MiB of memory or more`,
   ];
 }

@@ -3,9 +3,9 @@ import { dirname } from "node:path";
 import { openStderrLog } from "../../../src/io/log_sink.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import {
-  readOrders,
+  createWorkerLogger,
+  readWorkerSettings,
   serveAsWorker,
-  workerLogger,
   type WorkerOrders,
 } from "../../../src/io/workers/serve_as_worker.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
@@ -27,7 +27,7 @@ export async function runServerWorker(): Promise<void> {
     end();
   });
   const { logger: sink, drain } = openStderrLog(orders.logLevel, orders.logFormat);
-  const logger = workerLogger(sink, orders.index);
+  const logger = createWorkerLogger(sink, orders.index);
   const server = serveAsWorker(orders, logger);
 
   const failure = await Promise.race([ended, server.failed]);
@@ -44,7 +44,7 @@ export async function runServerWorker(): Promise<void> {
 
 async function readAndCheckOrders(onEnd: () => void): Promise<WorkerOrders> {
   try {
-    const orders = await readOrders(onEnd);
+    const orders = await readWorkerSettings(onEnd);
     if (orders.version === processStatus.version) return orders;
     throw new Error(`the server is ${orders.version} but this worker is ${processStatus.version}`);
   } catch (error) {

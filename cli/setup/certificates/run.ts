@@ -2,16 +2,16 @@ import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { selfName } from "../../lib/kit/self.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { choosePaint, isScreen } from "../../lib/kit/text/style.ts";
-import { tableLines } from "../../lib/kit/text/table.ts";
+import { getProgramName } from "../../lib/kit/self.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
+import { chooseStyler, isCursorTerminal } from "../../lib/kit/text/style.ts";
+import { formatTableLines } from "../../lib/kit/text/table.ts";
 import type { Owner } from "../../lib/server_files/authority.ts";
 import {
   type CertificateFile,
   CertificateFiles,
   checkNames,
-  shortAddress,
+  shortenIpv6Address,
 } from "../../lib/server_files/certificate_files.ts";
 
 export interface CertificateFlags {
@@ -58,7 +58,7 @@ export async function runCertificates(
     owners.push({ name: "client" });
   }
   const touched: CertificateFile[] = [];
-  for (const owner of owners) touched.push(await files.ensure(owner, terms));
+  for (const owner of owners) touched.push(await files.ensureCertificate(owner, terms));
   const kept = there.filter(({ path }) => !touched.some((each) => each.path === path));
   writeOut(`${formatCertificateReport(directory, files.authority, [...touched, ...kept])}\n`);
   return ExitCode.done;
@@ -73,7 +73,7 @@ export function parseServerNames(text: string): Owner {
       `"${name}" is not a host name or address: write a server as zk1.example or zk1.example,10.0.0.1, without a port`,
     );
   }
-  const hosts = names.map(shortAddress);
+  const hosts = names.map(shortenIpv6Address);
   return { name: hosts[0], hosts: [...new Set([...hosts, ...ownHosts])] };
 }
 
@@ -91,7 +91,7 @@ function formatCertificateReport(
   const server = files.find(({ owner }) => owner.hosts !== undefined);
   const client = files.find(({ owner }) => owner.hosts === undefined);
   const ca = join(directory, "ca.pem");
-  const lines = tableLines(
+  const lines = formatTableLines(
     [{ title: "file" }, { title: "" }, { title: "expires" }, { title: "for" }],
     [authority, ...files].map((file) => [
       file.path,
@@ -101,7 +101,7 @@ function formatCertificateReport(
         ? "signing the others"
         : file.owner.hosts?.join(", ") ?? `client CN=${file.owner.name}`,
     ]),
-    { paint: choosePaint(isScreen()) },
+    { paint: chooseStyler(isCursorTerminal()) },
   );
   if (server !== undefined) {
     lines.push(
@@ -124,8 +124,8 @@ function formatCertificateReport(
   if (client !== undefined) {
     const host = server?.owner.name ?? "HOST";
     const address = `${host.includes(":") ? `[${host}]` : host}:${securePort}`;
-    const identity = `--ca ${shellWord(ca)} --cert ${shellWord(client.path)}`;
-    lines.push("", "Clients:", "", `  ${selfName()} shell ${identity} -s ${address} whoami`);
+    const identity = `--ca ${quoteForShell(ca)} --cert ${quoteForShell(client.path)}`;
+    lines.push("", "Clients:", "", `  ${getProgramName()} shell ${identity} -s ${address} whoami`);
   }
   lines.push(
     "",

@@ -1,6 +1,6 @@
 import { Argument, Command } from "@commander-js/extra-typings";
 import { writeOut } from "../../lib/kit/output.ts";
-import { installedName } from "../../lib/kit/self.ts";
+import { findInstalledName } from "../../lib/kit/self.ts";
 import type { ExpectInShell } from "./read_words.ts";
 
 const shells = ["bash", "zsh", "fish", "powershell"] as const;
@@ -24,7 +24,7 @@ export function defineCompletionCommand() {
       if (shell !== "powershell") return writeOut((await import("./scripts.ts")).scripts[shell]);
       // The library's script does not know how zoon was invoked, so pass it this program's path.
       const path = `'${process.execPath.replaceAll("'", "''").replace(/[$`"]/g, "`$&")}'`;
-      const program = installedName() === undefined ? path : "zoon";
+      const program = findInstalledName() === undefined ? path : "zoon";
       (await import("@bomb.sh/tab")).default.setup("zoon", program, shell);
     });
 }

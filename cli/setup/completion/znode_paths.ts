@@ -2,10 +2,10 @@ import { homedir } from "node:os";
 import { openClient, type ZooKeeper } from "../../../mod.ts";
 import { parseConnectionString } from "../../../src/client/connection_string.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { clientOptions, resolveServers } from "../../lib/kit/connect/client_session.ts";
+import { buildClientOptions, resolveServers } from "../../lib/kit/connect/client_session.ts";
 import { setTlsVariables } from "../../lib/kit/connect/tls_flags.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { within } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import type { GivenFlags } from "./read_words.ts";
 
 /** How long Tab waits for silent servers, in ms. If all refuse the connection, it does not wait. */
@@ -23,8 +23,8 @@ export async function completePath(typed: string, flags: GivenFlags): Promise<st
   if (typed !== "" && !typed.startsWith("/")) return [];
   const zk = await connectBriefly(flags).catch(() => null);
   if (zk === null) return [];
-  const paths = await within(findPaths(zk, typed).catch(() => []), listMsMax) ?? [];
-  await within(zk.close(), closeMsMax);
+  const paths = await awaitWithTimeout(findPaths(zk, typed).catch(() => []), listMsMax) ?? [];
+  await awaitWithTimeout(zk.close(), closeMsMax);
   return paths.filter((path) => showText(path) === path).sort();
 }
 
@@ -40,24 +40,31 @@ async function findPaths(zk: ZooKeeper, typed: string): Promise<string[]> {
 /** @returns Null if no server grants a session quickly. */
 async function connectBriefly(flags: GivenFlags): Promise<ZooKeeper | null> {
   const given = Object.fromEntries(
-    Object.entries(flags).map(([name, values]) => [name, expand(values!.at(-1)!)]),
+    Object.entries(flags).map(([name, values]) => [name, expandHomeAndVariables(values!.at(-1)!)]),
   );
   setTlsVariables({ ...given, tls: "tls" in given });
   const servers = await resolveServers(given);
   let untried = parseConnectionString(servers).servers.length;
   const allFailed = Promise.withResolvers<null>();
   const zk = openClient(servers, {
-    ...clientOptions({ ...given, auth: flags.auth?.map(expand), sessionTimeout: 10_000 }),
+    ...buildClientOptions({
+      ...given,
+      auth: flags.auth?.map(expandHomeAndVariables),
+      sessionTimeout: 10_000,
+    }),
     readOnlyAllowed: true,
     onAttemptFailed() {
       if (--untried === 0) allFailed.resolve(null);
     },
   });
-  return await within(Promise.race([zk.connected().then(() => zk), allFailed.promise]), connectMsMax) ?? null;
+  return await awaitWithTimeout(
+    Promise.race([zk.connected().then(() => zk), allFailed.promise]),
+    connectMsMax,
+  ) ?? null;
 }
 
 /** The shell has not expanded `-s $HOSTS` or `--auth-file ~/auth` yet. Only exported variables are known. */
-function expand(value: string): string {
+function expandHomeAndVariables(value: string): string {
   return value.replace(/^~(?=\/)/, homedir)
     .replace(/\$(?:(\w+)|\{(\w+)\})/g, (text, plain, braced) => process.env[plain ?? braced] ?? text);
 }

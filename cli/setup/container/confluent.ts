@@ -20,7 +20,7 @@ const keys: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** @returns The lines of zoo.cfg for all such variables, and for groups and weights. */
-export function confluentLines(variables: Variables): string[] {
+export function buildConfluentConfigLines(variables: Variables): string[] {
   const lines = variables.names.filter((name) => name.startsWith(prefix)).flatMap((given) => {
     const keyOf = (name: string) => keys.get(lettersOf(name.slice(prefix.length)));
     const name = keyOf(given) === undefined ? given.replace(/_FILE$/, "") : given;

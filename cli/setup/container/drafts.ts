@@ -10,7 +10,7 @@ import { dirname } from "node:path";
 /** Has one line for each file: the hash of its content, a blank, and its path. */
 const draftsVariable = "ZOON_DRAFT_FILES";
 
-export function noteDrafts(paths: readonly string[]): void {
+export function recordDrafts(paths: readonly string[]): void {
   process.env[draftsVariable] = paths.map((path) => `${hashFile(path)} ${path}`).join("\n");
 }
 

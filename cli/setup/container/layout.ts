@@ -69,7 +69,7 @@ export function chooseConfig(variables: Variables, mounts: Mounts, file = "zoo.c
  * Chooses the data directories for a new zoo.cfg. They are in the volume of Bitnami's or Confluent's image if
  * one is mounted, since data elsewhere would be lost with the container. A database in /data stays in use.
  */
-export function chooseData(variables: Variables, mounts: Mounts): DataDirs {
+export function chooseDataDirs(variables: Variables, mounts: Mounts): DataDirs {
   const hasDatabase = (directory: string) => mounts.exists(`${directory}/version-2`);
   const volume = hasDatabase("/data") && !hasDatabase(bitnamiData)
     ? undefined

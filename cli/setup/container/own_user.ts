@@ -1,7 +1,7 @@
 import { chownSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { selfCommand } from "../../lib/kit/self.ts";
+import { getOwnCommand } from "../../lib/kit/self.ts";
 import { findUser, type SystemUser } from "../../lib/kit/process/system_users.ts";
 import type { Plan } from "./plan.ts";
 
@@ -49,7 +49,7 @@ export function switchToUser(user: SystemUser, plan: Plan, command: readonly str
     );
   }
   const environment = { ...process.env as Record<string, string>, USER: name, HOME: home };
-  process.execve!(process.execPath, [...selfCommand(), "container", ...command], environment);
+  process.execve!(process.execPath, [...getOwnCommand(), "container", ...command], environment);
 }
 
 /** Changes the owner of a file, or of a directory and its contents. */

@@ -5,8 +5,8 @@ import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
-import { dataDirOf, envFileVariable, readZooCfgValues } from "../../lib/server_files/installation.ts";
-import { chooseConfig, chooseData, type DataDirs, findVolume, type Mounts } from "./layout.ts";
+import { dataDirOf, readEnvFileVariable, readZooCfgValues } from "../../lib/server_files/installation.ts";
+import { chooseConfig, chooseDataDirs, type DataDirs, findVolume, type Mounts } from "./layout.ts";
 import { VariableError, Variables } from "./variable_reader.ts";
 import { buildContainerFiles, type ContainerFiles } from "./variables.ts";
 
@@ -47,9 +47,9 @@ export function readVariables(namedFile?: string) {
   try {
     const variables = new Variables(process.env, readFileSync);
     // Files next to the default zoo.cfg, such as zookeeper-env.sh, may name a different zoo.cfg.
-    const file = namedFile ?? envFileVariable("ZOOCFG", chooseConfig(variables, mounts).zooCfg);
+    const file = namedFile ?? readEnvFileVariable("ZOOCFG", chooseConfig(variables, mounts).zooCfg);
     const config = chooseConfig(variables, mounts, file);
-    const data = chooseData(variables, mounts);
+    const data = chooseDataDirs(variables, mounts);
     const flagKeys = readJavaFlags(config.zooCfg, process.env, { readFile }).entries.map(({ key }) => key);
     const files = buildContainerFiles(variables, { confDir: dirname(config.zooCfg), ...data }, flagKeys);
     return { config, file, data, volume: findVolume(variables, mounts), files };

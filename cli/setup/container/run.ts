@@ -5,7 +5,7 @@ import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { loadZooCfg } from "../../lib/server_files/installation.ts";
 import { runServer } from "../../lib/servers/run_server.ts";
 import { readContainerCommand } from "./container_command.ts";
-import { noteDrafts, removeDrafts } from "./drafts.ts";
+import { recordDrafts, removeDrafts } from "./drafts.ts";
 import { changeOwner, findOwnUser, switchToUser } from "./own_user.ts";
 import { makePlan, type Plan, readVariables } from "./plan.ts";
 import { writeFiles } from "./write_files.ts";
@@ -49,7 +49,7 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
     // A client must not write a default myid into the volume of a server that has another id.
     const written = writeFiles(plan, { skipsMyid: isClient && plan.files.idVariable === undefined });
     if (user !== undefined) { for (const path of written) changeOwner(path, user); }
-    noteDrafts(written);
+    recordDrafts(written);
     // The user may have forgotten to mount the file that the command is to check.
     if (file !== undefined && !plan.isSupplied) {
       writeErr(`zoon: ${plan.zooCfg} did not exist, so it was generated from the variables\n`);

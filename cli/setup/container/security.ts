@@ -48,7 +48,7 @@ export function readSecuritySettings(variables: Variables, loginFile: string): P
     );
   }
   if (sections.length > 0) lines.push(`java.security.auth.login.config=${loginFile}`);
-  lines.push(...tlsLines(variables));
+  lines.push(...buildTlsLines(variables));
   const defaults = variables.isYes("ZOO_TLS_CLIENT_ENABLE") ? ["secureClientPort=3181"] : [];
   return {
     lines,
@@ -57,7 +57,7 @@ export function readSecuritySettings(variables: Variables, loginFile: string): P
   };
 }
 
-function tlsLines(variables: Variables): string[] {
+function buildTlsLines(variables: Variables): string[] {
   const lines: string[] = [];
   for (const [kind, prefix] of [["CLIENT", "ssl."], ["QUORUM", "ssl.quorum."]] as const) {
     if (!variables.isYes(`ZOO_TLS_${kind}_ENABLE`)) continue;

@@ -1,4 +1,4 @@
-import { plainText } from "../../../src/base/text.ts";
+import { normalizeText } from "../../../src/base/text.ts";
 import { isSecret } from "../../../src/config/config_error.ts";
 
 /** An invalid environment variable. */
@@ -63,7 +63,7 @@ export class Variables {
    * @throws {VariableError} If that file cannot be read, or the value is in quotes.
    */
   get(name: string): string | undefined {
-    const text = plainText(this.#values.get(name) || this.#fromFile(`${name}_FILE`)).trim();
+    const text = normalizeText(this.#values.get(name) || this.#fromFile(`${name}_FILE`)).trim();
     this.#unread.delete(name);
     if (/^(["']).*\1$/s.test(text) && !isSecret(name)) {
       throw new VariableError(
@@ -75,7 +75,7 @@ export class Variables {
   }
 
   /** @returns The value of the first of these variables that has one. The others stay unread. */
-  first(...names: readonly string[]): string | undefined {
+  getFirstValue(...names: readonly string[]): string | undefined {
     for (const name of names) {
       const value = this.get(name);
       if (value !== undefined) return value;

@@ -5,7 +5,7 @@
  */
 import { prometheusProvider } from "../../../src/config/key_rows/monitoring.ts";
 import { findKnownKey } from "../../../src/config/keys.ts";
-import { confluentLines } from "./confluent.ts";
+import { buildConfluentConfigLines } from "./confluent.ts";
 import type { DataDirs } from "./layout.ts";
 import { readSecuritySettings } from "./security.ts";
 import { VariableError, type Variables } from "./variable_reader.ts";
@@ -90,10 +90,14 @@ export function buildContainerFiles(
   const { confDir, dataDir, dataLogDir } = paths;
   const id = readId(variables);
   const protection = readSecuritySettings(variables, `${confDir}/zoo_jaas.conf`);
-  const given = [...confluentLines(variables), ...settingLines(variables), ...protection.lines];
-  const extra = extraLines(variables);
-  const port = variables.first("ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT");
-  const servers = serverLines(variables, port ?? "2181");
+  const given = [
+    ...buildConfluentConfigLines(variables),
+    ...buildSettingLines(variables),
+    ...protection.lines,
+  ];
+  const extra = readExtraConfigLines(variables);
+  const port = variables.getFirstValue("ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT");
+  const servers = buildServerLines(variables, port ?? "2181");
   const listsServers = [...servers, ...extra].some((line) => /^(?:server\.\d|dynamicConfigFile=)/.test(line));
   if (!listsServers && [...given, ...extra].includes("standaloneEnabled=false")) {
     // An ensemble of one, as in the official image.
@@ -125,7 +129,8 @@ export function buildContainerFiles(
   if (broken !== undefined) throw new VariableError(keyOf(broken), "its value has more than one line");
 
   const warnings: string[] = [];
-  const level = variables.first("ZOO_LOG_LEVEL", "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL")?.toUpperCase() ?? "INFO";
+  const level = variables.getFirstValue("ZOO_LOG_LEVEL", "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL")?.toUpperCase() ??
+    "INFO";
   if (!Object.hasOwn(logLevels, level)) warnings.push(`${level} is not a log level: INFO is used`);
   if (!listsServers && servers.length === 0 && Number(id.myId) > 1) {
     warnings.push(
@@ -142,9 +147,9 @@ function keyOf(line: string): string {
   return line.split("=")[0];
 }
 
-function settingLines(variables: Variables): string[] {
+function buildSettingLines(variables: Variables): string[] {
   const values = [
-    ...Object.entries(keys).map(([key, names]) => [key, variables.first(...names)]),
+    ...Object.entries(keys).map(([key, names]) => [key, variables.getFirstValue(...names)]),
     ...Object.entries(flags).map((
       [key, [name, other = name]],
     ) => [key, variables.isYes(name) ?? variables.isYes(other)]),
@@ -159,7 +164,7 @@ function settingLines(variables: Variables): string[] {
 }
 
 /** Bitnami's `ZOO_CFG_a_b=v` for the key `a.b`, then the official image's `ZOO_CFG_EXTRA`. */
-function extraLines(variables: Variables): string[] {
+function readExtraConfigLines(variables: Variables): string[] {
   const named = variables.names.filter((name) => /^ZOO_CFG_(?!EXTRA(?:_FILE)?$)/.test(name))
     .map((name) => `${name.slice("ZOO_CFG_".length).replaceAll("_", ".")}=${variables.get(name) ?? ""}`);
   return [...named, ...splitWords(variables.get("ZOO_CFG_EXTRA") ?? "")];
@@ -179,7 +184,7 @@ function readId(variables: Variables): Pick<ContainerFiles, "myId" | "idVariable
  * Reads `server.1=zk1:2888:3888;2181 …` (official), `zk1:2888:3888::1,zk2:2888:3888::2` (Bitnami), or
  * `zk1:2888:3888;zk2:2888:3888` (Confluent). In Confluent's image each server has a client port of its own.
  */
-function serverLines(variables: Variables, clientPort: string): string[] {
+function buildServerLines(variables: Variables, clientPort: string): string[] {
   const name = variables.get("ZOO_SERVERS") === undefined ? "ZOOKEEPER_SERVERS" : "ZOO_SERVERS";
   const text = variables.get(name) ?? "";
   if (/^server\.\d+=/.test(text)) return text.split(/[\s,]+/).filter((word) => word !== "");

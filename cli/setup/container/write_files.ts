@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { failure } from "../../lib/kit/errors.ts";
-import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import type { Plan } from "./plan.ts";
 
 /**
@@ -58,6 +58,6 @@ function explainFailedWrite(error: NodeJS.ErrnoException, directory: string, isD
       : `a writable volume at ${directory} (an emptyDir in Kubernetes, "-v ${directory}" in Docker)`;
     return `the file system is read-only; mount ${volume}${orOwn}`;
   }
-  if (error.code !== "EACCES") return fileReason(error);
+  if (error.code !== "EACCES") return describeFileError(error);
   return `user ${process.getuid?.() ?? "?"} cannot write there; mount a volume owned by that user${orOwn}`;
 }

@@ -48,7 +48,7 @@ export class PageRenderer {
       default: {
         const lines = wrapText(extractText(block), width);
         const rule = { h1: "=", h2: "-" }[block.type] ?? ".";
-        return [...lines.map((line) => this.#paint("bold", line)), rule.repeat(measure(lines))];
+        return [...lines.map((line) => this.#paint("bold", line)), rule.repeat(measureMaxWidth(lines))];
       }
     }
   }
@@ -126,7 +126,7 @@ export class PageRenderer {
  * paragraph.
  */
 function renderTable([titles, ...rows]: readonly string[][], width: number): string[] {
-  const widths = titles.map((title, column) => measure([title, ...rows.map((row) => row[column])]));
+  const widths = titles.map((title, column) => measureMaxWidth([title, ...rows.map((row) => row[column])]));
   const lastWidth = widths.pop()!;
   const lastStart = widths.reduce((sum, each) => sum + each + gap.length, 0);
   if (lastStart + lastWidth > width && lastStart > width / 2) {
@@ -156,6 +156,6 @@ function indent(lines: readonly string[], margin: string): string[] {
 }
 
 /** @returns The width of the longest text. */
-function measure(texts: readonly string[]): number {
+function measureMaxWidth(texts: readonly string[]): number {
   return Math.max(...texts.map((text) => Bun.stringWidth(text)));
 }

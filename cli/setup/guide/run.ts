@@ -1,7 +1,7 @@
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { choosePaint, isScreen, type Paint } from "../../lib/kit/text/style.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
+import { chooseStyler, isCursorTerminal, type Paint } from "../../lib/kit/text/style.ts";
 import { fitText, helpWidth, wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { extractText, listElements, listRows, parsePage, selectBlocks } from "./markdown.ts";
 import { guideCommand, PageRenderer } from "./page_renderer.ts";
@@ -17,9 +17,9 @@ const widthMax = 110;
 /** Prints a page of the manual, or without a name the list of pages. */
 export async function runGuide(name: string | undefined, terms: readonly string[]): Promise<void> {
   const width = Math.min(helpWidth(), widthMax);
-  const paint = choosePaint(isScreen());
+  const paint = chooseStyler(isCursorTerminal());
   const text = name === undefined ? renderContents(width, paint) : renderPage(name, terms, width, paint);
-  const isLong = isScreen() && text.split("\n").length > process.stdout.rows;
+  const isLong = isCursorTerminal() && text.split("\n").length > process.stdout.rows;
   if (!isLong || !await showInPager(text)) writeOut(text);
 }
 
@@ -52,7 +52,9 @@ Examples:
 export function renderPage(name: string, terms: readonly string[], width: number, paint: Paint): string {
   if (!Object.hasOwn(pages, name)) {
     const advice = adviseOtherPages([name, ...terms]);
-    throw wrongUsage(`the manual has no page ${shellWord(name)}. "${guideCommand}" lists the pages${advice}`);
+    throw wrongUsage(
+      `the manual has no page ${quoteForShell(name)}. "${guideCommand}" lists the pages${advice}`,
+    );
   }
   // A terminal cannot draw these diagrams, and the text around them says the same.
   const page = parsePage(pages[name]).filter(({ props }) => props.language !== "mermaid");
@@ -66,7 +68,7 @@ export function renderPage(name: string, terms: readonly string[], width: number
 /** @returns The end of a message: the commands that show the terms on other pages, if there are any. */
 function adviseOtherPages(terms: readonly string[]): string {
   const calls = Object.keys(pages).filter((name) => selectBlocks(parsePage(pages[name]), terms).length > 0)
-    .map((name) => `\n  ${guideCommand} ${name} ${terms.map(shellWord).join(" ")}`);
+    .map((name) => `\n  ${guideCommand} ${name} ${terms.map(quoteForShell).join(" ")}`);
   return calls.length === 0 ? "" : `. Found in:${calls.join("")}`;
 }
 

@@ -8,12 +8,12 @@ import { join } from "node:path";
 import type { TlsOptions } from "../../../mod.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
-import { pemBlocks } from "../../../src/tls/pem.ts";
-import { isPem, serverTls, tlsOptions } from "../../lib/kit/connect/client_tls.ts";
+import { parsePemBlocks } from "../../../src/tls/pem.ts";
+import { isPem, loadTlsOptions, readServerKey } from "../../lib/kit/connect/client_tls.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { passwordVariable, tlsVariables } from "../../lib/kit/connect/tls_flags.ts";
 import type { Owner } from "../../lib/server_files/authority.ts";
-import { CertificateFiles, fileName } from "../../lib/server_files/certificate_files.ts";
+import { CertificateFiles, toSafeFileName } from "../../lib/server_files/certificate_files.ts";
 
 export interface Certificates {
   /** Paths of the CA certificate, and of the client key and certificate that this command uses. */
@@ -32,7 +32,7 @@ export async function prepareCertificates(
   directory: string,
   hosts: readonly string[],
 ): Promise<Certificates> {
-  const pathOf = (name: string) => join(directory, `${fileName(name)}.pem`);
+  const pathOf = (name: string) => join(directory, `${toSafeFileName(name)}.pem`);
   const ca = process.env[tlsVariables.ca] || pathOf("ca");
   const client = process.env[tlsVariables.cert] || pathOf("client");
   if (isPem(ca) || isPem(client)) throw wrongUsage("ZOON_CA and ZOON_CERT must name files for this command");
@@ -47,7 +47,7 @@ export async function prepareCertificates(
       : "get another one from your authority";
 
   const trusted = !existsSync(ca) ? [] : parseCertificates(
-    tlsOptions({ [passwordVariable]: process.env[passwordVariable], [tlsVariables.ca]: ca })!.ca,
+    loadTlsOptions({ [passwordVariable]: process.env[passwordVariable], [tlsVariables.ca]: ca })!.ca,
   );
   if (trusted.length > 0 && !trusted.some(isValid)) throw failure(`${ca} has expired: ${remedy(hosts[0])}`);
   const owners: Owner[] = hosts.map((name) => ({ name, hosts: [name, "localhost", "127.0.0.1", "::1"] }));
@@ -55,7 +55,7 @@ export async function prepareCertificates(
   const missing = owners.filter(({ name }) => !existsSync(pathOf(name)));
   if (canSign && missing.length > 0) {
     const files = await CertificateFiles.open(directory, terms);
-    for (const owner of missing) await files.ensure(owner, terms);
+    for (const owner of missing) await files.ensureCertificate(owner, terms);
   }
   if (!existsSync(client)) {
     throw failure(
@@ -63,13 +63,13 @@ export async function prepareCertificates(
     );
   }
 
-  const tls = tlsOptions({ ...process.env, [tlsVariables.ca]: ca, [tlsVariables.cert]: client })!;
+  const tls = loadTlsOptions({ ...process.env, [tlsVariables.ca]: ca, [tlsVariables.cert]: client })!;
   const authorities = parseCertificates(tls.ca);
   const ofHosts = new Map(
     hosts.map((host) => [host, pathOf(host)] as const).filter(([, path]) => existsSync(path)),
   );
   for (const [host, path] of ofHosts) {
-    const { cert } = serverTls(path);
+    const { cert } = readServerKey(path);
     const problem = findChainProblem(cert, authorities, ca) ??
       await findOwnCertificateProblem(cert, [host], (name) => nodeDialer.resolve(name).catch(() => []));
     if (problem !== undefined) throw failure(`servers would refuse ${path}: ${problem}; ${remedy(host)}`);
@@ -82,7 +82,7 @@ export async function prepareCertificates(
 }
 
 function parseCertificates(pem: TlsOptions["ca"]): X509Certificate[] {
-  return [pem ?? []].flat().flatMap(pemBlocks).map(({ text }) => new X509Certificate(text));
+  return [pem ?? []].flat().flatMap(parsePemBlocks).map(({ text }) => new X509Certificate(text));
 }
 
 function isValid({ validFrom, validTo }: X509Certificate): boolean {

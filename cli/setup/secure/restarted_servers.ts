@@ -1,9 +1,9 @@
 import { openClient, type TlsOptions } from "../../../mod.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { askWord, type WordAnswer } from "../../lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord, type WordAnswer } from "../../lib/kit/connect/four_letter_word.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { distinctPorts, type EnsemblePorts, findPorts } from "../../lib/servers/ensemble_ports.ts";
+import { deduplicatePorts, type EnsemblePorts, findPorts } from "../../lib/servers/ensemble_ports.ts";
 import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 
 /** One configuration change, applied to all servers in a rolling restart. */
@@ -41,8 +41,8 @@ export class RestartedServers {
   }
 
   /** @returns The reply to `srvr` on the server's secure client port. */
-  askSecurely(server: ServerAddress): Promise<WordAnswer> {
-    return askWord(this.toSecureAddress(server), "srvr", answerMs, this.#tls);
+  askSrvrOverTls(server: ServerAddress): Promise<WordAnswer> {
+    return sendFourLetterWord(this.toSecureAddress(server), "srvr", answerMs, this.#tls);
   }
 
   /** Finds all ports of all members. Uses TLS for the queries once all servers support it. */
@@ -52,11 +52,11 @@ export class RestartedServers {
       ? await findPorts(this.#servers, null, answerMs)
       : await findPorts(this.#servers.map((server) => this.toSecureAddress(server)), this.#tls, answerMs);
     const named = this.#servers.map((server) => ({ ...server, kind: "client" as const }));
-    return { ...found, ports: distinctPorts([...named, ...found.ports]) };
+    return { ...found, ports: deduplicatePorts([...named, ...found.ports]) };
   }
 
   /** @throws {CliError} If a server is not serving, since restarting another could lose the quorum. */
-  async requireAll(): Promise<void> {
+  async requireAllServing(): Promise<void> {
     const down = await this.#listDownServers();
     if (down.length === 0) return;
     throw failure(
@@ -83,7 +83,7 @@ export class RestartedServers {
       }
       let request = `Restart ${name}${mode === null ? "" : ` (${mode})`} …`;
       for (;;) {
-        const restart = await this.#watchFor(server);
+        const restart = await this.#watchForDisconnect(server);
         writeOut(`  ${request}\n`);
         await restart.done;
         await this.#waitUntilAllServe();
@@ -114,7 +114,7 @@ export class RestartedServers {
   }
 
   /** Connects to a server. @returns `done` resolves when the server ends that connection. */
-  async #watchFor(server: ServerAddress): Promise<{ readonly done: Promise<void> }> {
+  async #watchForDisconnect(server: ServerAddress): Promise<{ readonly done: Promise<void> }> {
     const isOpen = await this.#askMode(server, false) !== null;
     const address = formatServer(isOpen ? server : this.toSecureAddress(server));
     const client = openClient(address, isOpen ? {} : { tls: this.#tls });
@@ -136,7 +136,7 @@ export class RestartedServers {
   /** @returns The server's mode; null if it does not serve clients on that port. */
   async #askMode(server: ServerAddress, securely: boolean): Promise<string | null> {
     const finding = parseSrvrAnswer(
-      await (securely ? this.askSecurely(server) : askWord(server, "srvr", answerMs, null)),
+      await (securely ? this.askSrvrOverTls(server) : sendFourLetterWord(server, "srvr", answerMs, null)),
     );
     return finding.kind === "serving" ? finding.report.mode : null;
   }

@@ -1,12 +1,12 @@
 import { basename, join } from "node:path";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { namedServers } from "../../lib/kit/connect/named_servers.ts";
+import { readServersVariable } from "../../lib/kit/connect/named_servers.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { selfName } from "../../lib/kit/self.ts";
+import { getProgramName } from "../../lib/kit/self.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
-import { openPortAdvice, openPortText, portName, tryPorts } from "../../lib/servers/port_probes.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
+import { adviseOnOpenPort, describeOpenPort, describePort, tryPorts } from "../../lib/servers/port_probes.ts";
 import { type Certificates, prepareCertificates } from "./certificates.ts";
 import { answerMs, RestartedServers, type Step } from "./restarted_servers.ts";
 import { buildSteps } from "./steps.ts";
@@ -23,13 +23,13 @@ export interface SecureFlags {
  * @throws {CliError}
  */
 export async function runSecure(directory: string, flags: SecureFlags): Promise<ExitCode> {
-  const hosts = flags.server ?? namedServers();
+  const hosts = flags.server ?? readServersVariable();
   if (hosts === undefined) throw wrongUsage("name all servers: -s host:port,host:port…");
   const servers = await lookUpSrv(readConnectionString(hosts).servers);
   const names = [...new Set(servers.map(({ host }) => host))];
   const certificates = await prepareCertificates(directory, names);
   const ensemble = new RestartedServers(servers, flags.securePort, certificates.tls);
-  await ensemble.requireAll();
+  await ensemble.requireAllServing();
   const members =
     (await ensemble.findPorts()).membership?.servers.map(({ addresses }) => addresses[0].host) ?? [];
   if (members.length > servers.length) {
@@ -52,12 +52,12 @@ export async function runSecure(directory: string, flags: SecureFlags): Promise<
     await ensemble.restartEach(step);
   }
 
-  const tried = await requireClosed(ensemble);
-  const identity = `--ca ${shellWord(certificates.ca)} --cert ${shellWord(certificates.client)}`;
+  const tried = await requireInsecurePortsClosed(ensemble);
+  const identity = `--ca ${quoteForShell(certificates.ca)} --cert ${quoteForShell(certificates.client)}`;
   writeOut(`
 All servers use TLS. ${tried} ports were tried, and none answers without a certificate. Clients connect with one:
 
-  ${selfName()} shell ${identity} -s ${formatServer(ensemble.toSecureAddress(servers[0]))} ls /
+  ${getProgramName()} shell ${identity} -s ${formatServer(ensemble.toSecureAddress(servers[0]))} ls /
 `);
   return ExitCode.done;
 }
@@ -92,14 +92,14 @@ function formatCopyInstructions(
 }
 
 /** @returns The number of ports that were tried. @throws {CliError} If one is open, or cannot be tried. */
-async function requireClosed(ensemble: RestartedServers): Promise<number> {
+async function requireInsecurePortsClosed(ensemble: RestartedServers): Promise<number> {
   const { ports, problem } = await ensemble.findPorts();
   const tried = await tryPorts(ports, answerMs, { needsTls: true });
   const open = tried.filter((port) => port.open !== undefined)
-    .map((port) => `\n  ${openPortText(port)}; ${openPortAdvice(port)}`);
+    .map((port) => `\n  ${describeOpenPort(port)}; ${adviseOnOpenPort(port)}`);
   if (open.length > 0) throw failure(`the ensemble is not secure yet:${open.join("")}`);
   const unknown = tried.flatMap((port) =>
-    port.problem === undefined ? [] : `${portName(port)}: ${port.problem}`
+    port.problem === undefined ? [] : `${describePort(port)}: ${port.problem}`
   );
   if (problem === undefined && unknown.length === 0) return tried.length;
   throw failure(

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { openPortAdvice, openPortText, portName, tryPorts } from "../../lib/servers/port_probes.ts";
+import { adviseOnOpenPort, describeOpenPort, describePort, tryPorts } from "../../lib/servers/port_probes.ts";
 import { parsePairs, parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 import { answerMs, type RestartedServers, type Step } from "./restarted_servers.ts";
 
@@ -27,20 +27,20 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
         `ssl.quorum.trustStore.location=${ca}`,
       ],
       async lacks(server) {
-        const finding = parseSrvrAnswer(await ensemble.askSecurely(server));
+        const finding = parseSrvrAnswer(await ensemble.askSrvrOverTls(server));
         if (finding.kind === "unreachable") return `its port ${securePort}: ${finding.problem}`;
         const plain = (await tryPortsOf(server))
           .find(({ kind, speaksTls, problem }) => kind === "election" && !speaksTls && problem === undefined);
         return plain === undefined
           ? null
-          : `${portName(plain)} does not speak TLS: it needs portUnification=true`;
+          : `${describePort(plain)} does not speak TLS: it needs portUnification=true`;
       },
     },
     {
       title: "the servers connect to each other by TLS. Add this line:",
       advice: () => ["sslQuorum=true"],
       async lacks(server) {
-        const answer = await ensemble.askSecurely(server);
+        const answer = await ensemble.askSrvrOverTls(server);
         const srvr = parsePairs(answer.kind === "text" ? answer.text : "", ": ");
         const dials = srvr.get(tlsLineNames.dialsByTls);
         if (dials === "false") return "it connects to other servers without TLS: it needs sslQuorum=true";
@@ -58,7 +58,7 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
       ],
       async lacks(server) {
         const open = (await tryPortsOf(server)).filter((port) => port.open !== undefined);
-        return open.length === 0 ? null : `${openPortText(open[0])}; ${openPortAdvice(open[0])}`;
+        return open.length === 0 ? null : `${describeOpenPort(open[0])}; ${adviseOnOpenPort(open[0])}`;
       },
     },
   ];

@@ -1,14 +1,14 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { failure } from "../../lib/kit/errors.ts";
-import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 import { lockDataDirs } from "../../../src/storage/data_lock.ts";
-import { storageFailure } from "../../lib/server_files/storage_failure.ts";
+import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
 import { configPath, dataDirOf, readZooCfgValues } from "../../lib/server_files/installation.ts";
 
 interface InitializeFlags {
@@ -35,7 +35,7 @@ export function initialize({ configfile: zooCfg = configPath(), myid, force }: I
   try {
     lockDataDirs(nodeDisk, used, processIdentity).release();
   } catch (error) {
-    throw storageFailure(error);
+    throw explainStorageError(error);
   }
   try {
     for (const directory of directories) {
@@ -46,7 +46,7 @@ export function initialize({ configfile: zooCfg = configPath(), myid, force }: I
     else rmSync(join(dataDir, "myid"), { force: true });
     writeFileSync(join(dataDir, "initialize"), "");
   } catch (error) {
-    throw failure(`cannot write ${(error as NodeJS.ErrnoException).path}: ${fileReason(error)}`);
+    throw failure(`cannot write ${(error as NodeJS.ErrnoException).path}: ${describeFileError(error)}`);
   }
   writeOut(
     myid === undefined

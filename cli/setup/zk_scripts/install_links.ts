@@ -10,13 +10,13 @@ import {
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { CliError, failure } from "../../lib/kit/errors.ts";
-import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { selfCommand } from "../../lib/kit/self.ts";
+import { getOwnCommand } from "../../lib/kit/self.ts";
 import { sampleName } from "../../lib/server_files/installation.ts";
 import { sampleConfig } from "../../lib/server_files/sample_config.ts" with { type: "macro" };
 import { scriptNames } from "./names.ts";
-import { scriptHead, scriptText } from "./script_text.ts";
+import { generateScript, scriptHead } from "./script_text.ts";
 
 /**
  * Writes a script for each name, or on a system without a shell a link to this program. It replaces links
@@ -36,7 +36,7 @@ export function installLinks(directory: string): void {
     for (const name of scriptNames) install(name, join(directory, name));
   } catch (error) {
     if (error instanceof CliError) throw error;
-    throw failure(`cannot write the scripts into ${directory}: ${fileReason(error)}`);
+    throw failure(`cannot write the scripts into ${directory}: ${describeFileError(error)}`);
   }
   writeOut(`${installSample(directory)}\n`);
 }
@@ -62,7 +62,7 @@ function installSample(directory: string): string {
     mkdirSync(conf, { recursive: true });
     if (!existsSync(path)) writeFileSync(path, sampleConfig());
   } catch (error) {
-    return `Cannot write ${path}: ${fileReason(error)}. ${printIt}`;
+    return `Cannot write ${path}: ${describeFileError(error)}. ${printIt}`;
   }
   return `${path} is a sample zoo.cfg`;
 }
@@ -78,10 +78,10 @@ function install(name: string, path: string): void {
   const partial = `${path}.${process.pid}.part`;
   try {
     if (!existsSync("/bin/sh")) symlinkSync(process.execPath, partial);
-    else writeFileSync(partial, scriptText(name, selfCommand()), { mode: 0o755, flag: "wx" });
+    else writeFileSync(partial, generateScript(name, getOwnCommand()), { mode: 0o755, flag: "wx" });
     renameSync(partial, path);
   } finally {
     rmSync(partial, { force: true });
   }
-  writeOut(`${path} -> ${selfCommand().join(" ")}\n`);
+  writeOut(`${path} -> ${getOwnCommand().join(" ")}\n`);
 }

@@ -3,9 +3,9 @@ import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { flagVariables } from "../../lib/kit/connect/apache_client_settings.ts";
-import { selfCommand } from "../../lib/kit/self.ts";
-import { configDirectory, envFileVariable } from "../../lib/server_files/installation.ts";
-import { scriptText } from "./script_text.ts";
+import { getOwnCommand } from "../../lib/kit/self.ts";
+import { configDirectory, readEnvFileVariable } from "../../lib/server_files/installation.ts";
+import { generateScript } from "./script_text.ts";
 
 /**
  * Replaces this process by a shell that runs the script of this name. On a system without a shell, it sets
@@ -14,14 +14,14 @@ import { scriptText } from "./script_text.ts";
  * @param calledAs The link's path, or its name if it was found through `PATH`.
  * @returns The arguments without `--config DIR`.
  */
-export function enterByLink(calledAs: string, words: readonly string[]): readonly string[] {
+export function translateLinkInvocation(calledAs: string, words: readonly string[]): readonly string[] {
   const { env } = process, name = basename(calledAs);
   const link = name === calledAs ? Bun.which(name) ?? name : calledAs;
   if (existsSync("/bin/sh")) {
     const shell = Bun.which("bash") ?? ["/bin/bash", "/usr/bin/bash"].find(existsSync) ?? "/bin/sh";
     process.execve?.(
       shell,
-      ["sh", "-c", scriptText(name, selfCommand()), link, ...words],
+      ["sh", "-c", generateScript(name, getOwnCommand()), link, ...words],
       env as Record<string, string>,
     );
   }
@@ -34,7 +34,7 @@ export function enterByLink(calledAs: string, words: readonly string[]): readonl
   env[envFilesVariable] = "unread";
   // Only the client needs its JVM flags loaded here: a server reads them itself.
   for (const each of name === "zkCli.sh" ? flagVariables : ["ZOOCFG"]) {
-    env[each] = envFileVariable(each) ?? "";
+    env[each] = readEnvFileVariable(each) ?? "";
   }
   return rest;
 }

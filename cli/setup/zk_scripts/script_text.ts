@@ -1,4 +1,4 @@
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { scriptFlag, sourcesEnvFiles } from "./names.ts";
 import body from "./script.sh" with { type: "text" };
 
@@ -10,7 +10,7 @@ export const scriptHead = '#!/bin/sh\n# Written by "zoon install-links".\n';
  * @param command The words that start Zoon.
  * @returns The shell script of this name.
  */
-export function scriptText(name: string, command: readonly string[]): string {
+export function generateScript(name: string, command: readonly string[]): string {
   const start = sourcesEnvFiles(name) ? `zoon_script=${name}\n${body}` : "";
-  return `${scriptHead}${start}exec ${[...command, scriptFlag, name].map(shellWord).join(" ")} "$@"\n`;
+  return `${scriptHead}${start}exec ${[...command, scriptFlag, name].map(quoteForShell).join(" ")} "$@"\n`;
 }

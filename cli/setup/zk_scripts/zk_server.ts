@@ -9,25 +9,25 @@ import type { TlsOptions } from "../../../src/client/types.ts";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { apacheVariables } from "../../../src/config/java_flags.ts";
 import type { KnownValues } from "../../../src/config/keys.ts";
-import { storeFile } from "../../../src/config/tls_config.ts";
+import { readStoreSettings } from "../../../src/config/tls_config.ts";
 import { hostAndPort } from "../../../src/base/host.ts";
-import { plainText } from "../../../src/base/text.ts";
-import { clientTls, readClientKey } from "../../lib/kit/connect/client_tls.ts";
-import { askWord } from "../../lib/kit/connect/four_letter_word.ts";
-import { installedAddresses } from "../../lib/kit/connect/installed_addresses.ts";
-import { selfCommand } from "../../lib/kit/self.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { normalizeText } from "../../../src/base/text.ts";
+import { getClientTls, readClientKey } from "../../lib/kit/connect/client_tls.ts";
+import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
+import { readInstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
+import { getOwnCommand } from "../../lib/kit/self.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
-import { runningServer } from "../../lib/server_files/data_user.ts";
+import { findRunningServerPid } from "../../lib/server_files/data_user.ts";
 import {
   configPath,
   dataDirOf,
-  envFileVariable,
   findInstallationRoot,
   hasOwnConf,
   loadZooCfg,
+  readEnvFileVariable,
   readZooCfgValues,
   toAbsolutePath,
 } from "../../lib/server_files/installation.ts";
@@ -79,7 +79,7 @@ export async function runZkServer(
 /** Watchdogs look for Apache's main class in the list of processes. */
 function serverCommand(zooCfg: string): string[] {
   return [
-    ...selfCommand(),
+    ...getOwnCommand(),
     "server",
     "--main-class=org.apache.zookeeper.server.quorum.QuorumPeerMain",
     zooCfg,
@@ -91,21 +91,21 @@ function formatStartCommand(zooCfg: string): string {
   const { env } = process;
   const flags = [...apacheVariables, "ZOO_DATADIR_AUTOCREATE_DISABLE"].filter((name) => env[name]);
   const variables = [...flags, "ZOOCFGDIR", envFilesVariable].map((name) =>
-    `${name}=${shellWord(env[name] ?? "")}`
+    `${name}=${quoteForShell(env[name] ?? "")}`
   );
-  const command = [...selfCommand().map((word) => `"${word}"`), "server", `"${zooCfg}"`];
+  const command = [...getOwnCommand().map((word) => `"${word}"`), "server", `"${zooCfg}"`];
   return `${(flags.length === 0 ? command : ["env", ...variables, ...command]).join(" ")}\n`;
 }
 
 function pidFile(zooCfg: string): string {
   return toAbsolutePath(
-    envFileVariable("ZOOPIDFILE", zooCfg) ?? join(dataDirOf(zooCfg), "zookeeper_server.pid"),
+    readEnvFileVariable("ZOOPIDFILE", zooCfg) ?? join(dataDirOf(zooCfg), "zookeeper_server.pid"),
   );
 }
 
 /** The process that a pid file names, if it still runs. */
 function findRunningPid(path: string): number | undefined {
-  const pid = existsSync(path) ? Number(plainText(readFileSync(path))) : 0;
+  const pid = existsSync(path) ? Number(normalizeText(readFileSync(path))) : 0;
   return Number.isInteger(pid) && pid > 0 && isRunning(pid) ? pid : undefined;
 }
 
@@ -170,7 +170,7 @@ function openLog(
   zooCfg: string,
   { storage }: ServerConfig,
 ): { readonly log: string; readonly output: number } {
-  const given = envFileVariable("ZOO_LOG_DIR", zooCfg);
+  const given = readEnvFileVariable("ZOO_LOG_DIR", zooCfg);
   const name = `zookeeper-${userName()}-server-${hostname()}.out`;
   const open = (directory: string) => {
     const log = join(toAbsolutePath(directory), name);
@@ -211,7 +211,7 @@ async function stop(zooCfg: string): Promise<ExitCode> {
 
 async function status(zooCfg: string): Promise<ExitCode> {
   const values = readZooCfgValues(zooCfg);
-  const { listening: address, isSecure } = installedAddresses(zooCfg, false) ??
+  const { listening: address, isSecure } = readInstalledAddresses(zooCfg, false) ??
     chooseClientPort(loadZooCfg(zooCfg));
   if (address === undefined) {
     writeOut("Unable to find either secure or unsecure client port in any configs. Terminating.\n");
@@ -219,11 +219,13 @@ async function status(zooCfg: string): Promise<ExitCode> {
   }
   const host = address.host === "" || address.host === "0.0.0.0" ? "localhost" : address.host;
   writeOut(`Client port found: ${address.port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
-  const identity = isSecure ? clientTls() ?? loadTlsIdentity(values) : null;
-  const finding = parseSrvrAnswer(await askWord({ host, port: address.port }, "srvr", statusMs, identity));
+  const identity = isSecure ? getClientTls() ?? loadTlsIdentity(values) : null;
+  const finding = parseSrvrAnswer(
+    await sendFourLetterWord({ host, port: address.port }, "srvr", statusMs, identity),
+  );
   if (finding.kind === "serving") return printAndSucceed(`Mode: ${finding.report.mode}\n`);
   // Scripts search the output for "Mode", "leader" and "follower". So the server's own reason is left out.
-  const pid = values.dataDir === undefined ? undefined : runningServer(values.dataDir);
+  const pid = values.dataDir === undefined ? undefined : findRunningServerPid(values.dataDir);
   const state = finding.kind === "looking"
     ? `It is running, and waits for a quorum. For details: zoon status -s ${hostAndPort(host, address.port)}`
     : pid === undefined
@@ -243,7 +245,7 @@ function chooseClientPort({ client, tls }: ServerConfig) {
  * but its role is read.
  */
 function loadTlsIdentity(values: KnownValues): TlsOptions & { readonly rejectUnauthorized: boolean } {
-  const store = storeFile(values, "ssl.client.keyStore") ?? storeFile(values, "ssl.keyStore");
+  const store = readStoreSettings(values, "ssl.client.keyStore") ?? readStoreSettings(values, "ssl.keyStore");
   return { ...store && readClientKey(store), rejectUnauthorized: false };
 }
 

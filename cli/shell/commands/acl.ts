@@ -1,9 +1,9 @@
 import { ConnectionLossError, ZkError } from "../../../mod.ts";
-import { aclJson, aclText, parseAcl } from "../../lib/kit/text/acl_text.ts";
+import { aclToJson, formatAcl, parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { versionFlag } from "../operands.ts";
-import { statJson, statText } from "../stat_text.ts";
+import { defineVersionFlag } from "../operands.ts";
+import { formatStat, statToJson } from "../stat_text.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
 import { aclOperand, describeAclFaults } from "./acl_operand.ts";
@@ -25,10 +25,10 @@ export const getAclCommand = defineCommand({
     const path = call.text(0);
     const { client } = shell;
     const { acl, stat } = await client.getAcl(path);
-    const text = aclText(acl);
+    const text = formatAcl(acl);
     return {
-      text: call.flags.stat ? `${text}\n${statText(stat)}` : text,
-      json: () => ({ path, acl: aclJson(acl), stat: statJson(stat) }),
+      text: call.flags.stat ? `${text}\n${formatStat(stat)}` : text,
+      json: () => ({ path, acl: aclToJson(acl), stat: statToJson(stat) }),
     };
   },
 });
@@ -41,7 +41,7 @@ export const setAclCommand = defineCommand({
   about: "Replace a znode's access control list",
   flags: {
     stat: { short: "s", about: "Print the new Stat" },
-    version: versionFlag("its ACL"),
+    version: defineVersionFlag("its ACL"),
     recursive: { short: "R", about: "Also set it on all descendants" },
   },
   operands: [
@@ -69,7 +69,10 @@ export const setAclCommand = defineCommand({
     const { client } = shell;
     if (!call.flags.recursive) {
       const stat = await client.setAcl(path, acl, version);
-      return { text: call.flags.stat ? statText(stat) : null, json: () => ({ path, stat: statJson(stat) }) };
+      return {
+        text: call.flags.stat ? formatStat(stat) : null,
+        json: () => ({ path, stat: statToJson(stat) }),
+      };
     }
     const progress = shell.progress();
     let changed = 0;

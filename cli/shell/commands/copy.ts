@@ -1,6 +1,6 @@
 import { ConnectionLossError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { formatZkError } from "../../lib/kit/error_text.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
 import { hasHiddenHash } from "../../lib/kit/text/acl_text.ts";
@@ -13,7 +13,7 @@ import {
   readSubtree,
   type ZnodeCopy,
 } from "../../lib/subtrees/subtree_copy.ts";
-import { reportChanges, reportTo } from "./plan_report.ts";
+import { makeApplyOptions, reportChanges } from "./plan_report.ts";
 import { moveQuota } from "./quota.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
@@ -51,7 +51,7 @@ export const copyCommand = defineCommand({
         copySubtree(
           client,
           { from, to, nodes: lasting },
-          reportTo(report, lasting.length, shell, interruption),
+          makeApplyOptions(report, lasting.length, shell, interruption),
         ),
     );
     warnOfSkippedQuotas(from, quotas, shell);
@@ -99,7 +99,7 @@ export const moveCommand = defineCommand({
         moveSubtree(
           client,
           { from, to, nodes: dropEphemerals(nodes) },
-          reportTo(report, 2 * nodes.length, shell, interruption),
+          makeApplyOptions(report, 2 * nodes.length, shell, interruption),
         ),
     );
     for (const path of quotas) {
@@ -122,7 +122,7 @@ async function moveQuotaOrWarn(from: string, to: string, shell: Shell): Promise<
     if (error instanceof ConnectionLossError) {
       throw failure(`The connection broke. All znodes were moved, but maybe not the quota of ${from}`, {
         code: "CONNECTIONLOSS",
-        sentence: zkErrorSentence(error),
+        sentence: formatZkError(error),
         cause: error,
       });
     }
@@ -163,7 +163,7 @@ function warnOfUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void 
  *
  * @returns What to say about the first such znode; null if there is none.
  */
-export function hiddenAclText(root: string, nodes: readonly ZnodeContent[]): string | null {
+export function describeHiddenAcl(root: string, nodes: readonly ZnodeContent[]): string | null {
   const hidden = nodes.find(({ acl }) => hasHiddenHash(acl));
   if (hidden === undefined) return null;
   return `The server hides the password hashes in the ACL of ${
@@ -173,7 +173,7 @@ export function hiddenAclText(root: string, nodes: readonly ZnodeContent[]): str
 }
 
 function refuseHiddenAcl(root: string, nodes: readonly ZnodeContent[]): void {
-  const problem = hiddenAclText(root, nodes);
+  const problem = describeHiddenAcl(root, nodes);
   if (problem !== null) {
     throw failure(`${problem}. Nothing was changed`, { code: "NOAUTH", path: root });
   }

@@ -8,12 +8,12 @@ import {
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { type CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { formatZkError } from "../../lib/kit/error_text.ts";
 import { parseDuration } from "../../lib/kit/flags.ts";
 import { dataFlags } from "../operands.ts";
-import { quotesAdvice } from "../parse_call.ts";
+import { suggestQuoting } from "../parse_call.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
-import { statJson } from "../stat_text.ts";
+import { statToJson } from "../stat_text.ts";
 import type { Word } from "../words.ts";
 import { aclOperand, describeAclFaults } from "./acl_operand.ts";
 
@@ -97,7 +97,7 @@ export const createCommand = defineCommand({
       if (present === null || (error instanceof NoAuthError && stat === null)) throw error;
       return {
         text: shell.screen === null ? null : `${path} already exists`,
-        json: () => ({ path, created: false, stat: stat && statJson(stat) }),
+        json: () => ({ path, created: false, stat: stat && statToJson(stat) }),
         value: { data: path, stat },
       };
     }
@@ -114,7 +114,7 @@ function buildAnswer({ flags }: CreateCall, path: string, stat: Stat | null, she
   if (flags.ephemeral) shell.onEphemeral(path);
   return {
     text: `Created ${path}`,
-    json: () => ({ path, ...(flags["if-missing"] ? { created: true } : {}), stat: stat && statJson(stat) }),
+    json: () => ({ path, ...(flags["if-missing"] ? { created: true } : {}), stat: stat && statToJson(stat) }),
     value: { data: path, stat },
   };
 }
@@ -135,14 +135,14 @@ function invalidAclError(call: CreateCall): CliError {
   const [path, acl] = [call.text(0), call.operands[2]];
   const problem = acl.text.includes(":") || call.flags.file !== undefined
     ? describeAclFaults(acl)
-    : `${acl.quoted} is read as an ACL; ${quotesAdvice("create", call.operands, call.operands.slice(1))}`;
+    : `${acl.quoted} is read as an ACL; ${suggestQuoting("create", call.operands, call.operands.slice(1))}`;
   return failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
 }
 
 function ttlDisabledError(error: UnimplementedError, path: string): CliError {
   return failure(
     "TTL znodes are off on this server; extendedTypesEnabled=true in its zoo.cfg turns them on",
-    { code: "UNIMPLEMENTED", path, sentence: zkErrorSentence(error), cause: error },
+    { code: "UNIMPLEMENTED", path, sentence: formatZkError(error), cause: error },
   );
 }
 

@@ -1,15 +1,15 @@
 import { NoAuthError, NoNodeError } from "../../../mod.ts";
-import { ifExistsFlag, versionFlag, wholeNumber } from "../operands.ts";
+import { defineVersionFlag, ifExistsFlag, makeIntegerParser } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
 
-const flags = { version: versionFlag("its data"), ...ifExistsFlag } as const satisfies FlagTable;
+const flags = { version: defineVersionFlag("its data"), ...ifExistsFlag } as const satisfies FlagTable;
 
 type DeleteCall = Call<typeof flags>;
 
 export const oldVersionWarning =
   "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.";
 
-const readVersion = wholeNumber("version");
+const readVersion = makeIntegerParser("version");
 
 /** @see Apache's DeleteCommand */
 export const deleteCommand = defineCommand({

@@ -1,13 +1,13 @@
 import { NoNodeError } from "../../../mod.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import { type CliError, failure, interrupted } from "../../lib/kit/errors.ts";
-import { zkErrorSentence } from "../../lib/kit/error_text.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { formatZkError } from "../../lib/kit/error_text.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { deleteSubtree } from "../../lib/subtrees/subtree_delete.ts";
 import { walk } from "../../lib/subtrees/walk.ts";
-import { ifExistsFlag, wholeNumber } from "../operands.ts";
+import { ifExistsFlag, makeIntegerParser } from "../operands.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
-import { noteDryRun } from "./plan_report.ts";
+import { printDryRunNotice } from "./plan_report.ts";
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's DeleteAllCommand, ZKUtil.deleteRecursive */
@@ -21,7 +21,7 @@ export const deleteAllCommand = defineCommand({
     batch: {
       short: "b",
       value: "batch size",
-      read: wholeNumber("-b"),
+      read: makeIntegerParser("-b"),
       about: "Znodes per transaction; 0 deletes one by one",
     },
     "dry-run": { short: "n", about: "Only list what would be deleted" },
@@ -35,20 +35,21 @@ export const deleteAllCommand = defineCommand({
     const paths = call.operands.map(({ text }) => text);
     const isDry = call.flags["dry-run"];
     if (paths.includes("/") && shell.client.chroot === "") throw rootDeletionError();
-    if (isDry) noteDryRun(shell);
+    if (isDry) printDryRunNotice(shell);
     const done: { path: string; deleted: number }[] = [];
     const missing: string[] = [];
     const { signal } = shell;
     for (const path of dropNestedPaths(paths)) {
       if (signal.aborted) throw interrupted();
       try {
-        const deleted = await (isDry ? list(path, call.json, shell) : remove(path, call.flags.batch, shell));
+        const deleted =
+          await (isDry ? list(path, call.json, shell) : deleteOneSubtree(path, call.flags.batch, shell));
         done.push({ path, deleted });
       } catch (error) {
         if (!(error instanceof NoNodeError)) throw error;
         if (call.flags["if-exists"]) done.push({ path, deleted: 0 });
         else if (paths.length === 1) throw error;
-        else missing.push(zkErrorSentence(error));
+        else missing.push(formatZkError(error));
       }
     }
     const deleted = done.reduce((sum, each) => sum + each.deleted, 0);
@@ -66,7 +67,7 @@ export const deleteAllCommand = defineCommand({
 });
 
 /** @returns The number of deleted znodes. */
-function remove(path: string, batch: number | undefined, shell: Shell): Promise<number> {
+function deleteOneSubtree(path: string, batch: number | undefined, shell: Shell): Promise<number> {
   const progress = shell.progress();
   return deleteSubtree(shell.client, path, {
     batch,
@@ -97,10 +98,10 @@ function formatSummary(
 ): string {
   const znodes = formatCount(count, "znode");
   if (isDry) return `${znodes} would be deleted`;
-  const servers = shellWord(shell.session.servers);
+  const servers = quoteForShell(shell.session.servers);
   return [
     `Deleted ${znodes}. To get ${count === 1 ? "it" : "them"} back, run this where a server keeps its data:`,
-    ...done.map(({ path }) => `  zoon undelete ${shellWord(path)} -s ${servers}`),
+    ...done.map(({ path }) => `  zoon undelete ${quoteForShell(path)} -s ${servers}`),
   ].join("\n");
 }
 

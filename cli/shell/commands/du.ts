@@ -1,8 +1,8 @@
-import { bytesText, groupDigits } from "../../lib/kit/text/quantities.ts";
+import { formatBytes, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { tableLines } from "../../lib/kit/text/table.ts";
+import { formatTableLines } from "../../lib/kit/text/table.ts";
 import { collectForbidden, walk } from "../../lib/subtrees/walk.ts";
-import { wholeNumber } from "../operands.ts";
+import { makeIntegerParser } from "../operands.ts";
 import { defineCommand, type Screen } from "../shell_command.ts";
 import { describeForbiddenPaths } from "./ls.ts";
 
@@ -19,11 +19,16 @@ export const duCommand = defineCommand({
   usage: "[-L depth] [-n count] [-z] path",
   about: "Break down a subtree by bytes and znodes",
   flags: {
-    depth: { short: "L", value: "depth", read: wholeNumber("-L", 0), about: "Levels to show (default: 1)" },
+    depth: {
+      short: "L",
+      value: "depth",
+      read: makeIntegerParser("-L", 0),
+      about: "Levels to show (default: 1)",
+    },
     top: {
       short: "n",
       value: "count",
-      read: wholeNumber("-n", 0),
+      read: makeIntegerParser("-n", 0),
       about: `Show only the largest (default: ${shownByDefault} on a terminal, else all)`,
     },
     "by-znodes": { short: "z", about: "Sort by znodes, not by bytes" },
@@ -89,7 +94,7 @@ function formatSizeTable(sizes: readonly Size[], hidden: number, { paint }: Scre
   }] as const;
   const rows = sizes.map((
     { bytes, znodes, path },
-  ) => [bytesText(bytes), groupDigits(znodes), showText(path)]);
+  ) => [formatBytes(bytes), groupDigits(znodes), showText(path)]);
   const more = hidden === 0 ? [] : [paint("dim", `and ${groupDigits(hidden)} more; -n shows them`)];
-  return [...tableLines(columns, rows, { paint }), ...more].join("\n");
+  return [...formatTableLines(columns, rows, { paint }), ...more].join("\n");
 }

@@ -6,9 +6,9 @@ import { BadVersionError } from "../../../mod.ts";
 import { nodeName } from "../../../src/protocol/path.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
-import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
-import { statJson } from "../stat_text.ts";
+import { statToJson } from "../stat_text.ts";
 
 /** Not in Apache's shell. */
 export const editCommand = defineCommand({
@@ -48,7 +48,7 @@ export const editCommand = defineCommand({
           cause: error,
         });
       });
-      return { text: null, json: () => ({ path, changed: true, stat: statJson(written) }) };
+      return { text: null, json: () => ({ path, changed: true, stat: statToJson(written) }) };
     } finally {
       if (!isKept) await rm(directory, { recursive: true, force: true });
     }
@@ -67,7 +67,7 @@ function withoutAddedLineEnd(after: Buffer, before: Uint8Array): Buffer {
 async function runEditor(file: string): Promise<void> {
   const editor = process.env.VISUAL || process.env.EDITOR ||
     (process.platform === "win32" ? "notepad" : "vi");
-  const child = spawn(`${editor} ${shellWord(file)}`, { shell: true, stdio: "inherit" });
+  const child = spawn(`${editor} ${quoteForShell(file)}`, { shell: true, stdio: "inherit" });
   const code = await new Promise<number | null>((done, fail) => {
     child.once("error", fail);
     child.once("close", done);

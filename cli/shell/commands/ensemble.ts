@@ -10,16 +10,16 @@ import {
 } from "../../../mod.ts";
 import { zoonVersion } from "../../../src/admin/version.ts";
 import { decodeText } from "../../../src/base/text.ts";
-import { findPlaintextMembers, plainPortWarning } from "../../../src/quorum/membership.ts";
+import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { clientTls } from "../../lib/kit/connect/client_tls.ts";
-import { clientConfigText, explainBadReconfig, extractMemberLines } from "../config_text.ts";
+import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
+import { explainBadReconfig, extractMemberLines, formatClientConfig } from "../config_text.ts";
 import { defineCommand } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { formatZkError } from "../../lib/kit/error_text.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { within } from "../../lib/kit/within.ts";
-import { statJson, statText } from "../stat_text.ts";
+import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { formatStat, statToJson } from "../stat_text.ts";
 
 /** Time limit of `sync` in ms (SyncCommand). */
 const syncTimeoutMs = 30_000;
@@ -36,7 +36,7 @@ export const syncCommand = defineCommand({
   async run(call, shell) {
     const path = call.text(0);
     const { client } = shell;
-    const isSynced = await within(client.sync(path).then(() => true), syncTimeoutMs);
+    const isSynced = await awaitWithTimeout(client.sync(path).then(() => true), syncTimeoutMs);
     if (!isSynced) throw failure("Sync has failed. No answer in 30 s", { code: "TIMEOUT", path });
     return { text: "Sync is OK", json: () => ({ path, synced: true }) };
   },
@@ -78,10 +78,10 @@ export const configCommand = defineCommand({
       call.flags.watch ? { watch: shell.watcher("/zookeeper/config") } : undefined,
     );
     const config = data === null ? "null" : new TextDecoder().decode(data);
-    const text = call.flags.client ? clientConfigText(config) : showText(config);
+    const text = call.flags.client ? formatClientConfig(config) : showText(config);
     return {
-      text: call.flags.stat ? `${text}\n${statText(stat)}` : text,
-      json: () => ({ config, client: clientConfigText(config), stat: statJson(stat) }),
+      text: call.flags.stat ? `${text}\n${formatStat(stat)}` : text,
+      json: () => ({ config, client: formatClientConfig(config), stat: statToJson(stat) }),
     };
   },
 });
@@ -114,15 +114,15 @@ export const reconfigCommand = defineCommand({
       throwReconfigError(error, request, client)
     );
     const config = new TextDecoder().decode(data ?? new Uint8Array());
-    if (clientTls() !== undefined) {
+    if (getClientTls() !== undefined) {
       for (const member of findPlaintextMembers(parseMembershipText(config))) {
-        shell.warn(plainPortWarning(member));
+        shell.warn(formatPlaintextPortWarning(member));
       }
     }
     const text = `Committed new configuration:\n${showText(config)}`;
     return {
-      text: call.flags.stat ? `${text}\n${statText(stat)}` : text,
-      json: () => ({ config, stat: statJson(stat) }),
+      text: call.flags.stat ? `${text}\n${formatStat(stat)}` : text,
+      json: () => ({ config, stat: statToJson(stat) }),
     };
   },
 });
@@ -152,7 +152,7 @@ async function throwReconfigError(
   if (!(error instanceof ZkError)) throw error;
   const problem = await findReconfigProblem(error, request, client);
   if (problem === undefined) throw error;
-  throw failure(`${zkErrorSentence(error)}${problem}`, {
+  throw failure(`${formatZkError(error)}${problem}`, {
     code: errorName(error.code),
     cause: error,
   });

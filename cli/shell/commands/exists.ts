@@ -1,5 +1,5 @@
 import { type Answer, defineCommand } from "../shell_command.ts";
-import { statJson } from "../stat_text.ts";
+import { statToJson } from "../stat_text.ts";
 
 /** Not in Apache's shell. */
 export const existsCommand = defineCommand({
@@ -21,7 +21,7 @@ export const existsCommand = defineCommand({
       ? { text: null, json: () => ({ path, exists: false }), incomplete: `${path} does not exist` }
       : {
         text: `${path} exists`,
-        json: () => ({ path, exists: true, stat: statJson(stat) }),
+        json: () => ({ path, exists: true, stat: statToJson(stat) }),
         value: { data: path, stat },
       };
   },

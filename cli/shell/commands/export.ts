@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { sep } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { replaceFile } from "../../lib/kit/files/replace_file.ts";
 import { isOpenAcl } from "../../lib/kit/text/acl_text.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
@@ -11,8 +11,8 @@ import { findNumberedParents } from "../../lib/subtrees/sequence_counters.ts";
 import { isHidden, joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { dropEphemerals } from "../../lib/subtrees/subtree_copy.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
-import { hiddenAclText, readWithProgress, warnOfSkippedEphemerals, warnOfSkippedQuotas } from "./copy.ts";
-import { loadPlanId, noteDryRun, reportChanges, reviewFlags } from "./plan_report.ts";
+import { describeHiddenAcl, readWithProgress, warnOfSkippedEphemerals, warnOfSkippedQuotas } from "./copy.ts";
+import { loadPlanId, printDryRunNotice, reportChanges, reviewFlags } from "./plan_report.ts";
 
 const flags = {
   delete: { about: "Delete files in the directory that are not in the subtree" },
@@ -54,7 +54,7 @@ export const exportCommand = defineCommand({
   async run(call, shell): Promise<Answer> {
     const [path, file] = [call.text(0), call.text(1)];
     const { client } = shell;
-    if (call.flags["dry-run"]) noteDryRun(shell);
+    if (call.flags["dry-run"]) printDryRunNotice(shell);
     const all = await readWithProgress(client, path, shell);
     // Sorted, so that two exports can be compared line by line.
     const nodes = dropEphemerals(all).sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
@@ -64,13 +64,13 @@ export const exportCommand = defineCommand({
     if (isDirectoryOperand(file)) return await exportDirectory(call, nodes, shell);
     // Imported lazily, because its schemas would slow down the start of every command.
     const text = (await import("../../lib/subtrees/subtree_json.ts")).subtreeToJson(path, nodes);
-    const incomplete = hiddenAclText(path, nodes) ?? undefined;
+    const incomplete = describeHiddenAcl(path, nodes) ?? undefined;
     if (file === "" || file === "-") return { text, json: () => JSON.parse(text), incomplete };
     try {
       // An ACL holds hashes of passwords, and data may be secret.
       replaceFile(file, `${text}\n`, 0o600);
     } catch (error) {
-      throw failure(`Cannot write ${file}: ${fileReason(error)}`);
+      throw failure(`Cannot write ${file}: ${describeFileError(error)}`);
     }
     return { text: null, json: () => ({ path, file, exported: nodes.length }), incomplete };
   },
@@ -95,7 +95,7 @@ async function exportDirectory(
   const { identifyDirectoryPlan, planDirectory, writeDirectory } = await import(
     "../../lib/subtrees/export_directory.ts"
   );
-  const { formatPlanId, requireReviewed } = await loadPlanId();
+  const { formatPlanId, requireMatchingPlanId: requireReviewed } = await loadPlanId();
   const [path, file] = [call.text(0), call.text(1)];
   const visible = nodes.filter(({ relativePath }) => !isHidden(relativePath));
   const progress = shell.progress();

@@ -1,7 +1,7 @@
 import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
-import { dataJson } from "../operands.ts";
+import { encodeDataForJson } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
-import { escapeData, showText, utf8Text } from "../../lib/kit/text/show.ts";
+import { escapeData, showText, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
 import { forEachPipelined } from "../../lib/subtrees/subtree.ts";
 import { collectForbidden, walk, walkRequestsMax } from "../../lib/subtrees/walk.ts";
 
@@ -33,7 +33,7 @@ export const findCommand = defineCommand({
     const { client } = shell;
     const forbidden: string[] = [];
     const onError = collectForbidden(forbidden);
-    const fitsName = nameFilter(call.flags.name);
+    const fitsName = makeNameFilter(call.flags.name);
     const fitting: string[] = [];
     for await (const batch of walk(client, path, { signal: shell.signal, onError })) {
       fitting.push(...batch.map((znode) => znode.path).filter(fitsName));
@@ -43,7 +43,7 @@ export const findCommand = defineCommand({
     const paths = [...found.keys()].sort();
     const formatLine = (each: string) =>
       withData ? `${showText(each)}\t${escapeData(found.get(each) ?? new Uint8Array())}` : showText(each);
-    const toJson = (each: string) => ({ path: each, ...dataJson(found.get(each) ?? null) });
+    const toJson = (each: string) => ({ path: each, ...encodeDataForJson(found.get(each) ?? null) });
     return {
       text: paths.length === 0 || call.json ? null : paths.map(formatLine).join("\n"),
       json: () => ({ path, paths, ...(withData ? { znodes: paths.map(toJson) } : {}) }),
@@ -54,7 +54,7 @@ export const findCommand = defineCommand({
   },
 });
 
-function nameFilter(pattern: string | undefined): (path: string) => boolean {
+function makeNameFilter(pattern: string | undefined): (path: string) => boolean {
   if (pattern === undefined) return () => true;
   const source = pattern.replace(
     /[\\^$.*+?()[\]{}|]/g,
@@ -81,7 +81,7 @@ async function filterByContent(
         ? await client.getData(path)
         : { data: null, stat: await client.exists(path) };
       if (stat === null || (ephemeral && stat.ephemeralOwner === 0n)) return;
-      if (text !== undefined && !(utf8Text(data ?? new Uint8Array()) ?? "").includes(text)) return;
+      if (text !== undefined && !(tryDecodeUtf8(data ?? new Uint8Array()) ?? "").includes(text)) return;
       found.set(path, withData ? data : null);
     } catch (error) {
       if (!(error instanceof NoNodeError)) onError(error, path);

@@ -1,8 +1,8 @@
 import { type Answer, defineCommand } from "../shell_command.ts";
-import { dataJson } from "../operands.ts";
+import { encodeDataForJson } from "../operands.ts";
 import { hexDump, showData, toBase64 } from "../../lib/kit/text/show.ts";
-import { statJson, statText } from "../stat_text.ts";
-import { makeWatchListener, oldWatchOperand, setsWatch } from "./old_watch.ts";
+import { formatStat, statToJson } from "../stat_text.ts";
+import { defineOldWatchOperand, makeWatchListener, setsWatch } from "./old_watch.ts";
 
 /** @see Apache's GetCommand */
 export const getCommand = defineCommand({
@@ -17,7 +17,7 @@ export const getCommand = defineCommand({
     hex: { short: "x", about: "Print the data as a hex dump" },
     raw: { about: "Print exactly the data: no escapes, no line feed at the end" },
   },
-  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("get")],
+  operands: [{ name: "path", kind: "path", here: true }, defineOldWatchOperand("get")],
   details:
     "Data that is not printable UTF-8 is shown with escapes such as \\x00, which can be typed between " +
     "double quotes. -b, -x, --raw and --json print it exactly. A znode without data prints null.",
@@ -31,10 +31,10 @@ export const getCommand = defineCommand({
     // As in Apache's shell, -b and -x encode the word "null".
     const text = show(data ?? new TextEncoder().encode("null"));
     return {
-      text: call.flags.raw ? data ?? "" : call.flags.stat ? `${text}\n${statText(stat)}` : text,
+      text: call.flags.raw ? data ?? "" : call.flags.stat ? `${text}\n${formatStat(stat)}` : text,
       isExact: call.flags.raw,
       value: { data, stat },
-      json: () => ({ path, ...dataJson(data), stat: statJson(stat) }),
+      json: () => ({ path, ...encodeDataForJson(data), stat: statToJson(stat) }),
     };
   },
 });

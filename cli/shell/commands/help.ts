@@ -2,7 +2,7 @@ import { type Answer, defineCommand, families, type ShellCommand } from "../shel
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { helpWidth, wrapIndented } from "../../lib/kit/text/wrap_text.ts";
 import { describeUnknownCommand, findCommand } from "../find_command.ts";
-import { commandHelp } from "../help_text.ts";
+import { formatCommandHelp } from "../help_text.ts";
 import { formatUsage } from "../parse_call.ts";
 
 /** Not in Apache's shell, which shows its table only after an unknown command. */
@@ -25,13 +25,13 @@ export const helpCommand = defineCommand({
       return ({
         text: (shell.screen === null || call.flags.all ? formatFullHelp : formatShortHelp)(shell.commands)
           .flatMap((line) => wrapIndented(line, helpWidth())).join("\n"),
-        json: () => (shell.commands.map(helpJson)),
+        json: () => (shell.commands.map(helpToJson)),
       });
     }
     const command = requireCommand(call.text(0), shell.commands);
     return ({
-      text: commandHelp(command),
-      json: () => helpJson(command),
+      text: formatCommandHelp(command),
+      json: () => helpToJson(command),
     });
   },
 });
@@ -53,7 +53,7 @@ export const quitCommand = defineCommand({
   },
 });
 
-function helpJson(command: ShellCommand) {
+function helpToJson(command: ShellCommand) {
   return { name: command.name, usage: formatUsage(command), about: command.about };
 }
 

@@ -22,7 +22,13 @@ import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { ifDifferentFlag } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { isDirectoryOperand } from "./export.ts";
-import { loadPlanId, noteDryRun, reportChanges, reportTo, reviewFlags } from "./plan_report.ts";
+import {
+  loadPlanId,
+  makeApplyOptions,
+  printDryRunNotice,
+  reportChanges,
+  reviewFlags,
+} from "./plan_report.ts";
 
 /** Imported lazily, because they would slow down the start of every command. */
 const loadJson = () => import("../../lib/subtrees/subtree_json.ts");
@@ -114,15 +120,17 @@ export const importCommand = defineCommand({
       const { interruption } = shell;
       const plan = await makePlan(call, await readSource(call, shell), shell, { pending });
       const finish = await joinTransaction(shell.client, plan, pending);
-      interruption.delay();
+      interruption.deferInterrupt();
       return () =>
         applyAndReport(
           call,
           shell,
           (report) =>
-            finish(reportTo(report, plan.changes.filter(isWrite).length, shell, interruption))
+            finish(makeApplyOptions(report, plan.changes.filter(isWrite).length, shell, interruption))
               .catch(async (error: unknown) => {
-                throw error instanceof ApplyError ? await explainStop(call, error, [], shell) : error;
+                throw error instanceof ApplyError
+                  ? await explainStoppedImport(call, error, [], shell)
+                  : error;
               }),
         );
     },
@@ -162,7 +170,7 @@ async function makePlan(
   });
   const reviewed = call.flags.plan;
   if (reviewed !== undefined) {
-    const { requireReviewed, identifyPlan } = await loadPlanId();
+    const { requireMatchingPlanId: requireReviewed, identifyPlan } = await loadPlanId();
     requireReviewed(reviewed, () => identifyPlan(plan));
   }
   for (const warning of plan.warnings) shell.warn(warning);
@@ -206,11 +214,11 @@ async function writePlan(
     const earlier = [...report.steps];
     const writes = earlier.length + plan.changes.filter(isWrite).length;
     try {
-      return await applyPlan(shell.client, plan, reportTo(report, writes, shell, interruption));
+      return await applyPlan(shell.client, plan, makeApplyOptions(report, writes, shell, interruption));
     } catch (error) {
       if (!(error instanceof ApplyError)) throw error;
       const rest = await planRemainingChanges(call, source, error, shell);
-      if (rest === null) throw await explainStop(call, error, earlier, shell);
+      if (rest === null) throw await explainStoppedImport(call, error, earlier, shell);
       plan = rest;
     }
   }
@@ -247,7 +255,7 @@ function warnIfNotAtomic({ batches: { length: transactions } }: Plan, shell: She
   );
 }
 
-function explainStop(
+function explainStoppedImport(
   { flags: { force, plan }, operands: [{ text: path }] }: ImportCall,
   error: ApplyError,
   earlier: readonly Step[],
@@ -295,7 +303,7 @@ async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise
     throw isQuestion ? toUnansweredError(await explainRefusal(error, shell.session.ready)) : error;
   };
   await shell.connect().catch(fail);
-  noteDryRun(shell);
+  printDryRunNotice(shell);
   const plan = await makePlan(call, source, shell, { isShown: true }).catch(fail);
   const refused = await findRefusal(plan, shell).catch(fail);
   if (refused === undefined) warnIfNotAtomic(plan, shell);

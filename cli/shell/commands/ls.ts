@@ -12,10 +12,10 @@ import {
   type WalkOptions,
 } from "../../lib/subtrees/walk.ts";
 import { defineCommand, type Shell } from "../shell_command.ts";
-import { statJson, statText } from "../stat_text.ts";
+import { formatStat, statToJson } from "../stat_text.ts";
 import { formatColumns, joinInChunks } from "./list_text.ts";
 import { formatLongList } from "./ls_long.ts";
-import { makeWatchListener, oldWatchOperand } from "./old_watch.ts";
+import { defineOldWatchOperand, makeWatchListener } from "./old_watch.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's LsCommand */
@@ -31,7 +31,7 @@ export const lsCommand = defineCommand({
     lines: { short: "1", about: "One name per line" },
     long: { short: "l", about: "With kind, size in bytes, version, children, and age of the last change" },
   },
-  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("ls")],
+  operands: [{ name: "path", kind: "path", here: true }, defineOldWatchOperand("ls")],
   details: "A terminal gets the names in columns, and a pipe gets them as [a, b]. " +
     "On Apache's servers, -l shows containers and TTL znodes as persistent: they do not report these kinds.",
   examples: ["ls /", "ls -l /a", "ls -s -w /a", "ls -R /a"],
@@ -52,7 +52,7 @@ export const lsCommand = defineCommand({
       const start = `{"path":${JSON.stringify(path)},"children":[`;
       await shell.printAll(joinInChunks(start, children.names(), ",", "]", JSON.stringify));
       if (flags.long) await shell.printAll(formatLongList(path, children, true, shell));
-      await shell.printAll([`,"stat":${JSON.stringify(statJson(children.stat))}}\n`]);
+      await shell.printAll([`,"stat":${JSON.stringify(statToJson(children.stat))}}\n`]);
       return null;
     }
     if (flags.long) await shell.printAll(formatLongList(path, children, false, shell));
@@ -60,7 +60,7 @@ export const lsCommand = defineCommand({
       await shell.printAll(joinInChunks("", children.names(), "", "", (name) => `${name}\n`));
     } else if (shell.screen !== null) await shell.printAll(formatColumns(children, shell.screen.columns));
     else await shell.printAll(joinInChunks("[", children.names(), ", ", "]\n"));
-    if (flags.stat) await shell.printAll([`${statText(children.stat)}\n`]);
+    if (flags.stat) await shell.printAll([`${formatStat(children.stat)}\n`]);
     return null;
   },
 });
@@ -79,7 +79,7 @@ export function describeForbiddenPaths(paths: readonly string[]): string | undef
  * @param show Formats a path.
  * @see Apache's ZKUtil.visitSubTreeDFS
  */
-export async function* subtreeText(
+export async function* formatSubtreeListing(
   { client }: Shell,
   root: string,
   options: WalkOptions,
@@ -88,11 +88,11 @@ export async function* subtreeText(
   // Apache's shell also sets a data watch on the root.
   if (options.watch !== undefined) await client.getData(root, { watch: options.watch });
   for await (const batch of walk(client, root, options)) {
-    yield* joinInChunks("", pathsBelow(batch), "", "", show);
+    yield* joinInChunks("", walkDescendantPaths(batch), "", "", show);
   }
 }
 
-function* pathsBelow(batch: readonly Visited[]): Generator<string> {
+function* walkDescendantPaths(batch: readonly Visited[]): Generator<string> {
   for (const { path, depth, children } of batch) {
     if (depth === 0) yield path;
     for (const name of children?.names() ?? []) yield childPath(path, name);
@@ -113,7 +113,7 @@ async function listAll(root: string, watch: WatchListener | undefined, isJson: b
     let count = 0;
     const packed: Uint8Array<ArrayBuffer>[] = [];
     const show = (path: string) => `${count++ === 0 ? "" : ","}${JSON.stringify(path)}`;
-    for await (const piece of subtreeText(shell, root, options, show)) {
+    for await (const piece of formatSubtreeListing(shell, root, options, show)) {
       if (piece === "") continue;
       packed.push(Bun.deflateSync(piece, { level: 1 }).slice());
       await pause();
@@ -124,7 +124,7 @@ async function listAll(root: string, watch: WatchListener | undefined, isJson: b
       `]${forbidden.length === 0 ? "" : `,"forbidden":${JSON.stringify(forbidden)}`}}\n`,
     ]);
   } else {
-    await shell.printAll(subtreeText(shell, root, options));
+    await shell.printAll(formatSubtreeListing(shell, root, options));
   }
   return { text: null, incomplete: describeForbiddenPaths(forbidden) };
 }

@@ -1,11 +1,11 @@
 /** The lines of `ls -l`. */
 import { NoAuthError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { durationText } from "../../lib/kit/text/quantities.ts";
+import { formatDuration } from "../../lib/kit/text/quantities.ts";
 import type { ChildList } from "../../lib/subtrees/child_list.ts";
 import { kindOf } from "../../lib/subtrees/znode_kind.ts";
 import type { Shell } from "../shell_command.ts";
-import { statJson } from "../stat_text.ts";
+import { statToJson } from "../stat_text.ts";
 import { formatName } from "./list_text.ts";
 
 /** Number of children that are read concurrently. */
@@ -37,7 +37,7 @@ export async function* formatLongList(
       Array.from({ length }, (_, at) => readEntry(client, parent, children, from + at)),
     );
     yield isJson
-      ? (from === 0 ? "" : ",") + entries.map(entryJson).join(",")
+      ? (from === 0 ? "" : ",") + entries.map(entryToJson).join(",")
       : entries.map((entry) => `${formatRow(formatCells(entry, screen !== null))}\n`).join("");
   }
   if (isJson) yield "]";
@@ -62,8 +62,8 @@ async function readEntry(
     : { name, stat, kind: "ttl", ...kind };
 }
 
-function entryJson({ stat, ...rest }: Entry): string {
-  return JSON.stringify({ ...rest, stat: stat && statJson(stat) });
+function entryToJson({ stat, ...rest }: Entry): string {
+  return JSON.stringify({ ...rest, stat: stat && statToJson(stat) });
 }
 
 function formatCells({ name, stat, kind }: Entry, isShown: boolean): string[] {
@@ -75,7 +75,7 @@ function formatCells({ name, stat, kind }: Entry, isShown: boolean): string[] {
 
 /** @returns The time since the last change, such as `5min`; `-` for a znode without an mtime. */
 function formatAge({ mtime }: Stat): string {
-  return mtime === 0 ? "-" : durationText(Date.now() - mtime).split(" ", 2).join("");
+  return mtime === 0 ? "-" : formatDuration(Date.now() - mtime).split(" ", 2).join("");
 }
 
 function formatRow([kind, size, version, children, age, name]: readonly string[]): string {

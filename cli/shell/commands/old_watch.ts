@@ -9,11 +9,11 @@ const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-
 const watchWords = /^(?:true|false|watch|\d)$/i;
 
 /** ZooKeeper 3.4 takes a second operand instead of `-w`. Most users who pass one mean a second path. */
-export function oldWatchOperand(name: keyof typeof newForms): OperandSpec {
+export function defineOldWatchOperand(name: keyof typeof newForms): OperandSpec {
   const warning = ({ text }: Word) => {
-    if (watchWords.test(text)) return oldWatchWarning(name);
+    if (watchWords.test(text)) return formatOldWatchWarning(name);
     const notRead = `${showText(text)} was not read: ${name} takes one path. Use one ${name} for each`;
-    return text.startsWith("/") ? notRead : `${notRead}\n${oldWatchWarning(name)}`;
+    return text.startsWith("/") ? notRead : `${notRead}\n${formatOldWatchWarning(name)}`;
   };
   return { name: "watch", kind: [], optional: true, warning };
 }
@@ -24,7 +24,7 @@ export function setsWatch({ flags, operands }: WatchingCall): boolean {
   return flags.watch || (operands.length > 1 && !operands[1].text.startsWith("/"));
 }
 
-export function oldWatchWarning(name: keyof typeof newForms): string {
+export function formatOldWatchWarning(name: keyof typeof newForms): string {
   return `'${name} path [watch]' has been deprecated. Please use '${newForms[name]}' instead.`;
 }
 

@@ -42,7 +42,7 @@ export async function reportChanges(
  * @param writes The number of all writes, for the progress line.
  * @param interruption Taken when the command started, as the shell may have moved on to the next command.
  */
-export function reportTo(
+export function makeApplyOptions(
   report: ApplyReport,
   writes: number,
   shell: Shell,
@@ -50,7 +50,7 @@ export function reportTo(
 ): ApplyOptions {
   const progress = shell.progress();
   return {
-    ...interruption.delay(),
+    ...interruption.deferInterrupt(),
     onLoss: (loss) => shell.warn(loss),
     onAdvanced: (counter) => report.add([counter]),
     onWritten(changes) {
@@ -61,6 +61,6 @@ export function reportTo(
 }
 
 /** Prints which servers a dry run used, because the plan itself does not show them. */
-export function noteDryRun(shell: Shell): void {
+export function printDryRunNotice(shell: Shell): void {
   shell.warn(describeDryRun(shell.session.servers, shell.client.chroot));
 }

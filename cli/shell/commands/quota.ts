@@ -61,7 +61,7 @@ export const setQuotaCommand = defineCommand({
     const warnings = listExceededLimits(limits, stats);
     return {
       text: warnings.length === 0 ? null : warnings.join("\n"),
-      json: () => ({ path, limits: recordJson(limits), usage: recordJson(stats), warnings }),
+      json: () => ({ path, limits: quotaRecordToJson(limits), usage: quotaRecordToJson(stats), warnings }),
     };
   },
 });
@@ -86,7 +86,7 @@ export const listQuotaCommand = defineCommand({
       ]);
       return {
         text: `Output quota for ${path} ${limits}\nOutput stat for ${path} ${stats}`,
-        json: () => ({ path, limits: recordJson(limits), usage: recordJson(stats) }),
+        json: () => ({ path, limits: quotaRecordToJson(limits), usage: quotaRecordToJson(stats) }),
       };
     } catch (error) {
       if (!(error instanceof NoNodeError)) throw error;
@@ -281,7 +281,7 @@ function ancestorsOf(path: string): string[] {
 }
 
 /** For `--json`. Numbers above 2^53 would lose digits; no quota is that large. */
-function recordJson(record: StatsTrack): Record<string, number> {
+function quotaRecordToJson(record: StatsTrack): Record<string, number> {
   const pairs = String(record).matchAll(/(\w+)=(-?\d+)/g);
   return Object.fromEntries([...pairs].map(([, key, value]) => [key, Number(value)]));
 }

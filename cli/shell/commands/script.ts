@@ -1,7 +1,7 @@
 /** Commands for scripts. Apache's shell has none of them. */
 import { MultiError, NoNodeError } from "../../../mod.ts";
 import { showData } from "../../lib/kit/text/show.ts";
-import { dataFlags, dataJson, waitMs, wholeNumber } from "../operands.ts";
+import { dataFlags, encodeDataForJson, makeIntegerParser, parseWaitMs } from "../operands.ts";
 import { repeatRead } from "../repeat_reads.ts";
 import { type Answer, type Call, defineCommand } from "../shell_command.ts";
 import { compareData } from "./compare_data.ts";
@@ -37,7 +37,7 @@ export const rollbackCommand = defineCommand({
   inTransaction: "runs",
 });
 
-const readVersion = wholeNumber("version");
+const readVersion = makeIntegerParser("version");
 const versionOf = ({ operands }: Call) => operands.length > 1 ? readVersion(operands[1]) : -1;
 const checked = (call: Call): Answer => ({ text: null, json: () => ({ path: call.text(0) }) });
 
@@ -89,7 +89,7 @@ export const expectCommand = defineCommand({
         json: () => ({
           path,
           matches: difference === null,
-          ...isOpen ? dataJson(found) : { protected: true },
+          ...isOpen ? encodeDataForJson(found) : { protected: true },
         }),
         incomplete: difference === null ? undefined : `${path} ${difference}`,
       };
@@ -109,13 +109,13 @@ export const sleepCommand = defineCommand({
   family: "scripts",
   usage: "time",
   about: "Pause, keeping the session alive",
-  operands: [{ name: "time", kind: [], check: waitMs }],
+  operands: [{ name: "time", kind: [], check: parseWaitMs }],
   details: "Write a time like 500ms, 5s or 2m. A number alone means seconds.",
   examples: ["sleep 5s"],
   needsSession: false,
   dryRun: (_call, shell) => shell.willWait(),
   async run({ operands }, shell) {
-    const ms = waitMs(operands[0]);
+    const ms = parseWaitMs(operands[0]);
     await Bun.sleep(ms);
     shell.checkEphemerals();
     return { text: null, json: () => ({ sleptMs: ms }) };
@@ -139,6 +139,10 @@ export const echoCommand = defineCommand({
   run({ operands }, { screen }) {
     const blank = Buffer.from(" ");
     const data = Buffer.concat(operands.flatMap((word) => [blank, word.data ?? new Uint8Array()]).slice(1));
-    return { text: screen === null ? data : showData(data), json: () => dataJson(data), value: { data } };
+    return {
+      text: screen === null ? data : showData(data),
+      json: () => encodeDataForJson(data),
+      value: { data },
+    };
   },
 });

@@ -21,7 +21,7 @@ export const statusCommand = defineCommand({
     server: { short: "s", value: "hosts", about: "Servers to ask (default: those of this shell)" },
     timeout: {
       value: "time",
-      read: durationParser(600_000),
+      read: makeDurationParser(600_000),
       about: "Time limit for each server (default: 2s)",
     },
   },
@@ -42,7 +42,7 @@ export const ensembleCommand = defineCommand({
   usage: `${actions.join("|")} [id…]`,
   about: "Cause or undo a fault in the local ensemble",
   flags: {
-    delay: { value: "time", read: durationParser(fsyncDelayMs.max), about: `For slow: ${delayHelp}` },
+    delay: { value: "time", read: makeDurationParser(fsyncDelayMs.max), about: `For slow: ${delayHelp}` },
     "data-dir": { value: "dir", about: `The ${runningDataDirHelp}` },
   },
   operands: [
@@ -84,7 +84,7 @@ export const ensembleCommand = defineCommand({
 });
 
 /** @returns A parser of durations. A bare number means milliseconds, as outside the shell. */
-function durationParser(maxMs: number): (word: Word) => number {
+function makeDurationParser(maxMs: number): (word: Word) => number {
   return ({ text }) => {
     const ms = parseDuration(text, "ms");
     if (ms !== null && ms >= 1 && ms <= maxMs) return ms;

@@ -5,7 +5,12 @@ import { defaultDataDir } from "../../lib/kit/local_ensemble.ts";
 import { readEnsemble } from "../../lib/kit/running_ensemble.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
-import { askState, runNodeAction, showEnsemble, takeDown } from "../../lib/servers/ensemble_orders.ts";
+import {
+  fetchEnsembleState,
+  runNodeAction,
+  showEnsemble,
+  stopLocalEnsemble,
+} from "../../lib/servers/ensemble_orders.ts";
 import type { NodeAction } from "../../lib/servers/node_actions.ts";
 import { hasSettled } from "../../lib/servers/node_view.ts";
 import type { ServersAnswer } from "../../lib/servers/servers_answer.ts";
@@ -38,12 +43,15 @@ export async function runEnsembleAction(order: Order, isJson: boolean, shell: Sh
   const { action, ids, delayMs } = order;
   const dataDir = await findOwnEnsemble(shell.session.servers, order.dataDir);
   if (action === "status") return await print(await showEnsemble(dataDir), isJson, shell);
-  if (action === "down") return await print(await takeDown(dataDir), isJson, shell);
+  if (action === "down") return await print(await stopLocalEnsemble(dataDir), isJson, shell);
   const answer = await print(await runNodeAction(dataDir, action as NodeAction, ids, delayMs), isJson, shell);
   shell.onFault();
   // A script is faster than an election: its next line would find no leader.
   const endMs = performance.now() + settleMaxMs;
-  while (!shell.signal.aborted && performance.now() < endMs && !hasSettled((await askState(dataDir)).nodes)) {
+  while (
+    !shell.signal.aborted && performance.now() < endMs &&
+    !hasSettled((await fetchEnsembleState(dataDir)).nodes)
+  ) {
     await Bun.sleep(settlePollMs);
   }
   return answer;

@@ -1,14 +1,14 @@
 import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { hasData } from "../../lib/subtrees/has_data.ts";
-import { dataFlags, ifDifferentFlag, versionFlag } from "../operands.ts";
+import { dataFlags, defineVersionFlag, ifDifferentFlag } from "../operands.ts";
 import type { ParentsAhead } from "../script/parents_ahead.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
-import { statJson, statText } from "../stat_text.ts";
+import { formatStat, statToJson } from "../stat_text.ts";
 
 const flags = {
   stat: { short: "s", about: "Print the new Stat" },
-  version: versionFlag("its data"),
+  version: defineVersionFlag("its data"),
   parents: { short: "p", about: "If it is missing, create it, and its parents" },
   ...ifDifferentFlag,
   ...dataFlags,
@@ -52,8 +52,8 @@ export const setCommand = defineCommand({
       return buildAnswer(call, same, false);
     }
     if (!parents) return buildAnswer(call, await client.setData(path, call.data, version));
-    if (parentsAhead === null) return buildAnswer(call, await put(client, path, call.data));
-    return buildAnswer(call, await putPipelined(client, path, call.data, parentsAhead));
+    if (parentsAhead === null) return buildAnswer(call, await setOrCreate(client, path, call.data));
+    return buildAnswer(call, await setOrCreatePipelined(client, path, call.data, parentsAhead));
   },
   inTransaction: {
     without: ["parents", "if-different"],
@@ -65,14 +65,14 @@ export const setCommand = defineCommand({
 function buildAnswer(call: Call<typeof flags>, stat: Stat, changed = true): Answer {
   const path = call.text(0);
   return {
-    text: call.flags.stat ? statText(stat) : null,
-    json: () => ({ path, ...(call.flags["if-different"] ? { changed } : {}), stat: statJson(stat) }),
+    text: call.flags.stat ? formatStat(stat) : null,
+    json: () => ({ path, ...(call.flags["if-different"] ? { changed } : {}), stat: statToJson(stat) }),
     value: { data: path, stat },
   };
 }
 
 /** Replaces or creates a znode, even while other clients create and delete it. */
-async function put(client: ZooKeeper, path: string, data: Uint8Array | null): Promise<Stat> {
+async function setOrCreate(client: ZooKeeper, path: string, data: Uint8Array | null): Promise<Stat> {
   for (;;) {
     try {
       return await client.setData(path, data);
@@ -87,8 +87,8 @@ async function put(client: ZooKeeper, path: string, data: Uint8Array | null): Pr
   }
 }
 
-/** As {@link put}, but sends the set and the create together. The server refuses one of them. */
-async function putPipelined(
+/** As {@link setOrCreate}, but sends the set and the create together. The server refuses one of them. */
+async function setOrCreatePipelined(
   client: ZooKeeper,
   path: string,
   data: Uint8Array | null,

@@ -1,7 +1,7 @@
 import { defineCommand } from "../shell_command.ts";
 import { noNodeError } from "../../lib/kit/error_text.ts";
-import { statJson, statText } from "../stat_text.ts";
-import { makeWatchListener, oldWatchOperand, setsWatch } from "./old_watch.ts";
+import { formatStat, statToJson } from "../stat_text.ts";
+import { defineOldWatchOperand, makeWatchListener, setsWatch } from "./old_watch.ts";
 
 /** @see Apache's StatCommand */
 export const statCommand = defineCommand({
@@ -12,7 +12,7 @@ export const statCommand = defineCommand({
   flags: {
     watch: { short: "w", about: "Report its next creation, change or deletion" },
   },
-  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("stat")],
+  operands: [{ name: "path", kind: "path", here: true }, defineOldWatchOperand("stat")],
   details: [
     "cZxid, ctime    The write that created the znode: its zxid and time",
     "mZxid, mtime    The last write that set its data",
@@ -34,8 +34,8 @@ export const statCommand = defineCommand({
     const stat = await shell.client.exists(path, { watch: makeWatchListener(call, shell) });
     if (stat === null) throw noNodeError(path);
     return {
-      text: statText(stat),
-      json: () => ({ path, stat: statJson(stat) }),
+      text: formatStat(stat),
+      json: () => ({ path, stat: statToJson(stat) }),
       value: { data: path, stat },
     };
   },

@@ -1,5 +1,5 @@
 import { childPath } from "../../../src/protocol/path.ts";
-import { wholeNumber } from "../operands.ts";
+import { makeIntegerParser } from "../operands.ts";
 import { defineCommand } from "../shell_command.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { describeForbiddenPaths } from "./ls.ts";
@@ -17,7 +17,7 @@ export const treeCommand = defineCommand({
     depth: {
       short: "L",
       value: "depth",
-      read: wholeNumber("-L"),
+      read: makeIntegerParser("-L"),
       about: "Levels below the znode (default: all)",
     },
   },
@@ -33,7 +33,7 @@ export const treeCommand = defineCommand({
       depth,
       onError: collectForbidden(forbidden),
     });
-    const below = childrenByParent(paths.slice(1));
+    const below = groupByParent(paths.slice(1));
     const lines = [showText(path)];
     draw(path, "", below, lines);
     lines.push("", formatCount(paths.length, "znode"));
@@ -42,18 +42,18 @@ export const treeCommand = defineCommand({
       json: () => ({
         path,
         count: paths.length,
-        paths: paths.toSorted((one, other) => levelOf(one) - levelOf(other)),
+        paths: paths.toSorted((one, other) => getPathDepth(one) - getPathDepth(other)),
       }),
       incomplete: describeForbiddenPaths(forbidden),
     };
   },
 });
 
-function levelOf(path: string): number {
+function getPathDepth(path: string): number {
   return path === "/" ? 0 : path.split("/").length;
 }
 
-function childrenByParent(paths: readonly string[]): Map<string, string[]> {
+function groupByParent(paths: readonly string[]): Map<string, string[]> {
   const below = new Map<string, string[]>();
   for (const path of paths) {
     const slash = path.lastIndexOf("/");

@@ -12,8 +12,8 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { within } from "../../lib/kit/within.ts";
-import { waitMs, wholeNumber } from "../operands.ts";
+import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { makeIntegerParser, parseWaitMs } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 import { compareData } from "./compare_data.ts";
@@ -32,11 +32,15 @@ const flags = {
   },
   children: {
     value: "count",
-    read: wholeNumber("--children", 0),
+    read: makeIntegerParser("--children", 0),
     about: "Until it has at least this many children; for 0, until it has none",
   },
   change: { about: "Until it is created or deleted, or its data or children change" },
-  timeout: { value: "time", read: waitMs, about: "Give up after this time, such as 30s (default: never)" },
+  timeout: {
+    value: "time",
+    read: parseWaitMs,
+    about: "Give up after this time, such as 30s (default: never)",
+  },
 } as const satisfies FlagTable;
 
 type Conditions = FlagValues<typeof flags>;
@@ -108,11 +112,11 @@ class Waiting {
   async waitUntilTimeout(): Promise<string | null> {
     const { timeout } = this.#conditions;
     const waiting = this.#wait();
-    const inTime = await (timeout === undefined ? waiting : within(waiting, timeout));
+    const inTime = await (timeout === undefined ? waiting : awaitWithTimeout(waiting, timeout));
     if (inTime !== undefined) return inTime;
     this.#isLate = true;
     this.#wake();
-    const last = await within(waiting, lastLookMs);
+    const last = await awaitWithTimeout(waiting, lastLookMs);
     if (last !== undefined) return last;
     const { servers } = this.#shell.session;
     throw failure(`Timed out: no server of ${servers} answered within ${formatTimeout(timeout!)}`, {

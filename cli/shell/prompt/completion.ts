@@ -1,7 +1,7 @@
-import { expectAfter } from "../expected_word.ts";
+import { findExpectedWord } from "../expected_word.ts";
 import type { ShellCommand } from "../shell_command.ts";
 import { resolvePath } from "../place.ts";
-import { splitLine, typeWord, Word } from "../words.ts";
+import { quoteWord, splitLine, Word } from "../words.ts";
 
 /** Lists the names of a znode's children. Empty also if the server cannot be asked. */
 export type ListChildren = (path: string) => Promise<readonly string[]>;
@@ -35,10 +35,13 @@ export async function complete(
   const before = earlier[1]?.bare === "=" ? earlier.slice(2) : earlier;
   const offer = (candidates: readonly string[], suffix: string): Completion => {
     const fitting = candidates.filter((each) => each.startsWith(typed));
-    return { hits: [...new Set(fitting)].sort().map((each) => typeWord(each, openQuote) + suffix), replaced };
+    return {
+      hits: [...new Set(fitting)].sort().map((each) => quoteWord(each, openQuote) + suffix),
+      replaced,
+    };
   };
 
-  const expected = expectAfter(
+  const expected = findExpectedWord(
     commands,
     before.map(({ text }) => text),
     openQuote === null && typed.startsWith("-"),

@@ -102,7 +102,7 @@ export class ExtraKeys {
     if (isCutting) this.#onCut(text, key);
     else if (isControl(key, "y")) this.#editor.write(this.#cut);
     else if (isControl(key, "r")) {
-      this.#show(this.#search = { query: "", at: -1, original: this.#editor.line }, -1);
+      this.#showNextMatch(this.#search = { query: "", at: -1, original: this.#editor.line }, -1);
     } else this.#toEditor(text, key);
     this.#wasCutting = isCutting;
   }
@@ -120,13 +120,13 @@ export class ExtraKeys {
   /** @returns False if the key ends the search. It then has its usual effect. */
   #handleSearchKey(search: Search, text: string | undefined, key: Key): boolean {
     if (isControl(key, "r")) {
-      this.#show(search, search.at + 1);
+      this.#showNextMatch(search, search.at + 1);
     } else if (key.name === "backspace") {
       search.query = [...search.query].slice(0, -1).join("");
-      this.#show(search, 0);
+      this.#showNextMatch(search, 0);
     } else if (text !== undefined && !/\p{Cc}/u.test(text) && key.meta !== true) {
       search.query += text;
-      this.#show(search, search.at);
+      this.#showNextMatch(search, search.at);
     } else {
       const isCancelled = isControl(key, "g");
       if (isCancelled) this.#replaceLine(search.original);
@@ -138,7 +138,7 @@ export class ExtraKeys {
   }
 
   /** Shows the first history line that contains the query, searching from this index. */
-  #show(search: Search, from: number): void {
+  #showNextMatch(search: Search, from: number): void {
     const { query } = search;
     const history = this.#host.history();
     const at = query === "" ? -1 : history.findIndex((line, place) => place >= from && line.includes(query));

@@ -1,6 +1,6 @@
 import { appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { statePath } from "../../lib/kit/files/state_path.ts";
+import { resolveStateFilePath } from "../../lib/kit/files/state_path.ts";
 
 /** Number of lines kept. A file with twice as many is cut to the newest lines. */
 export const historyLinesMax = 1000;
@@ -14,7 +14,7 @@ const lineCharsMax = 4096;
  */
 export function historyPath(env: Readonly<Record<string, string | undefined>>): string | null {
   if (env.ZOON_HISTORY !== undefined) return env.ZOON_HISTORY === "" ? null : env.ZOON_HISTORY;
-  return statePath("history", env);
+  return resolveStateFilePath("history", env);
 }
 
 /**

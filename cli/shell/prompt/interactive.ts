@@ -2,11 +2,11 @@ import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor 
 import { isatty } from "node:tty";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { namedDataDir } from "../../lib/kit/local_ensemble.ts";
-import { exitCodeAfter } from "../../lib/kit/process/interruption.ts";
+import { signalToExitCode } from "../../lib/kit/process/interruption.ts";
 import { isInForeground } from "../../lib/kit/process/job_control.ts";
-import { stopSignals } from "../../lib/kit/process/stop_signals.ts";
+import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { within } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import { lastCloseMs } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
 import { withoutSecret } from "../find_command.ts";
@@ -149,7 +149,7 @@ class Terminal implements ShellOutput {
     });
     // A closed terminal must not end the process while a command finishes its writes.
     for (const stream of [process.stdin, process.stderr, this.#readline]) stream.on("error", () => {});
-    for (const signal of stopSignals()) process.on(signal, () => this.#onSignal(signal));
+    for (const signal of listStopSignals()) process.on(signal, () => this.#onSignal(signal));
     this.#readline.on("history", (lines) => this.#lines = lines);
     this.#readline.on("line", (line) => void this.#onLine(line));
     this.#readline.on("SIGINT", () => this.#onInterrupt());
@@ -172,8 +172,8 @@ class Terminal implements ShellOutput {
     await this.#end.promise;
     if (this.#runner.isInTransaction) this.print("There was no commit, so the transaction wrote nothing\n");
     const closed = this.#session.close().then(() => this.keepUp());
-    await Promise.race([closed, this.#signalled.promise.then(() => within(closed, lastCloseMs))]);
-    return this.#signal === undefined ? 0 : exitCodeAfter(this.#signal);
+    await Promise.race([closed, this.#signalled.promise.then(() => awaitWithTimeout(closed, lastCloseMs))]);
+    return this.#signal === undefined ? 0 : signalToExitCode(this.#signal);
   }
 
   async #onLine(line: string): Promise<void> {
@@ -300,6 +300,6 @@ class Terminal implements ShellOutput {
     const client = this.#session.ready;
     if (client === null) return [];
     const listing = client.getChildren(path).catch(() => undefined);
-    return (await within(listing, completionTimeoutMs))?.children ?? [];
+    return (await awaitWithTimeout(listing, completionTimeoutMs))?.children ?? [];
   }
 }

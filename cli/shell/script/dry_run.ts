@@ -7,7 +7,7 @@ import { accessSync, constants, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve, sep } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { withFileData } from "../parse_call.ts";
 import type { Answer, Call, DryRun, Kept, RunnerSession, ShellCommand } from "../shell_command.ts";
 import { type ShellHost, ShellState } from "../shell_state.ts";
@@ -68,7 +68,7 @@ export class DryRunShell extends ShellState implements DryRun {
 
   async peekInput(file: string): Promise<Uint8Array | null> {
     if (file === "-") this.takeStdin();
-    if (file === "-" || !this.#isKnown(file) || this.#isWritten(file)) return null;
+    if (file === "-" || !this.#isFileNameKnown(file) || this.#isWritten(file)) return null;
     try {
       // A pipe can be read only once, and so can /dev/stdin.
       const stats = statSync(file);
@@ -76,25 +76,25 @@ export class DryRunShell extends ShellState implements DryRun {
       const bytes = await readFile(file);
       return this.#hasWaited ? null : bytes;
     } catch (error) {
-      this.#onFileProblem(`Cannot read ${file}: ${fileReason(error)}`);
+      this.#onFileProblem(`Cannot read ${file}: ${describeFileError(error)}`);
       return null;
     }
   }
 
   isSettled(file: string): boolean {
-    return this.#isKnown(file) && !this.#isWritten(file) && !this.#hasWaited;
+    return this.#isFileNameKnown(file) && !this.#isWritten(file) && !this.#hasWaited;
   }
 
   willWrite(file: string): void {
     // The name is unknown, so the line could write any file.
-    if (!this.#isKnown(file)) return this.willWait();
+    if (!this.#isFileNameKnown(file)) return this.willWait();
     this.#written.add(resolve(file));
     // A directory is created with its parents.
     if (file.endsWith("/")) return;
     try {
       accessSync(dirname(file), constants.X_OK);
     } catch (error) {
-      this.#onFileProblem(`Cannot write ${file}: ${fileReason(error)}`);
+      this.#onFileProblem(`Cannot write ${file}: ${describeFileError(error)}`);
     }
   }
 
@@ -109,7 +109,7 @@ export class DryRunShell extends ShellState implements DryRun {
   }
 
   /** @returns False if the file name contains a placeholder, or the line comes after a `quit`. */
-  #isKnown(file: string): boolean {
+  #isFileNameKnown(file: string): boolean {
     return !this.quitting && !this.#pending.some((word) => word.endsWith(file));
   }
 

@@ -1,7 +1,7 @@
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { printedWarnings } from "../../lib/kit/output.ts";
-import { commandHelp } from "../help_text.ts";
+import { formatCommandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer, Kept } from "../shell_command.ts";
 import { NoServerError } from "../shell_session.ts";
@@ -117,7 +117,7 @@ export class Interpreter implements LineRunner {
       return report();
     };
     return shell.send(command, call).then(
-      (answer) => warned(() => this.#answer(statement, line, answer)),
+      (answer) => warned(() => this.#deliverAnswer(statement, line, answer)),
       (error: unknown) => warned(() => this.#fail(statement, line, error)),
     );
   }
@@ -182,7 +182,7 @@ export class Interpreter implements LineRunner {
     const { name, command, call, help } = statement;
     const spec = command.inTransaction;
     if (help) {
-      this.shell.printLine(commandHelp(command));
+      this.shell.printLine(formatCommandHelp(command));
     } else if (this.#transaction !== null && typeof spec === "object") {
       this.#transaction.steps.push({
         ...statement,
@@ -197,15 +197,15 @@ export class Interpreter implements LineRunner {
       return await this.#redo(Number(call.text(0)), line);
     } else {
       const answer = command.run === undefined
-        ? await this.#control(command.name, line)
+        ? await this.#runTransactionCommand(command.name, line)
         : await this.shell.run(command, call);
-      return this.#answer(statement, line, answer);
+      return this.#deliverAnswer(statement, line, answer);
     }
     return { exitCode: 0, line };
   }
 
   /** Runs `begin`, `commit` or `rollback`. */
-  async #control(word: string, line: Line): Promise<Answer> {
+  async #runTransactionCommand(word: string, line: Line): Promise<Answer> {
     const { shell } = this;
     const transaction = this.#transaction;
     if (shell.host.source === "words") {
@@ -218,7 +218,7 @@ export class Interpreter implements LineRunner {
     const { steps } = transaction;
     if (word === "rollback") return { text: null, json: () => ({ discarded: steps.length }) };
     const answers = await shell.commit(transaction.complete());
-    for (const [index, step] of steps.entries()) this.#answer(step, step.line, answers[index]);
+    for (const [index, step] of steps.entries()) this.#deliverAnswer(step, step.line, answers[index]);
     const text = shell.screen === null ? null : `Committed ${steps.length} ${nounFor(steps.length, "step")}`;
     return { text, json: () => ({ committed: steps.length }) };
   }
@@ -233,7 +233,7 @@ export class Interpreter implements LineRunner {
     return await this.run(statement, line);
   }
 
-  #answer(statement: Statement, line: Line, answer: Answer | null): Outcome {
+  #deliverAnswer(statement: Statement, line: Line, answer: Answer | null): Outcome {
     const { name, call } = statement;
     if (answer === null) return { exitCode: 0, line };
     const { json, value, incomplete } = answer;

@@ -29,7 +29,7 @@ export async function runUntilFailure(
     if (shell.signal.aborted) break;
     const { exitCode, line } = await interpreter.runLine({ number: ++number, text });
     if (exitCode !== 0) {
-      shell.warn(`Stopped at ${lineText(shell, line, name)}`);
+      shell.warn(`Stopped at ${describeScriptLine(shell, line, name)}`);
       return exitCode;
     }
     if (shell.quitting) break;
@@ -61,7 +61,7 @@ export async function runAll(
   const note = ({ exitCode, failure, line }: Outcome) => {
     if (exitCode === 0) return;
     if (result === 0 || failure?.json.mayHaveHappened === true) result = exitCode;
-    if (!failed.has(line.number)) shell.warn(`Failed at ${lineText(shell, line, name)}`);
+    if (!failed.has(line.number)) shell.warn(`Failed at ${describeScriptLine(shell, line, name)}`);
     failed.add(line.number);
   };
   let choosesServers = false;
@@ -110,7 +110,9 @@ export async function runAll(
     interpreter.hasGivenUp = true;
     const earlier = failures > 1 ? `; ${formatCount(failures - 1, "earlier line")} failed` : "";
     shell.warn(
-      `Stopped, since no server answers: nothing was sent from ${placeText(firstUnsent, name)} on${earlier}`,
+      `Stopped, since no server answers: nothing was sent from ${
+        formatLineLocation(firstUnsent, name)
+      } on${earlier}`,
     );
   } else if (failures > 0) {
     shell.warn(
@@ -123,13 +125,13 @@ export async function runAll(
 }
 
 /** @returns Text such as `line 3 of a.zk`. */
-function placeText({ number }: Line, name: string | undefined): string {
+function formatLineLocation({ number }: Line, name: string | undefined): string {
   return `line ${number}${name === undefined ? "" : ` of ${name}`}`;
 }
 
 /** @returns Text such as `line 3 of a.zk: get /a`, without secrets. */
-function lineText({ commands }: Shell, line: Line, name: string | undefined): string {
-  return `${placeText(line, name)}: ${cut(withoutSecret(commands, line.text).trim(), 100)}`;
+function describeScriptLine({ commands }: Shell, line: Line, name: string | undefined): string {
+  return `${formatLineLocation(line, name)}: ${cut(withoutSecret(commands, line.text).trim(), 100)}`;
 }
 
 /** Prints the results of pipelined lines, in order. */

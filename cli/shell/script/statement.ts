@@ -8,7 +8,7 @@ import { type CallContext, parseCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";
 import { type Lookup, splitLine, type Word } from "../words.ts";
 import { isVariableName } from "./variables.ts";
-import { mayNeedWarning, wordWarnings } from "./word_warnings.ts";
+import { findWordWarnings, mayNeedWarning } from "./word_warnings.ts";
 
 export interface Statement {
   /** The variable that gets the result; null if the result is printed. */
@@ -71,7 +71,7 @@ export function readWords(
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
     const all = words.some(mayNeedWarning)
-      ? [...words.flatMap((word) => wordWarnings(word, scope.names ?? [])), ...warnings]
+      ? [...words.flatMap((word) => findWordWarnings(word, scope.names ?? [])), ...warnings]
       : warnings;
     return { name, command, call, help, words, warnings: all.length > 1 ? [...new Set(all)] : all };
   } catch (error) {

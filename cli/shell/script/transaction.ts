@@ -1,11 +1,11 @@
 import { BadArgumentsError, ErrorCode, errorName, MultiError, type TransactionResult } from "../../../mod.ts";
-import { zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { formatZkError } from "../../lib/kit/error_text.ts";
 import { failure, interrupted } from "../../lib/kit/errors.ts";
 import { explainRefusal } from "../../lib/kit/explain_refusal.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 import { PendingWrites } from "../../lib/subtrees/pending_writes.ts";
 import { describeRace } from "../../lib/subtrees/plan_text.ts";
-import { neededBufferBytes } from "../../lib/subtrees/write_sizes.ts";
+import { computeNeededBufferBytes } from "../../lib/subtrees/write_sizes.ts";
 import type { Line } from "../line_runner.ts";
 import type { Answer, FlagTable, Shell, StepSpec } from "../shell_command.ts";
 import type { Statement } from "./statement.ts";
@@ -100,7 +100,7 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
 /** @throws {CliError} If the transaction is too large for the server. @throws {ZkError} */
 async function checkSize(multi: PendingWrites, shell: Shell): Promise<void> {
   const size = await multi.measure();
-  const bytes = neededBufferBytes(size);
+  const bytes = computeNeededBufferBytes(size);
   await checkRequestSize(shell.session.ready ?? shell.client, bytes, null).catch((error: unknown) => {
     if (!(error instanceof BadArgumentsError)) throw error;
     const growth = size.txnBytes > size.requestBytes
@@ -109,7 +109,7 @@ async function checkSize(multi: PendingWrites, shell: Shell): Promise<void> {
     throw failure(
       `The transaction has up to ${groupDigits(bytes)} bytes${growth}, which is above jute.maxbuffer. ` +
         "Nothing was written; split it, or raise jute.maxbuffer on all servers",
-      { code: errorName(error.code), sentence: zkErrorSentence(error) },
+      { code: errorName(error.code), sentence: formatZkError(error) },
     );
   });
 }
@@ -120,7 +120,7 @@ async function explainStep({ spec }: Step, { code, cause }: MultiError, shell: S
     const details = {
       code: errorName(code),
       path: cause.path ?? undefined,
-      sentence: zkErrorSentence(cause),
+      sentence: formatZkError(cause),
     };
     return failure(`${cause.path}: ${race}`, details);
   }

@@ -1,7 +1,7 @@
 import type { Stat } from "../../../mod.ts";
 import { findClosestWord } from "../../../src/base/nearest.ts";
 import type { Kept } from "../shell_command.ts";
-import { statJson } from "../stat_text.ts";
+import { statToJson } from "../stat_text.ts";
 import type { Lookup, Value, Word } from "../words.ts";
 
 const encoder = new TextEncoder();
@@ -90,7 +90,7 @@ export class Variables {
     }
     if (isPending === true) return { data: toBytes(`\${${name}.${field}}`), isPending };
     if (stat === null) return { problem: `The server sent no Stat for $${name}` };
-    return { data: toBytes(String(statJson(stat)[field])) };
+    return { data: toBytes(String(statToJson(stat)[field])) };
   };
 }
 

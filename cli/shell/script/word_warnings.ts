@@ -45,13 +45,13 @@ const quotedRules: readonly Rule[] = [expansion, [/\\\$/, () => `The \\ before $
 const special = /[$`\\"';|&<>{~]/;
 const variables = new RegExp(variable.source, "g");
 
-/** A quick pre-check. If it returns false, {@link wordWarnings} finds nothing. */
+/** A quick pre-check. If it returns false, {@link findWordWarnings} finds nothing. */
 export function mayNeedWarning({ source: { quoted, unquoted } }: Word): boolean {
   return special.test(unquoted) || special.test(quoted);
 }
 
 /** @param names The variables that are set. */
-export function wordWarnings({ source }: Word, names: Iterable<string>): string[] {
+export function findWordWarnings({ source }: Word, names: Iterable<string>): string[] {
   const { quoted, unquoted, unset } = source;
   const isJson = /^(?:\{["}]|\[)/.test(unquoted);
   const others = [

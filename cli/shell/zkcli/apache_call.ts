@@ -1,10 +1,10 @@
 /** Turns the words of a line for Apache's shell into a call of our command of the same name. */
-import { parseAcl, permsText } from "../../lib/kit/text/acl_text.ts";
+import { formatPerms, parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
 import { fromBase64 } from "../../lib/kit/text/show.ts";
 import { oldVersionWarning } from "../commands/delete.ts";
-import { oldWatchWarning } from "../commands/old_watch.ts";
+import { formatOldWatchWarning } from "../commands/old_watch.ts";
 import { findFlag, parseCall } from "../parse_call.ts";
 import type { Call, Shell, ShellCommand } from "../shell_command.ts";
 import { Word } from "../words.ts";
@@ -46,7 +46,7 @@ export function parseApacheCall(
     }
   }
   if (call.operands.length > 1 && (name === "ls" || name === "get" || name === "stat")) {
-    shell.warn(oldWatchWarning(name));
+    shell.warn(formatOldWatchWarning(name));
     // Apache's shell replaces the second word with `-w`, whatever that word is.
     words[1] = "-w";
     call = read();
@@ -106,7 +106,7 @@ function keepValidAclEntries(
   const { acl, complaints } = parseAcl(text);
   for (const complaint of complaints) shell.warn(complaint);
   if (acl.length > 0 || flags.has("R")) {
-    return acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permsText(perms)}`).join(",");
+    return acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${formatPerms(perms)}`).join(",");
   }
   checkPath(operands[0], name === "create" && flags.has("s"));
   throw failure(

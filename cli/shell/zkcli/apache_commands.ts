@@ -6,7 +6,7 @@ import { failure } from "../../lib/kit/errors.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { deleteAllCommand } from "../commands/delete_all.ts";
-import { subtreeText } from "../commands/ls.ts";
+import { formatSubtreeListing } from "../commands/ls.ts";
 import type { Answer, Call, Shell } from "../shell_command.ts";
 
 export interface ApacheCommand {
@@ -87,7 +87,7 @@ export const apacheCommands: ReadonlyMap<string, ApacheCommand> = new Map(Object
       usage: "[-s] [-v version] [-R] path acl",
       letters: "sv:R",
       operands: [2, 2],
-      runOf: ({ flags }) => flags.recursive ? setAclsInTurn : null,
+      runOf: ({ flags }) => flags.recursive ? setAclsSequentially : null,
     },
     setquota: {
       usage: "-n|-b|-N|-B val path",
@@ -111,7 +111,7 @@ export function apacheUsage(): string {
 async function listUntilForbidden(call: Call, shell: Shell): Promise<null> {
   const root = call.text(0);
   const watch = call.flags.watch === true ? shell.watcher(root) : undefined;
-  await shell.printAll(subtreeText(shell, root, { signal: shell.signal, watch }));
+  await shell.printAll(formatSubtreeListing(shell, root, { signal: shell.signal, watch }));
   return null;
 }
 
@@ -128,7 +128,7 @@ async function deleteRoot(call: Call, shell: Shell): Promise<Answer | null> {
 }
 
 /** Sets each ACL, then lists the children. Stops at an ACL without `r`, but not at a rejected ACL. */
-async function setAclsInTurn(call: Call, shell: Shell): Promise<null> {
+async function setAclsSequentially(call: Call, shell: Shell): Promise<null> {
   const { client } = shell;
   const { acl } = parseAcl(call.text(1));
   const set = (path: string) =>

@@ -12,8 +12,8 @@ import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer, Call, ShellCommand } from "../shell_command.ts";
 import type { ShellState } from "../shell_state.ts";
-import { statText } from "../stat_text.ts";
-import { watchText } from "../watch_text.ts";
+import { formatStat } from "../stat_text.ts";
+import { formatWatchEvent } from "../watch_text.ts";
 import { parseApacheCall, parseAsZoonCall, parseJavaInt, Uncaught } from "./apache_call.ts";
 import { type ApacheCommand, apacheCommands, apacheUsage } from "./apache_commands.ts";
 import { splitAsApache } from "./apache_syntax.ts";
@@ -43,7 +43,7 @@ export class ZkCli implements LineRunner {
   /** Prints a change of the connection as a watch event. */
   onState(state: ClientState): void {
     if (this.shell.printWatches) {
-      this.shell.host.output.print(watchText({ type: "None", path: "null", state, zxid: -1 }));
+      this.shell.host.output.print(formatWatchEvent({ type: "None", path: "null", state, zxid: -1 }));
     }
   }
 
@@ -109,7 +109,9 @@ export class ZkCli implements LineRunner {
       shell.host.screen === null;
     if (name === "create" && text !== null) shell.warn(String(text));
     else if (isPlainGet && value?.data instanceof Uint8Array) {
-      shell.printLine(decoder.decode(value.data) + (flags.stat === true ? `\n${statText(value.stat!)}` : ""));
+      shell.printLine(
+        decoder.decode(value.data) + (flags.stat === true ? `\n${formatStat(value.stat!)}` : ""),
+      );
     } else shell.printText(answer);
     if (incomplete !== undefined) throw failure(incomplete);
   }

@@ -1,7 +1,7 @@
 import type { AdminCommand, CommandFields, FourLetterSettings } from "../command.ts";
 import { adminCommands } from "../commands.ts";
 import type { FourLetterWord } from "../four_letter_words.ts";
-import { describeSickness, hasFallenBehind, sicknessFields } from "../sickness_text.ts";
+import { describeSickness, hasFallenBehind, makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
 import { formatPrometheus } from "./prometheus.ts";
@@ -88,70 +88,70 @@ export class AdminService {
   answer(request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { method, path } = request;
     const { commandPath, status } = this.#server.admin;
-    if (path === "/health") return done(textReply(200, "ok\n"));
+    if (path === "/health") return done(makeTextReply(200, "ok\n"));
     if (path === "/ready") return status(undefined, (view) => done(answerReadiness(view)));
     if (path === "/metrics") {
       if (method !== "GET" && method !== "HEAD") return done(methodNotAllowedReply("GET, HEAD"));
       return status("mntr", (view) => done(makeReply(200, prometheusType, formatPrometheus(view))));
     }
     const isCommand = path === commandPath || path.startsWith(`${commandPath}/`);
-    if (isCommand && !this.#hasCommands) return done(textReply(404, noCommands));
+    if (isCommand && !this.#hasCommands) return done(makeTextReply(404, noCommands));
     if (path === commandPath || path === `${commandPath}/`) {
       return done(makeReply(200, "text/html", formatCommandLinks(commandPath)));
     }
-    if (!isCommand) return done(textReply(404, `There is nothing at ${path}\n`));
+    if (!isCommand) return done(makeTextReply(404, `There is nothing at ${path}\n`));
     this.#runCommand(path.slice(commandPath.length + 1), request, done);
   }
 
   #runCommand(name: string, request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { method } = request;
     const command = commandsByName.get(name);
-    if (command === undefined) return done(commandReply({}, name, `Unknown command: ${name}`));
+    if (command === undefined) return done(makeCommandReply({}, name, `Unknown command: ${name}`));
     if (method !== "GET" && method !== "HEAD" && !(method === "POST" && command.changes)) {
       return done(methodNotAllowedReply(command.changes ? "GET, HEAD, POST" : "GET, HEAD"));
     }
     // Browsers send the origin of the page that makes a request. Only pages of this server may change
     // anything.
-    if (command.changes && isCrossSiteRequest(request)) return done(textReply(403, foreignPage));
+    if (command.changes && isCrossSiteRequest(request)) return done(makeTextReply(403, foreignPage));
     if (command.name === "snapshot") return this.#sendSnapshot(name, request, done);
-    if (command.name === "restore") return void this.#restoreFrom(name, request).then(done);
+    if (command.name === "restore") return void this.#answerRestore(name, request).then(done);
     const { settings, status } = this.#server.admin;
     status(command.word, (view) => {
       if (!view.serving && command.answersUnserved !== "http" && command.answersUnserved !== "both") {
-        return done(commandReply(sicknessFields(view.sickness), name, notServing));
+        return done(makeCommandReply(makeSicknessFields(view.sickness), name, notServing));
       }
-      if (command.name === "shed_connections") return void this.#shed(request).then(done);
+      if (command.name === "shed_connections") return void this.#answerShedConnections(request).then(done);
       const fields = command.fields({ view, settings, parameter: request.parameter });
-      done(commandReply(fields, command.name, null));
+      done(makeCommandReply(fields, command.name, null));
     });
   }
 
   #sendSnapshot(name: string, request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { snapshots, status } = this.#server.admin;
     status(undefined, (view) => {
-      if (!view.serving) return done(commandReply({}, name, notServing));
+      if (!view.serving) return done(makeCommandReply({}, name, notServing));
       const isStreaming = (request.parameter("streaming") ?? "true").toLowerCase() === "true";
       this.#snapshot.run(
         snapshots,
         readCaller(request),
         isStreaming,
-        (outcome) => done(fileReply(name, outcome)),
+        (outcome) => done(makeFileReply(name, outcome)),
       );
     });
   }
 
-  async #shed(request: AdminRequest): Promise<AdminReply> {
+  async #answerShedConnections(request: AdminRequest): Promise<AdminReply> {
     if (request.method !== "POST") return methodNotAllowedReply("POST");
     const outcome = await shedConnections(this.#server.admin.shedding, readCaller(request), request.body);
     const { status, fields = {}, error = null } = outcome;
-    return { ...commandReply(fields, "shed_connections", error), status };
+    return { ...makeCommandReply(fields, "shed_connections", error), status };
   }
 
-  async #restoreFrom(name: string, request: AdminRequest): Promise<AdminReply> {
+  async #answerRestore(name: string, request: AdminRequest): Promise<AdminReply> {
     if (request.method !== "POST") return methodNotAllowedReply("POST");
     const outcome = await this.#restore.run(this.#server.admin.restore, readCaller(request), request.body);
     const { status, zxid, error = null } = outcome;
-    return { ...commandReply(zxid === undefined ? {} : { last_zxid: zxid }, name, error), status };
+    return { ...makeCommandReply(zxid === undefined ? {} : { last_zxid: zxid }, name, error), status };
   }
 }
 
@@ -170,21 +170,21 @@ function readCaller({ header, certificate }: AdminRequest): Caller {
 
 function answerReadiness(view: StatusView): AdminReply {
   if (hasFallenBehind(view.sickness)) {
-    return textReply(503, `not ready: ${describeSickness(view.sickness)}\n`);
+    return makeTextReply(503, `not ready: ${describeSickness(view.sickness)}\n`);
   }
-  if (!view.serving) return textReply(503, "not serving: no leader, or still starting\n");
-  return textReply(200, `${view.mode}\n`);
+  if (!view.serving) return makeTextReply(503, "not serving: no leader, or still starting\n");
+  return makeTextReply(200, `${view.mode}\n`);
 }
 
 /** A command's own error comes before the field `command`, as in Apache. */
-function commandReply(fields: CommandFields, command: string, error: string | null): AdminReply {
+function makeCommandReply(fields: CommandFields, command: string, error: string | null): AdminReply {
   const body = printJson("error" in fields ? { ...fields, command } : { ...fields, command, error });
   return makeReply(200, "application/json", body);
 }
 
-function fileReply(command: string, { status, headers, error, stream }: FileOutcome): AdminReply {
+function makeFileReply(command: string, { status, headers, error, stream }: FileOutcome): AdminReply {
   const base = stream === undefined
-    ? commandReply({}, command, error ?? null)
+    ? makeCommandReply({}, command, error ?? null)
     : { ...makeReply(status, "application/octet-stream", ""), stream };
   return { ...base, status, headers: { ...base.headers, ...headers } };
 }
@@ -193,7 +193,7 @@ function methodNotAllowedReply(allowed: string): AdminReply {
   return { status: 405, headers: { allow: allowed }, body: "" };
 }
 
-function textReply(status: number, body: string): AdminReply {
+function makeTextReply(status: number, body: string): AdminReply {
   return makeReply(status, "text/plain; charset=utf-8", body);
 }
 

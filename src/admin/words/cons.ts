@@ -10,7 +10,7 @@ export function* cons(view: StatusView): Iterable<string> {
 }
 
 /** @param isFull False omits sessions and latencies, as in `stat`. @returns The reply to `cons` for HTTP. */
-export function connectionFields(view: StatusView, isFull: boolean): CommandFields {
+export function makeConnectionFields(view: StatusView, isFull: boolean): CommandFields {
   return {
     connections: Array.from(view.connections(), (one) => describeConnection(one, isFull)),
     secure_connections: [],

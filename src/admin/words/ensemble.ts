@@ -47,8 +47,8 @@ export function zabState({ view }: CommandContext): CommandFields {
   return {
     myid: serverId,
     is_leader: view.mode === "leader",
-    quorum_address: addressFields(server, (address) => address.quorumPort),
-    election_address: addressFields(server, (address) => address.electionPort),
+    quorum_address: makeAddressFields(server, (address) => address.quorumPort),
+    election_address: makeAddressFields(server, (address) => address.electionPort),
     client_address: clientAddress(server) ?? null,
     voting: server !== undefined && !server.observer,
     last_zxid: `0x${zxidToHex(view.lastZxid)}`,
@@ -68,7 +68,10 @@ function clientAddress(server: EnsembleMember | undefined): string | undefined {
  * @returns The addresses in the format of Apache's class MultipleAddresses, which repeats them in several
  *   fields.
  */
-function addressFields(server: EnsembleMember | undefined, port: (address: EnsembleAddress) => number): Json {
+function makeAddressFields(
+  server: EnsembleMember | undefined,
+  port: (address: EnsembleAddress) => number,
+): Json {
   const addresses = server?.addresses ?? [];
   const all = addresses.map((address) => `${address.host}:${port(address)}`);
   return {

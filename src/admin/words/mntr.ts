@@ -6,7 +6,7 @@ import type { Summary } from "../../metrics/histogram.ts";
 import { votersOf } from "../../quorum/membership.ts";
 import { readGauges, readNamespaceMetrics } from "../gauges.ts";
 import { formatJavaDouble } from "../java_text.ts";
-import { sicknessFields } from "../sickness_text.ts";
+import { makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { describeMirror } from "./mirror.ts";
 
@@ -40,7 +40,7 @@ export function mntr(view: StatusView): string {
   show("disk_error", view.diskError === undefined ? 0 : 1);
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
   show("sick", view.sickness === undefined ? 0 : 1);
-  lines.push(formatMntrLines(sicknessFields(view.sickness)));
+  lines.push(formatMntrLines(makeSicknessFields(view.sickness)));
   if (view.recentFsyncMs !== undefined) show("recent_fsync_ms", Number(view.recentFsyncMs.toFixed(1)));
   for (const [id, address] of view.ensemble?.blockedPorts ?? []) show(`blocked_quorum_port_${id}`, address);
   for (const [id, ms] of view.ensemble?.lateAcks ?? []) show(`late_ack_ms_${id}`, Math.round(ms));
@@ -101,14 +101,14 @@ export function formatNotServingLines(view: StatusView): string {
   const newest = view.lastZxid < 0 ? "" : `zk_last_zxid\t0x${zxidToHex(view.lastZxid)}\n`;
   const elections = view.metrics.recentElections;
   return newest + formatWaitingLines(view) + formatMntrLines({
-    ...voterFields(view),
-    ...(view.sickness && { sick: 1, ...sicknessFields(view.sickness) }),
+    ...makeVoterFields(view),
+    ...(view.sickness && { sick: 1, ...makeSicknessFields(view.sickness) }),
     ...(elections > 0 && { recent_elections: elections }),
   });
 }
 
 /** Lets `zoon status` count the voters while there is no leader. With groups, a count is meaningless. */
-function voterFields({ ensemble, config }: StatusView): Record<string, number> {
+function makeVoterFields({ ensemble, config }: StatusView): Record<string, number> {
   const membership = ensemble?.member?.membership;
   if (membership === undefined || membership.groups !== undefined) return {};
   const voters = votersOf(membership);

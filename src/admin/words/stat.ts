@@ -4,7 +4,7 @@ import { NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import { formatJavaDouble } from "../java_text.ts";
 import { formatLookupFailures } from "../lookup_text.ts";
-import { formatSicknessLine, sicknessFields } from "../sickness_text.ts";
+import { formatSicknessLine, makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { formatConnection } from "./connection_text.ts";
 
@@ -67,9 +67,9 @@ function formatSummary(view: StatusView): string {
 /** @returns The reply to `srvr` for HTTP. */
 export function serverStats(view: StatusView): CommandFields {
   const { metrics } = view;
-  const response = bufferSizeFields(metrics.clientResponseSize);
+  const response = makeBufferSizeFields(metrics.clientResponseSize);
   const proposal: CommandFields = view.mode === "leader"
-    ? { proposal_stats: bufferSizeFields(metrics.proposalSize) }
+    ? { proposal_stats: makeBufferSizeFields(metrics.proposalSize) }
     : {};
   return {
     version: view.process.version,
@@ -94,10 +94,10 @@ export function serverStats(view: StatusView): CommandFields {
     client_response: response,
     ...proposal,
     node_count: nodeCount(view),
-    ...sicknessFields(view.sickness),
+    ...makeSicknessFields(view.sickness),
   };
 }
 
-function bufferSizeFields(range: SizeRange): CommandFields {
+function makeBufferSizeFields(range: SizeRange): CommandFields {
   return { last_buffer_size: range.last, min_buffer_size: range.minimum, max_buffer_size: range.maximum };
 }

@@ -18,7 +18,7 @@ export function userOfPrincipal(
   const [, name, host, realm] = /^([^/@]*)(?:\/([^/@]*))?@([^/@]*)$/.exec(principal) ?? [];
   if (name === undefined) return principal;
   const parts = host === undefined ? [name] : [name, host];
-  const short = rules.map((rule) => shortName(rule, realm, parts, ownRealm)).find((each) =>
+  const short = rules.map((rule) => applyPrincipalRule(rule, realm, parts, ownRealm)).find((each) =>
     each !== undefined
   );
   // A short name that contains `/` or `@` could be mistaken for another user's principal.
@@ -26,7 +26,7 @@ export function userOfPrincipal(
   return `${short}${removesHost || host === undefined ? "" : `/${host}`}${removesRealm ? "" : `@${realm}`}`;
 }
 
-function shortName(
+function applyPrincipalRule(
   rule: PrincipalRule,
   realm: string,
   parts: readonly string[],

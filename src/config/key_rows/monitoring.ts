@@ -1,6 +1,6 @@
-import { type KeyRow, protectiveKey, setting } from "../key_row.ts";
+import { defineSecurityKey, defineSetting, type KeyRow } from "../key_row.ts";
 import { decimalInteger, flag, javaInteger, ms, port, text } from "../values.ts";
-import { storeKeys } from "./tls.ts";
+import { defineKeyAndTrustStoreKeys } from "./tls.ts";
 
 /** Value of `metricsProvider.className` for Prometheus metrics on a port of their own. */
 export const prometheusProvider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
@@ -15,57 +15,59 @@ const metricsProvider: KeyRow<string> = { ...text, isMissed: (name) => !metricsP
 
 /** Keys for four-letter words, the audit log and the HTTP ports. */
 export const monitoringKeys = {
-  "4lw.commands.whitelist": setting(text, {
+  "4lw.commands.whitelist": defineSetting(text, {
     default: "srvr",
     about: "four-letter words that are answered, separated by commas; `*` for all",
   }),
-  "audit.enable": setting(flag, { default: false, about: "log who changed what" }),
-  "admin.enableServer": setting(flag, {
+  "audit.enable": defineSetting(flag, { default: false, about: "log who changed what" }),
+  "admin.enableServer": defineSetting(flag, {
     defaultText: "off, unless a key below sets a port, an address or TLS",
     about: "open the [AdminServer's HTTP port](operations.md#http)",
   }),
-  "admin.serverPort": setting(javaInteger({ min: 0, max: 65535 }), {
+  "admin.serverPort": defineSetting(javaInteger({ min: 0, max: 65535 }), {
     default: 8080,
     about: "port of the AdminServer",
   }),
-  "admin.serverAddress": setting(text, {
+  "admin.serverAddress": defineSetting(text, {
     defaultText: "all addresses",
     about: "address on which the AdminServer listens",
   }),
-  "admin.commandURL": setting(text, { default: "/commands", about: "path of the commands" }),
-  "admin.forceHttps": setting(protectiveKey(flag, false), {
+  "admin.commandURL": defineSetting(text, { default: "/commands", about: "path of the commands" }),
+  "admin.forceHttps": defineSetting(defineSecurityKey(flag, false), {
     default: false,
     about: "the AdminServer accepts only TLS, with the stores of `ssl.quorum.*`",
   }),
-  "admin.portUnification": setting(flag, {
+  "admin.portUnification": defineSetting(flag, {
     default: false,
     about: "the AdminServer accepts both TLS and plain HTTP",
   }),
-  "admin.needClientAuth": setting(protectiveKey(flag, false), {
+  "admin.needClientAuth": defineSetting(defineSecurityKey(flag, false), {
     default: false,
     about: "clients of the AdminServer need a certificate",
   }),
-  "admin.snapshot.enabled": setting(flag, { default: true, about: "allow the command `snapshot`" }),
-  "admin.restore.enabled": setting(flag, { default: true, about: "allow the command `restore`" }),
-  "admin.rateLimiterIntervalInMS": setting(decimalInteger({ unit: ms }), {
+  "admin.snapshot.enabled": defineSetting(flag, { default: true, about: "allow the command `snapshot`" }),
+  "admin.restore.enabled": defineSetting(flag, { default: true, about: "allow the command `restore`" }),
+  "admin.rateLimiterIntervalInMS": defineSetting(decimalInteger({ unit: ms }), {
     default: 300_000,
     about: "minimum time between two restores",
   }),
-  "metricsProvider.className": setting(metricsProvider, {
+  "metricsProvider.className": defineSetting(metricsProvider, {
     about: "[the class for Prometheus](operations.md#http) opens a port for metrics. Others have no effect",
   }),
-  "metricsProvider.httpPort": setting(port, { default: 7000, about: "port for Prometheus" }),
-  "metricsProvider.httpHost": setting(text, {
+  "metricsProvider.httpPort": defineSetting(port, { default: 7000, about: "port for Prometheus" }),
+  "metricsProvider.httpHost": defineSetting(text, {
     defaultText: "all addresses",
     about: "address on which the port for Prometheus listens",
   }),
-  "metricsProvider.httpsPort": setting(protectiveKey(port), { about: "a port for metrics with TLS" }),
-  ...storeKeys("metricsProvider.ssl."),
-  "metricsProvider.ssl.need.client.auth": setting(flag, {
+  "metricsProvider.httpsPort": defineSetting(defineSecurityKey(port), {
+    about: "a port for metrics with TLS",
+  }),
+  ...defineKeyAndTrustStoreKeys("metricsProvider.ssl."),
+  "metricsProvider.ssl.need.client.auth": defineSetting(flag, {
     default: true,
     about: "clients of the TLS port for Prometheus need a certificate",
   }),
-  "metricsProvider.ssl.want.client.auth": setting(flag, {
+  "metricsProvider.ssl.want.client.auth": defineSetting(flag, {
     default: true,
     about: "ask clients for a certificate even if none is required",
   }),

@@ -1,14 +1,14 @@
 import * as z from "zod/mini";
 import { splitCommaList } from "../../base/text.ts";
 import {
-  alwaysOnKey,
+  defineAlwaysOnKey,
+  defineNoEffectKey,
+  defineRefusedKey,
+  defineSecurityKey,
+  defineSetting,
   describeApacheOnlyKeys,
-  fileOnly,
-  javaOnly,
-  noEffect,
-  protectiveKey,
-  refusedKey,
-  setting,
+  markFileOnly,
+  markJavaOnly,
 } from "../key_row.ts";
 import {
   decimalInteger,
@@ -52,7 +52,7 @@ const versions: ValueType<readonly TlsVersion[]> = {
 };
 
 /** The store type is not needed: the format is detected from the store's content. */
-const storeType = alwaysOnKey({
+const storeType = defineAlwaysOnKey({
   ...oneOf({ "": "", jks: "", pem: "", pkcs12: "" }),
   expected:
     'PEM, PKCS12 or JKS. "keytool -importkeystore -srcstoretype BCFKS -srckeystore OLD -deststoretype PKCS12 ' +
@@ -71,22 +71,22 @@ function addPrefix<P extends string, T extends object>(prefix: P, keys: T): Pref
 const fileOrNone = { ...path("a file"), schema: text.schema };
 
 /** The keys of one key store or trust store. @param about What the store holds. */
-function store<Name extends string>(name: Name, about: string, defaultText?: string) {
+function defineStoreKeys<Name extends string>(name: Name, about: string, defaultText?: string) {
   return addPrefix(`${name}.`, {
-    location: setting(fileOrNone, { about, defaultText }),
-    password: setting(text, { about: "password of that store" }),
-    passwordPath: setting(fileOrNone, { about: "a file with that password; overrides `password`" }),
+    location: defineSetting(fileOrNone, { about, defaultText }),
+    password: defineSetting(text, { about: "password of that store" }),
+    passwordPath: defineSetting(fileOrNone, { about: "a file with that password; overrides `password`" }),
     ...describeApacheOnlyKeys("the format of a store. Zoon detects it from the content", { type: storeType }),
   });
 }
 
 /** Keys for the key store, the trust store, and the versions and ciphers of TLS. */
-export function storeKeys<Prefix extends string>(prefix: Prefix) {
+export function defineKeyAndTrustStoreKeys<Prefix extends string>(prefix: Prefix) {
   return addPrefix(prefix, {
-    ...store("keyStore", "this server's key and certificate"),
-    ...store("trustStore", "the trusted certificate authorities"),
-    enabledProtocols: setting(versions, { default: allVersions, about: "versions of TLS" }),
-    ciphersuites: setting(list("cipher suites by their Java names, separated by commas"), {
+    ...defineStoreKeys("keyStore", "this server's key and certificate"),
+    ...defineStoreKeys("trustStore", "the trusted certificate authorities"),
+    enabledProtocols: defineSetting(versions, { default: allVersions, about: "versions of TLS" }),
+    ciphersuites: defineSetting(list("cipher suites by their Java names, separated by commas"), {
       about: "cipher suites for TLS 1.2",
     }),
   });
@@ -97,47 +97,50 @@ export function storeKeys<Prefix extends string>(prefix: Prefix) {
  *
  * @param clientKeyStore What `client.keyStore` is for.
  */
-function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: string) {
+function defineCommonTlsKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: string) {
   return {
-    ...storeKeys(prefix),
+    ...defineKeyAndTrustStoreKeys(prefix),
     ...addPrefix(prefix, {
-      ...store("client.keyStore", clientKeyStore, "`keyStore.location`"),
-      ...store(
+      ...defineStoreKeys("client.keyStore", clientKeyStore, "`keyStore.location`"),
+      ...defineStoreKeys(
         "server.trustStore",
         "certificate authorities trusted for incoming connections; see [single usage](security.md#certificates-with-a-single-usage)",
         "`trustStore.location`",
       ),
-      protocol: setting(versions, { about: "versions of TLS, if `enabledProtocols` is not set" }),
-      clientAuth: setting(oneOf<"need" | "want" | "none">({ need: "need", want: "want", none: "none" }), {
-        default: "need",
-        about: "whether the other side must have a certificate (`need`), may have one (`want`), " +
-          "or is not asked (`none`)",
-      }),
-      "crl.location": setting(protectiveKey(path("a file")), {
+      protocol: defineSetting(versions, { about: "versions of TLS, if `enabledProtocols` is not set" }),
+      clientAuth: defineSetting(
+        oneOf<"need" | "want" | "none">({ need: "need", want: "want", none: "none" }),
+        {
+          default: "need",
+          about: "whether the other side must have a certificate (`need`), may have one (`want`), " +
+            "or is not asked (`none`)",
+        },
+      ),
+      "crl.location": defineSetting(defineSecurityKey(path("a file")), {
         about: "file with certificate revocation lists",
       }),
-      crl: setting(protectiveKey(flag, false), {
+      crl: defineSetting(defineSecurityKey(flag, false), {
         defaultText: "on with `crl.location`, or with `com.sun.net.ssl.checkRevocation`",
         about: "check certificates against the revocation lists",
       }),
-      "context.supplier.class": refusedKey(text, {
+      "context.supplier.class": defineRefusedKey(text, {
         protection: "TLS by a Java class",
         instead:
           "keyStore.location and trustStore.location, with the same prefix, name the key store and the trust store",
       }, ""),
-      ocsp: refusedKey(flag, {
+      ocsp: defineRefusedKey(flag, {
         protection: "a check of certificates by OCSP",
         instead:
           `${prefix}crl.location=FILE refuses the certificates on the authority's revocation list (CRL)`,
       }, false),
       ...describeApacheOnlyKeys("a choice among Java classes or libraries", {
-        sslProvider: noEffect(text, "JDK"),
+        sslProvider: defineNoEffectKey(text, "JDK"),
       }),
       ...describeApacheOnlyKeys("timeout for detecting TLS connections", {
-        handshakeDetectionTimeoutMillis: noEffect(decimalInteger(), 5000),
+        handshakeDetectionTimeoutMillis: defineNoEffectKey(decimalInteger(), 5000),
       }),
       ...describeApacheOnlyKeys("looks up the names of addresses. Zoon never does", {
-        allowReverseDnsLookup: alwaysOnKey(flag),
+        allowReverseDnsLookup: defineAlwaysOnKey(flag),
       }),
     }),
   };
@@ -145,58 +148,66 @@ function sharedKeys<Prefix extends string>(prefix: Prefix, clientKeyStore: strin
 
 /** Keys of TLS for clients. */
 export const clientTlsKeys = {
-  secureClientPort: setting(fileOnly(protectiveKey(port)), { about: "port for clients with TLS" }),
-  secureClientPortAddress: setting(fileOnly(nonEmptyText("a host name or address")), {
+  secureClientPort: defineSetting(markFileOnly(defineSecurityKey(port)), {
+    about: "port for clients with TLS",
+  }),
+  secureClientPortAddress: defineSetting(markFileOnly(nonEmptyText("a host name or address")), {
     defaultText: "all addresses",
     about: "address on which `secureClientPort` listens",
   }),
-  "client.portUnification": setting(protectiveKey(flag, false), {
+  "client.portUnification": defineSetting(defineSecurityKey(flag, false), {
     default: false,
     about: "`clientPort` accepts clients with and without TLS",
   }),
-  ...sharedKeys("ssl.", "key and certificate with which commands on this machine connect to this server"),
-  "ssl.clientHostnameVerification": setting(protectiveKey(flag, false), {
+  ...defineCommonTlsKeys(
+    "ssl.",
+    "key and certificate with which commands on this machine connect to this server",
+  ),
+  "ssl.clientHostnameVerification": defineSetting(defineSecurityKey(flag, false), {
     default: false,
     about: "a client's certificate must name its host or address",
   }),
-  "com.sun.net.ssl.checkRevocation": setting(javaOnly(protectiveKey(flag, false)), {
+  "com.sun.net.ssl.checkRevocation": defineSetting(markJavaOnly(defineSecurityKey(flag, false)), {
     default: false,
     about: "the default of `ssl.crl` and `ssl.quorum.crl`, as in Apache 3.10",
   }),
-  "ssl.authProvider": refusedKey(text, {
+  "ssl.authProvider": defineRefusedKey(text, {
     protection: "authentication of certificates by a Java class",
     instead:
       "ssl.authProvider=x509 lets in every certificate of the authorities in ssl.trustStore.location, and ACLs name " +
       "clients by their subject",
   }, "x509"),
   ...describeApacheOnlyKeys("a setting of clients, not of servers", {
-    "ssl.hostnameVerification": alwaysOnKey(flag),
+    "ssl.hostnameVerification": defineAlwaysOnKey(flag),
   }),
   ...describeApacheOnlyKeys("reloads changed stores. Zoon always does", {
-    "client.certReload": alwaysOnKey(flag),
+    "client.certReload": defineAlwaysOnKey(flag),
   }),
 };
 
 /** Keys of TLS between servers. */
 export const quorumTlsKeys = {
-  sslQuorum: setting(fileOnly(protectiveKey(flag, false)), {
+  sslQuorum: defineSetting(markFileOnly(defineSecurityKey(flag, false)), {
     default: false,
     about: "connect to other servers by TLS, and refuse those without it",
   }),
-  portUnification: setting(fileOnly(protectiveKey(flag, false)), {
+  portUnification: defineSetting(markFileOnly(defineSecurityKey(flag, false)), {
     default: false,
     about: "accept other servers with and without TLS",
   }),
-  ...sharedKeys("ssl.quorum.", "key and certificate with which this server connects to other servers"),
-  "ssl.quorum.hostnameVerification": setting(flag, {
+  ...defineCommonTlsKeys(
+    "ssl.quorum.",
+    "key and certificate with which this server connects to other servers",
+  ),
+  "ssl.quorum.hostnameVerification": defineSetting(flag, {
     default: true,
     about: "the certificate of a server that this one connects to must name that server's host",
   }),
-  "ssl.quorum.clientHostnameVerification": setting(flag, {
+  "ssl.quorum.clientHostnameVerification": defineSetting(flag, {
     default: true,
     about: "the certificate of a server that connects to this one must name that server's host",
   }),
   ...describeApacheOnlyKeys("reloads changed stores. Zoon always does", {
-    sslQuorumReloadCertFiles: alwaysOnKey(flag),
+    sslQuorumReloadCertFiles: defineAlwaysOnKey(flag),
   }),
 };

@@ -1,42 +1,45 @@
-import { javaOnly, setting } from "../key_row.ts";
+import { defineSetting, markJavaOnly } from "../key_row.ts";
 import { flag, javaInteger, ms, size } from "../values.ts";
 
 /** Keys for the tree and its limits. */
 export const znodeKeys = {
-  extendedTypesEnabled: setting(flag, {
+  extendedTypesEnabled: defineSetting(flag, {
     defaultText: "off; on for a standalone server without a `zoo.cfg`, or with TTL znodes",
     about: "allow TTL znodes",
   }),
-  emulate353TTLNodes: setting(flag, { default: false, about: "read TTLs as ZooKeeper 3.5.3 wrote them" }),
-  enforceQuota: setting(flag, { default: false, about: "refuse writes over a hard quota" }),
-  maxMemoryBytes: setting(size, {
+  emulate353TTLNodes: defineSetting(flag, {
+    default: false,
+    about: "read TTLs as ZooKeeper 3.5.3 wrote them",
+  }),
+  enforceQuota: defineSetting(flag, { default: false, about: "refuse writes over a hard quota" }),
+  maxMemoryBytes: defineSetting(size, {
     defaultText: "the memory of the container or machine",
     about: "the [memory](limits.md#memory) that the server divides among its tree and queues. Only " +
       "Zoon has this key",
   }),
-  maxTreeBytes: setting(size, {
+  maxTreeBytes: defineSetting(size, {
     defaultText: "derived from the memory",
     about: "the leader refuses writes that make [the tree larger](limits.md#size-of-the-tree) than " +
       "this. Only Zoon has this key",
   }),
-  "znode.container.checkIntervalMs": setting(javaOnly(javaInteger({ min: 1, unit: ms })), {
+  "znode.container.checkIntervalMs": defineSetting(markJavaOnly(javaInteger({ min: 1, unit: ms })), {
     default: 60_000,
     about: "time between two searches for containers and TTL znodes to delete",
   }),
-  "znode.container.maxPerMinute": setting(javaOnly(javaInteger({ min: 1 })), {
+  "znode.container.maxPerMinute": defineSetting(markJavaOnly(javaInteger({ min: 1 })), {
     default: 10_000,
     about: "maximum number of containers and TTL znodes to delete in a minute",
   }),
-  "znode.container.maxNeverUsedIntervalMs": setting(javaOnly(javaInteger({ min: 0, unit: ms })), {
+  "znode.container.maxNeverUsedIntervalMs": defineSetting(markJavaOnly(javaInteger({ min: 0, unit: ms })), {
     default: 0,
     about: "a container that never had a child is deleted after this time; 0 is never. " +
       "Apache 3.10 has 5 minutes",
   }),
-  "digest.enabled": setting(flag, {
+  "digest.enabled": defineSetting(flag, {
     default: true,
     about: "compare a checksum of the tree with that of each txn",
   }),
-  "closeSessionTxn.enabled": setting(flag, {
+  "closeSessionTxn.enabled": defineSetting(flag, {
     default: true,
     about: "list the deleted ephemeral znodes in the txn that ends a session",
   }),

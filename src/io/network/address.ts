@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { ipv6Groups, isLoopback } from "../../base/host.ts";
+import { isLoopback, parseIpv6Groups } from "../../base/host.ts";
 import type { IpVersions } from "../../config/server_config.ts";
 
 /** @returns The addresses of a name that a server uses, in the order in which it tries them. */
@@ -47,7 +47,7 @@ export function isOwnAddress(address: string): boolean {
 export function normalizeAddress(address: string): string {
   if (!address.includes(":")) return address;
   const [bare, scope] = address.split("%", 2);
-  const groups = ipv6Groups(bare.replace(/[^:]+$/, ipv4ToGroups));
+  const groups = parseIpv6Groups(bare.replace(/[^:]+$/, ipv4ToGroups));
   if (groups === undefined) return address;
   if (groups[5] === 0xffff && groups.slice(0, 5).every((group) => group === 0)) {
     return `${groups[6] >> 8}.${groups[6] & 0xff}.${groups[7] >> 8}.${groups[7] & 0xff}`;

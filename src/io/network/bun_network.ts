@@ -79,7 +79,7 @@ export class BunNetwork implements Network {
   }
 
   async resolve(host: string): Promise<readonly string[]> {
-    return (await this.names.current(host)).map(normalizeAddress);
+    return (await this.names.resolveOrEmpty(host)).map(normalizeAddress);
   }
 
   async dial(

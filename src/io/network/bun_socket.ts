@@ -107,7 +107,7 @@ export class BunSocket implements Socket, RawEvents {
 
   write(bytes: Uint8Array): number {
     if (this.#ending || this.#closed) return 0;
-    this.#keep(bytes, this.#offer(bytes));
+    this.#queueUnsent(bytes, this.#tryWrite(bytes));
     return this.unsentBytes;
   }
 
@@ -119,18 +119,18 @@ export class BunSocket implements Socket, RawEvents {
       this.writeShared(noBytes, shared, noBytes);
       return this.write(tail);
     }
-    const taken = this.#offer(whole);
+    const taken = this.#tryWrite(whole);
     const takenOfShared = Math.max(taken - head.length, 0);
-    this.#keep(head, taken);
+    this.#queueUnsent(head, taken);
     if (takenOfShared < shared.view.length) {
       (this.#waiting ??= new SendQueue()).pushShared(shared, takenOfShared);
     }
-    this.#keep(tail, Math.max(takenOfShared - shared.view.length, 0));
+    this.#queueUnsent(tail, Math.max(takenOfShared - shared.view.length, 0));
     return this.unsentBytes;
   }
 
   /** @returns How many of the bytes the kernel has taken. */
-  #offer(bytes: Uint8Array): number {
+  #tryWrite(bytes: Uint8Array): number {
     countTraffic(bytes.length);
     const taken = this.#waiting === null ? this.#raw.write(bytes) : 0;
     // -1: the connection is closed. onRawClose() follows.
@@ -138,7 +138,7 @@ export class BunSocket implements Socket, RawEvents {
   }
 
   /** Queues the bytes that the kernel has not taken. */
-  #keep(bytes: Uint8Array, taken: number): void {
+  #queueUnsent(bytes: Uint8Array, taken: number): void {
     if (taken < bytes.length) (this.#waiting ??= new SendQueue()).push(bytes.subarray(taken));
   }
 

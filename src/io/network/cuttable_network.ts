@@ -49,7 +49,7 @@ export class CuttableNetwork implements Network {
     sharing?: PortSharing,
     tls?: TlsUse,
   ): Promise<Listener> {
-    return this.#network.listen(host, port, (socket) => this.#link(socket, accept), sharing, tls);
+    return this.#network.listen(host, port, (socket) => this.#createLink(socket, accept), sharing, tls);
   }
 
   resolve(host: string): Promise<readonly string[]> {
@@ -65,7 +65,7 @@ export class CuttableNetwork implements Network {
     const leftMs = this.#isCut ? await this.#waitForHeal(timeoutMs) : timeoutMs;
     if (leftMs <= 0) throw new Error(`Cannot connect to ${host}:${port}: cut off from the other servers`);
     let link: Link | undefined;
-    await this.#network.dial(host, port, leftMs, (socket) => link = this.#link(socket, open));
+    await this.#network.dial(host, port, leftMs, (socket) => link = this.#createLink(socket, open));
     return link!;
   }
 
@@ -79,7 +79,7 @@ export class CuttableNetwork implements Network {
     return this.#isCut ? 0 : timeoutMs - (performance.now() - startMs);
   }
 
-  #link(socket: Socket, open: (socket: Socket) => SocketEvents): Link {
+  #createLink(socket: Socket, open: (socket: Socket) => SocketEvents): Link {
     const link = new Link(socket, () => this.#links.delete(link));
     this.#links.add(link);
     link.setCut(this.#isCut);

@@ -58,7 +58,11 @@ function listenAt(hostname: string, port: number, service: HttpService): HttpLis
  * @param certificate The one of the client whose requests arrive there; undefined without one.
  * @returns A function that stops the server.
  */
-export function serveHttpPrivately(path: string, service: HttpService, certificate?: Uint8Array): () => void {
+export function serveHttpOnUnixSocket(
+  path: string,
+  service: HttpService,
+  certificate?: Uint8Array,
+): () => void {
   const server = Bun.serve({ ...makeServeOptions(service, certificate), unix: path });
   return () => void server.stop(true);
 }

@@ -13,9 +13,9 @@ import type { Logger } from "../../base/log.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import type { HttpTlsConfig } from "../../config/tls_config.ts";
 import { BunNetwork } from "./bun_network.ts";
-import { type HttpListener, type HttpService, serveHttpPrivately } from "./http_listener.ts";
+import { type HttpListener, type HttpService, serveHttpOnUnixSocket } from "./http_listener.ts";
 import type { TlsIdentity } from "../tls/tls_identity.ts";
-import { dialPrivately, makePrivateSocket } from "./private_socket.ts";
+import { dialUnixSocket, makePrivateSocket } from "./private_socket.ts";
 
 export interface HttpsOptions extends Pick<HttpTlsConfig, "takesPlain"> {
   readonly identity: TlsIdentity;
@@ -46,13 +46,13 @@ export async function listenHttps(
     const { certificate } = outer;
     if (certificate === undefined) return relay(outer, inner.path);
     const path = `${inner.path}-${++served}`;
-    const stopOwn = serveHttpPrivately(path, service, certificate);
+    const stopOwn = serveHttpOnUnixSocket(path, service, certificate);
     return relay(outer, path, () => {
       stopOwn();
       rmSync(path, { force: true });
     });
   };
-  opened.defer(serveHttpPrivately(inner.path, service));
+  opened.defer(serveHttpOnUnixSocket(inner.path, service));
   const listener = await network.listen(host, port, accept, undefined, takesPlain ? "optional" : "required");
   opened.defer(() => listener.close());
   const kept = opened.move();
@@ -66,7 +66,7 @@ export async function listenHttps(
 function relay(outer: Socket, path: string, onEnd = () => {}): SocketEvents {
   const toServer = new End(outer);
   outer.pause();
-  dialPrivately(path, (socket) => {
+  dialUnixSocket(path, (socket) => {
     toServer.connect(socket);
     const toClient = new End(socket, onEnd);
     toClient.connect(outer);

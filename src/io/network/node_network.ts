@@ -5,7 +5,7 @@ import type { ClientNetwork } from "../../client/environment.ts";
 import type { TlsOptions } from "../../client/types.ts";
 import { isSameBytes } from "../../base/bytes.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
-import { pemBlocks, tidyPem } from "../../tls/pem.ts";
+import { parsePemBlocks, tidyPem } from "../../tls/pem.ts";
 import { SystemClock } from "../system_clock.ts";
 import { resolveSrv } from "./srv_records.ts";
 
@@ -83,14 +83,14 @@ export function connectSecurely(
   { serverName = host, ca, cert, key, ...identity }: TlsOptions,
   onConnected: () => void,
 ): NodeSocket {
-  const anchors = (typeof ca === "string" ? [ca] : [...ca ?? []]).map(tidyIfString);
+  const anchors = (typeof ca === "string" ? [ca] : [...ca ?? []]).map(tidyPemIfString);
   // Deno does not accept the server's own certificate as a trust anchor.
   const checksHere = "deno" in process.versions && anchors.length > 0;
   const socket: TLSSocket = tlsModule().connect({
     ...makeDialOptions(host, port),
     ...identity,
-    cert: tidyIfString(cert),
-    key: tidyIfString(key),
+    cert: tidyPemIfString(cert),
+    key: tidyPemIfString(key),
     // SNI does not allow an IP address. Without a name, Node checks the certificate against the address.
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
     ...(ca === undefined ? {} : { ca: anchors }),
@@ -105,7 +105,7 @@ export function connectSecurely(
 }
 
 /** A program in JavaScript may also pass the bytes of a file. */
-function tidyIfString<Pem>(pem: Pem): Pem | string {
+function tidyPemIfString<Pem>(pem: Pem): Pem | string {
   return typeof pem === "string" ? tidyPem(pem) : pem;
 }
 
@@ -117,7 +117,7 @@ function findTrustProblem(socket: TLSSocket, anchors: readonly string[], host: s
   const now = clock.wallMs();
   const isKnown = code === "UNABLE_TO_GET_ISSUER_CERT_LOCALLY" &&
     Date.parse(certificate.valid_from) <= now && now < Date.parse(certificate.valid_to) &&
-    anchors.flatMap(pemBlocks).some(({ der }) => isSameBytes(der, certificate.raw));
+    anchors.flatMap(parsePemBlocks).some(({ der }) => isSameBytes(der, certificate.raw));
   return tlsModule().checkServerIdentity(host, certificate) ??
     (isKnown
       ? undefined

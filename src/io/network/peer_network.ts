@@ -13,7 +13,7 @@ import { PeerNames } from "../tls/peer_names.ts";
  * @returns A function that makes the network between servers, for `ServerEnvironment.peerNetwork`.
  * @throws {ConfigError} If a file cannot be used.
  */
-export function securePeers(
+export function prepareTlsPeerNetwork(
   { membership, tcpKeepAlive, tls }: Pick<EnsembleConfig, "membership" | "tcpKeepAlive" | "tls">,
   self: number,
   logger: Logger,

@@ -27,7 +27,7 @@ export function makePrivateSocket(name: string): PrivateSocket {
 }
 
 /** Listens on a Unix socket. @throws {ListenError} */
-export function listenPrivately(path: string, accept: (socket: Socket) => SocketEvents): Listener {
+export function listenOnUnixSocket(path: string, accept: (socket: Socket) => SocketEvents): Listener {
   try {
     const server = Bun.listen<BunSocket>({
       unix: path,
@@ -45,7 +45,7 @@ export function listenPrivately(path: string, accept: (socket: Socket) => Socket
 }
 
 /** Connects to a Unix socket. @throws {Error} If nobody listens there. */
-export async function dialPrivately(path: string, open: (socket: Socket) => SocketEvents): Promise<Socket> {
+export async function dialUnixSocket(path: string, open: (socket: Socket) => SocketEvents): Promise<Socket> {
   let socket: Socket | undefined;
   await Bun.connect<BunSocket>({
     unix: path,

@@ -4,8 +4,8 @@ import { SystemClock } from "../system_clock.ts";
 import { listFullNames, readResolverSettings, type ResolverSettings } from "./resolver_settings.ts";
 
 /**
- * After this time, in ms, a query is sent again, and also to the next name server. The default timeout is 5 s,
- * and so is a command's wait for its session: a lost packet or a dead name server must not use that up.
+ * After this time, in ms, a query is sent again, and also to the next name server. The default timeout is 5
+ * s, and so is a command's wait for its session: a lost packet or a dead name server must not use that up.
  */
 const resendMs = 2000;
 
@@ -84,14 +84,14 @@ class SrvLookup {
   async #resolve(fullName: string): Promise<Answer> {
     if (this.#nameServers.length === 0) return "no name server is known";
     for (let attempt = 1; !this.#isCancelled; attempt++) {
-      const answer = await this.#askEach(fullName);
+      const answer = await this.#queryNameServers(fullName);
       if (typeof answer !== "string" || attempt >= this.#settings.attempts) return answer;
     }
     return "ECANCELLED";
   }
 
   /** Asks the next name server when one has failed or is slow. The first answer wins. */
-  #askEach(fullName: string): Promise<Answer> {
+  #queryNameServers(fullName: string): Promise<Answer> {
     const rank = (nameServer: string) => Number(this.#silent.has(nameServer));
     const unasked = this.#nameServers.toSorted((one, other) => rank(one) - rank(other));
     let inFlight = 0;

@@ -1,5 +1,5 @@
 /** TCP options that the runtime does not offer. They are set only on Linux, and only if FFI is available. */
-import { type LibcCall, loadCall } from "../libc.ts";
+import { type LibcCall, loadLibcFunction } from "../libc.ts";
 
 /** The level and number of each option. */
 const options = { TCP_NOTSENT_LOWAT: [6, 25], SO_RCVBUF: [1, 8] } as const;
@@ -10,7 +10,7 @@ let setsockopt: LibcCall | undefined;
 
 export function setTcpOption(socket: Bun.Socket<unknown>, option: keyof typeof options, bytes: number): void {
   if (process.platform !== "linux") return;
-  setsockopt ??= loadCall("setsockopt") ?? (() => 0);
+  setsockopt ??= loadLibcFunction("setsockopt") ?? (() => 0);
   value[0] = bytes;
   // Bun's types leave the descriptor out.
   const { fd } = socket as unknown as { fd: number };

@@ -16,7 +16,7 @@ export const processIdentity: LockHolder = {
     if (!Number.isInteger(pid) || pid <= 0) return false;
     return exists(pid) && readProcessIdentity(pid) === identity && !hasEnded(pid);
   },
-  placeOf(directory) {
+  identifyDirectory(directory) {
     const { dev, ino } = statSync(directory, { bigint: true });
     // Linux makes a random id at each boot.
     return `${dev}:${ino} ${hostname()} ${readSystemFile("/proc/sys/kernel/random/boot_id")}`.trim();

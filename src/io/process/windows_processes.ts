@@ -53,7 +53,7 @@ export function readWorkingSet(pid: number): number | null {
 const thisProcess = -1;
 const JobInformation = { processIds: 3, extendedLimits: 9 } as const;
 const killOnJobClose = 0x2000;
-/** {@link WindowsJob.others} lists this many processes at most. */
+/** {@link WindowsJob.listOtherProcesses} lists this many processes at most. */
 const listedMax = 4096;
 
 /**
@@ -88,7 +88,7 @@ export class WindowsJob {
   }
 
   /** @returns The ids of the other processes that still run. */
-  others(): number[] {
+  listOtherProcesses(): number[] {
     // JOBOBJECT_BASIC_PROCESS_ID_LIST: two 32-bit counts, then 64 bits for each id.
     const list = new BigUint64Array(1 + listedMax);
     kernel().QueryInformationJobObject(this.#handle, JobInformation.processIds, list, list.byteLength, null);
@@ -98,7 +98,7 @@ export class WindowsJob {
 
   /** @param exitCode The exit code of the killed processes. */
   killOthers(exitCode: number): void {
-    for (const pid of this.others()) {
+    for (const pid of this.listOtherProcesses()) {
       withProcess(pid, Right.terminate, (handle) => kernel().TerminateProcess(handle, exitCode) !== 0);
     }
   }

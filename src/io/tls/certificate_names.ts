@@ -22,7 +22,7 @@ export const Usage = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5
 const anyUsage = "2.5.29.37.0";
 
 /** @returns True if a certificate allows a {@link Usage}. A certificate that lists no usages allows all. */
-export function allows({ keyUsage }: X509Certificate, usage: string): boolean {
+export function allowsKeyUsage({ keyUsage }: X509Certificate, usage: string): boolean {
   const usages: readonly string[] | undefined = keyUsage;
   return usages === undefined || usages.includes(usage) || usages.includes(anyUsage);
 }

@@ -1,6 +1,6 @@
 import type { KeyObject } from "node:crypto";
 import type { StoredKey } from "../../tls/store.ts";
-import { allows, Usage } from "./certificate_names.ts";
+import { allowsKeyUsage, Usage } from "./certificate_names.ts";
 
 export interface ChosenKey {
   readonly stored: StoredKey;
@@ -38,7 +38,7 @@ export function chooseKey(
       if (certificates.length === 0) throw new Error("it has no certificate for its key");
       return certificates.map(({ own, certificate }) => {
         const [fromMs, endMs] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
-        return { stored, privateKey, own, fromMs, endMs, fits: allows(certificate, usage) };
+        return { stored, privateKey, own, fromMs, endMs, fits: allowsKeyUsage(certificate, usage) };
       });
     } catch (error) {
       problems.push(error as Error);

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { isWildcard } from "../../quorum/membership.ts";
-import { allows, formatNames, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
+import { allowsKeyUsage, formatNames, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
 
 /**
  * Checks this server's own certificate as other servers will check it.
@@ -16,7 +16,7 @@ export async function findOwnCertificateProblem(
   sides: readonly ("server" | "client")[] = ["server", "client"],
 ): Promise<string | undefined> {
   const certificate = new X509Certificate(pem);
-  const side = sides.find((each) => !allows(certificate, Usage[`${each}Auth`]));
+  const side = sides.find((each) => !allowsKeyUsage(certificate, Usage[`${each}Auth`]));
   if (side !== undefined) {
     return `its extended key usage has no ${side} authentication. ssl.quorum.keyStore needs server ` +
       "authentication, and client authentication too unless ssl.quorum.client.keyStore has that";

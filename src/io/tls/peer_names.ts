@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { QuorumTlsConfig } from "../../config/tls_config.ts";
 import {
-  allows,
+  allowsKeyUsage,
   formatNames,
   hasNameResolvingTo,
   matchesHost,
@@ -37,8 +37,8 @@ export interface PeerNamesOptions {
  *   address.
  * - **The other connects:** its certificate must have a host of any `server.N` line, or the address that it
  *   comes from. The address is for servers that are about to join, and so have no line yet. See
- *   {@link hasNameResolvingTo} for how it is compared. A certificate for clients only is refused, unless this server
- *   is configured for certificates with a single usage.
+ *   {@link hasNameResolvingTo} for how it is compared. A certificate for clients only is refused, unless this
+ *   server is configured for certificates with a single usage.
  */
 export class PeerNames {
   readonly #options: PeerNamesOptions;
@@ -80,7 +80,7 @@ export class PeerNames {
     const { config, memberHosts } = this.#options;
     const shown = new X509Certificate(certificate);
     // If servers accept and dial with the same certificate, a client-only certificate is not a server's.
-    if (config.dialStores === undefined && !allows(shown, Usage.serverAuth)) {
+    if (config.dialStores === undefined && !allowsKeyUsage(shown, Usage.serverAuth)) {
       return `its certificate, for ${
         formatNames(shown)
       }, is for clients only. If servers connect with such ` +

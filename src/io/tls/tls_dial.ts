@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { type RawSocket, socketHandlers } from "../network/bun_socket.ts";
 import type { Dialled, PeerNames } from "./peer_names.ts";
-import { makePendingEvents, readPeerCertificate, upgradeToTls } from "./tls_gate.ts";
+import { makePendingSocketHandlers, readPeerCertificate, upgradeToTls } from "./tls_gate.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
 
 /**
@@ -38,7 +38,7 @@ export function dialSecurely(
       ...(isIP(host) === 0 ? { serverName: host } : {}),
       rejectUnauthorized: false,
     },
-    data: makePendingEvents(
+    data: makePendingSocketHandlers(
       () => {},
       () => fail(peers.findDialledPeerProblem(undefined, null, { host, address })!),
     ),

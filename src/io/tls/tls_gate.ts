@@ -115,7 +115,7 @@ export class TlsGate {
     const handshake = { address, refuse };
     this.#pending.add(handshake);
     const timer = setTimeout(() => refuse(`no handshake within ${handshakeMs} ms`), handshakeMs);
-    raw.data = makePendingEvents((bytes) => {
+    raw.data = makePendingSocketHandlers((bytes) => {
       isQuiet = isProbe(bytes);
       if (bytes[0] !== handshakeRecord) {
         if (use === "required") return refuse(`${this.#other} does not speak TLS, and this port does`);
@@ -128,7 +128,7 @@ export class TlsGate {
         tls: identity.options,
         isServer: true,
         initialData: bytes,
-        data: makePendingEvents((text) => {
+        data: makePendingSocketHandlers((text) => {
           early.push(text);
           earlyBytes += text.length;
           if (earlyBytes > earlyBytesMax) refuse("it sent too much before its certificate was checked");
@@ -214,6 +214,9 @@ export function readPeerCertificate(socket: RawSocket): Uint8Array | undefined {
 const ignored: RawEvents = { onRawData() {}, onRawDrain() {}, onRawEnd() {}, onRawClose() {} };
 
 /** Receives the events of a connection that the server has not accepted yet. */
-export function makePendingEvents(onRawData: (bytes: Uint8Array) => void, onEnd: () => void): RawEvents {
+export function makePendingSocketHandlers(
+  onRawData: (bytes: Uint8Array) => void,
+  onEnd: () => void,
+): RawEvents {
   return { onRawData, onRawDrain() {}, onRawEnd: onEnd, onRawClose: onEnd };
 }

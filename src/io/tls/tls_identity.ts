@@ -6,7 +6,7 @@ import type { Logger } from "../../base/log.ts";
 import { decodePasswordFile } from "../../base/text.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { StoreFile, TlsSettings } from "../../config/tls_config.ts";
-import { openSslCipher } from "../../tls/cipher_suites.ts";
+import { toOpenSslCipherName } from "../../tls/cipher_suites.ts";
 import { describeTlsError } from "../../tls/library_error.ts";
 import { readStore } from "../../tls/read_store.ts";
 import { readSubject } from "../../tls/certificate.ts";
@@ -222,7 +222,7 @@ export class TlsIdentity {
     const certificates = trusted.map((pem) => new X509Certificate(pem));
     const subjects = new Set(certificates.map(({ subject }) => subject));
     const missing = certificates.filter(({ issuer }) => !subjects.has(issuer)).map(({ issuer }) =>
-      oneLine(issuer)
+      joinNameLines(issuer)
     );
     if (missing.length === 0) return;
     this.#logger.warn(
@@ -249,7 +249,7 @@ export class TlsIdentity {
  */
 function formatCipherList(suites: readonly string[], prefix: string): string {
   const names = suites.map((suite) => {
-    const name = openSslCipher(suite);
+    const name = toOpenSslCipherName(suite);
     if (name !== undefined) return name;
     throw new ConfigError([{ where: `${prefix}ciphersuites`, rule: `${suite} is unknown or outdated` }]);
   });
@@ -307,11 +307,11 @@ function makeFileError(path: string, key: string, rule: string): ConfigError {
 /** @returns The message for a certificate that TLS found invalid. */
 export function describeInvalidCertificate(certificate: Uint8Array, error: Error): string {
   const { subject, issuer } = new X509Certificate(certificate);
-  return `the certificate of ${oneLine(subject)}, signed by ${oneLine(issuer)}, is not valid here: ${
-    describeTlsError(error)
-  }`;
+  return `the certificate of ${joinNameLines(subject)}, signed by ${
+    joinNameLines(issuer)
+  }, is not valid here: ${describeTlsError(error)}`;
 }
 
-function oneLine(name: string): string {
+function joinNameLines(name: string): string {
   return name.replaceAll("\n", ", ");
 }

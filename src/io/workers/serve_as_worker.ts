@@ -4,8 +4,8 @@ import type { Logger, LogLevel } from "../../base/log.ts";
 import type { Network } from "../../base/network.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
 import { WorkerServer } from "../../workers/worker_server.ts";
-import { dialPrivately } from "../network/private_socket.ts";
-import { machine } from "../machine.ts";
+import { dialUnixSocket } from "../network/private_socket.ts";
+import { createMachineEnvironment } from "../machine.ts";
 import { TlsIdentity } from "../tls/tls_identity.ts";
 
 /** Settings of a worker. The main process sends them at the worker's start, as one line of JSON. */
@@ -29,7 +29,7 @@ export type WorkerOrders = z.infer<typeof ordersSchema>;
  * @returns The line that a worker reads. It leaves out the ensemble, as only the main process talks to other
  *   servers.
  */
-export function encodeOrders(orders: WorkerOrders): string {
+export function encodeWorkerSettings(orders: WorkerOrders): string {
   // JSON would turn Infinity, which means "no limit", into null.
   const keepUnlimited = (_key: string, value: unknown) => value === Infinity ? Number.MAX_VALUE : value;
   return `${
@@ -43,7 +43,7 @@ export function encodeOrders(orders: WorkerOrders): string {
  * @param onEnd Called when stdin ends. Then the main process has ended, or wants this worker to end.
  * @throws {Error} If the orders are invalid, or stdin ends without any.
  */
-export function readOrders(onEnd: () => void): Promise<WorkerOrders> {
+export function readWorkerSettings(onEnd: () => void): Promise<WorkerOrders> {
   return new Promise((done, fail) => {
     const lines = createInterface({ input: process.stdin });
     lines.once("line", (line) => {
@@ -62,7 +62,7 @@ export function readOrders(onEnd: () => void): Promise<WorkerOrders> {
 
 /** Starts a worker. @throws {ConfigError} If a file for TLS cannot be read. */
 export function serveAsWorker({ index, config, socketPath }: WorkerOrders, logger: Logger): WorkerServer {
-  const world = machine(config, logger, config.tls && new TlsIdentity(config.tls, logger));
+  const world = createMachineEnvironment(config, logger, config.tls && new TlsIdentity(config.tls, logger));
   const ports = world.network;
   const network: Network = {
     handshakes: ports.handshakes,
@@ -70,7 +70,7 @@ export function serveAsWorker({ index, config, socketPath }: WorkerOrders, logge
       return ports.isFull;
     },
     listen: (...args) => ports.listen(...args),
-    dial: (_host, _port, _timeoutMs, open) => dialPrivately(socketPath, open),
+    dial: (_host, _port, _timeoutMs, open) => dialUnixSocket(socketPath, open),
   };
   const server = new WorkerServer({ index, config, world: { ...world, network } });
   server.start();
@@ -78,7 +78,7 @@ export function serveAsWorker({ index, config, socketPath }: WorkerOrders, logge
 }
 
 /** @returns A logger that adds the worker's number to every line. */
-export function workerLogger(logger: Logger, index: number): Logger {
+export function createWorkerLogger(logger: Logger, index: number): Logger {
   const of = (level: LogLevel): Logger["info"] => (message, fields) =>
     logger[level](message, { worker: index, ...fields });
   return { debug: of("debug"), info: of("info"), warn: of("warn"), error: of("error"), audit: logger.audit };

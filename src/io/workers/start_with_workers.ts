@@ -1,8 +1,8 @@
 import type { ServerConfig } from "../../config/server_config.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../server/server.ts";
-import { workersBehind } from "../../workers/worker_hub.ts";
-import { listenPrivately, makePrivateSocket } from "../network/private_socket.ts";
-import { encodeOrders, type WorkerOrders } from "./serve_as_worker.ts";
+import { makeWorkerSupport } from "../../workers/worker_hub.ts";
+import { listenOnUnixSocket, makePrivateSocket } from "../network/private_socket.ts";
+import { encodeWorkerSettings, type WorkerOrders } from "./serve_as_worker.ts";
 import { WorkerProcesses } from "./worker_processes.ts";
 
 /** The worker processes of a server (`--workers`). */
@@ -28,10 +28,10 @@ export async function startWithWorkers(
     count,
     logger: world.logger,
     ordersFor: (index) =>
-      encodeOrders({ version, index, socketPath, config: workerConfig, logLevel, logFormat }),
+      encodeWorkerSettings({ version, index, socketPath, config: workerConfig, logLevel, logFormat }),
   });
-  const workers = workersBehind({
-    listen: (accept) => Promise.resolve(listenPrivately(socketPath, accept)),
+  const workers = makeWorkerSupport({
+    listen: (accept) => Promise.resolve(listenOnUnixSocket(socketPath, accept)),
     onSilent: (index) => processes.kill(index),
   });
   try {

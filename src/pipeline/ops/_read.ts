@@ -54,7 +54,7 @@ export function openForRead(
   if (ref === noZnode) return ErrorCode.noNode;
   if (!mayRead(context, ref, Perms.read)) return ErrorCode.noAuth;
   if (!watching || watch === null) return ref;
-  return context.watch(watch, textAt(body, start, length)) || ref;
+  return context.watch(watch, decodeTextAt(body, start, length)) || ref;
 }
 
 /**
@@ -71,7 +71,7 @@ export function setRequestedWatch(
 ): ErrorCode {
   const length = body.dataView.getInt32(at);
   if (body.bytes[at + 4 + length] === 0) return ErrorCode.ok;
-  return context.watch(watch, textAt(body, at + 4, length));
+  return context.watch(watch, decodeTextAt(body, at + 4, length));
 }
 
 /**
@@ -87,6 +87,6 @@ export function countRead({ tree }: ReadContext, ref: ZnodeRef, bytes: number): 
  * @returns The path in the request as a string, for watches. "" also means the root, but a watch at "" never
  *   fires, as in Apache (DataTree).
  */
-export function textAt(body: JuteReader, start: number, length: number): string {
+export function decodeTextAt(body: JuteReader, start: number, length: number): string {
   return decodeText(body.bytes, start, length);
 }

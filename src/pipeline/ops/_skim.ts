@@ -6,7 +6,7 @@ import { JuteError, type JuteReader } from "../../jute/reader.ts";
  * @param what Names the part, such as "a check".
  * @throws {JuteError} If the path is null.
  */
-export function skimPath(body: JuteReader, what: string, bytes: number): void {
+export function skipPathAndFields(body: JuteReader, what: string, bytes: number): void {
   const length = body.fieldLength();
   if (length < 0) throw new JuteError(`${what} in a multi needs a path`);
   body.skip(length + bytes);

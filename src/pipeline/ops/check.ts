@@ -3,7 +3,7 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { missingZnodeError } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
-import { skimPath } from "./_skim.ts";
+import { skipPathAndFields } from "./_skim.ts";
 import { nextVersion } from "./set_data.ts";
 
 /** check: a multi fails if the znode has another version. Not allowed outside a multi. */
@@ -25,5 +25,5 @@ export const check: WriteOp = {
     preparation.txn.int(nextVersion(znode.version) & 0x7fffffff);
     return ErrorCode.ok;
   },
-  skim: (body) => skimPath(body, "a check", 4),
+  validateAndSkip: (body) => skipPathAndFields(body, "a check", 4),
 };

@@ -8,7 +8,7 @@ import { noZnode } from "../../tree/znode_store.ts";
 import { isReserved } from "../keeper_znodes.ts";
 import type { ReadOp, WriteOp } from "../op.ts";
 import { countRead, mayRead } from "./_read.ts";
-import { skimPath } from "./_skim.ts";
+import { skipPathAndFields } from "./_skim.ts";
 
 /**
  * A request that asks if a znode is in some state. Alone it is a read. In a multi it fails the whole multi if
@@ -24,13 +24,13 @@ interface Condition {
    * @param stat Null if the znode does not exist.
    * @returns 0 if the condition holds.
    */
-  judge(body: JuteReader, stat: Stat | null): number;
+  evaluate(body: JuteReader, stat: Stat | null): number;
 }
 
 const notExists: Condition = {
   code: OpCode.checkNotExists,
   bytes: 4,
-  judge(body, stat) {
+  evaluate(body, stat) {
     const version = body.int();
     const isThere = stat !== null && (version === -1 || version === stat.version);
     return isThere ? ErrorCode.nodeExists : ErrorCode.ok;
@@ -40,7 +40,7 @@ const notExists: Condition = {
 const hasStat: Condition = {
   code: OpCode.checkStat,
   bytes: 4 + statBytes,
-  judge(body, stat) {
+  evaluate(body, stat) {
     const version = body.int();
     const expected = decodeStat(body);
     if (stat === null) return ErrorCode.noNode;
@@ -61,7 +61,7 @@ export const checkNotExistsInMulti: WriteOp = makeMultiPartOp(notExists);
 export const checkStat: ReadOp = makeStandaloneOp(hasStat);
 export const checkStatInMulti: WriteOp = makeMultiPartOp(hasStat);
 
-function makeStandaloneOp({ code, judge }: Condition): ReadOp {
+function makeStandaloneOp({ code, evaluate: judge }: Condition): ReadOp {
   return {
     kind: "read",
     code,
@@ -85,7 +85,7 @@ function makeStandaloneOp({ code, judge }: Condition): ReadOp {
   };
 }
 
-function makeMultiPartOp({ code, bytes, judge }: Condition): WriteOp {
+function makeMultiPartOp({ code, bytes, evaluate: judge }: Condition): WriteOp {
   return {
     kind: "write",
     code,
@@ -96,9 +96,9 @@ function makeMultiPartOp({ code, bytes, judge }: Condition): WriteOp {
       const znode = pending.find(path);
       if (znode === null && isReserved(path)) return ErrorCode.badArguments;
       if (znode !== null && !access.allows(znode.acl, Perms.read, authIds)) return ErrorCode.noAuth;
-      const error = judge(body, znode === null ? null : znode.clientStat(settings.ownerRules));
+      const error = judge(body, znode === null ? null : znode.toClientStat(settings.ownerRules));
       return error === ErrorCode.ok ? preparation.writeNoChange() : error;
     },
-    skim: (body) => skimPath(body, "a condition", bytes),
+    validateAndSkip: (body) => skipPathAndFields(body, "a condition", bytes),
   };
 }

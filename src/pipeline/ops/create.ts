@@ -57,7 +57,7 @@ function createOp(code: CreateCode): WriteOp {
     code,
     reply: code === OpCode.create ? "path" : "path and stat",
     prepare: (preparation, body) => prepareCreate(preparation, body, code),
-    skim: (body) => skimCreate(body, code),
+    validateAndSkip: (body) => validateAndSkipCreate(body, code),
     // createContainer and createTTL never create ephemerals, whatever the flags are.
     makesEphemeral: code === OpCode.create || code === OpCode.create2 ? isEphemeralCreate : undefined,
   };
@@ -122,7 +122,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   preparation.txnType = type;
   path.write(txn);
   txn.int(dataLength);
-  txn.rawRun(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
+  txn.rawRangeWithView(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
   const owner = chooseOwner(type, flags, ttlMs, preparation);
   const bytes = preparation.countTreeBytes(path.length, dataLength, owner) + preparation.writeAcl(stored);
   if (type === OpCode.create || type === OpCode.create2) txn.bool(isEphemeralFlag(flags));
@@ -131,7 +131,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   preparation.checkSize();
   if (preparation.exceedsTreeLimit(bytes)) return preparation.refuseGrowth();
 
-  pending.touch(parent, zxid);
+  pending.markChanged(parent, zxid);
   parent.numChildren++;
   // As in Apache, pzxid changes only if cversion rises.
   if (cversion > parent.cversion) parent.pzxid = zxid;
@@ -154,7 +154,7 @@ function chooseOwner(type: CreateCode, flags: number, ttlMs: number, preparation
  * @throws {JuteError} For a null path or ACL, or unknown flags: they refuse the whole multi
  *   (MultiOperationRecord.deserialize).
  */
-function skimCreate(body: JuteReader, code: CreateCode): void {
+function validateAndSkipCreate(body: JuteReader, code: CreateCode): void {
   const path = body.fieldLength();
   body.skip(Math.max(path, 0));
   skipBuffer(body);

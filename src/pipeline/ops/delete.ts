@@ -7,7 +7,7 @@ import type { WriteOp } from "../op.ts";
 import type { PendingZnode } from "../pending_znode.ts";
 import type { Preparation } from "../preparation.ts";
 import type { RequestPath } from "../request_path.ts";
-import { skimPath } from "./_skim.ts";
+import { skipPathAndFields } from "./_skim.ts";
 
 /** delete: needs DELETE permission for the parent, which is checked before the znode's existence. */
 export const deleteOp: WriteOp = {
@@ -30,7 +30,7 @@ export const deleteOp: WriteOp = {
     writeDelete(preparation, parent, znode);
     return ErrorCode.ok;
   },
-  skim: (body) => skimPath(body, "a delete", 4),
+  validateAndSkip: (body) => skipPathAndFields(body, "a delete", 4),
 };
 
 /**

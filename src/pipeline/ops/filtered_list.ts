@@ -14,14 +14,14 @@ import { writeNames } from "./get_children.ts";
 export const filteredList: ReadOp = {
   kind: "read",
   code: OpCode.filteredList,
-  execute: (context, body, reply) => list(context, body, reply, false),
+  execute: (context, body, reply) => answerFilteredList(context, body, reply, false),
 };
 
 /** listWithStatAndData: a filteredList that can also return the Stat and data of each child. */
 export const listWithStatAndData: ReadOp = {
   kind: "read",
   code: OpCode.listWithStatAndData,
-  execute: (context, body, reply) => list(context, body, reply, true),
+  execute: (context, body, reply) => answerFilteredList(context, body, reply, true),
 };
 
 /** Which children a request asks for, and which fields besides their names. */
@@ -31,7 +31,12 @@ interface ChildFields {
   readonly data: boolean;
 }
 
-function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFields: boolean): number {
+function answerFilteredList(
+  context: ReadContext,
+  body: JuteReader,
+  reply: JuteWriter,
+  hasFields: boolean,
+): number {
   const { store } = context.tree;
   const at = body.position;
   const ref = openForRead(context, body, null);
@@ -62,7 +67,7 @@ function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFiel
 function filterChildren(context: ReadContext, parent: ZnodeRef, { kind }: ChildFields): ZnodeRef[] | null {
   const { tree } = context;
   const { store } = tree;
-  context.addWork(store.numChildrenOf(parent) * visitWork);
+  context.chargeTimeSlice(store.numChildrenOf(parent) * visitWork);
   const children: ZnodeRef[] = [];
   for (let child = store.firstChildOf(parent); child !== noZnode; child = store.nextSiblingOf(child)) {
     if (!mayRead(context, child, Perms.read)) return null;

@@ -16,13 +16,13 @@ export const getACL: ReadOp = {
     const ref = findForRead(context, body, Perms.read | Perms.admin);
     if (ref < 0) return ref;
     const acl = context.tree.acls.get(store.aclKeyOf(ref));
-    reply.vector(mayRead(context, ref, Perms.admin) ? acl : acl.map(blankDigest), encodeAcl);
+    reply.vector(mayRead(context, ref, Perms.admin) ? acl : acl.map(maskDigestHash), encodeAcl);
     store.writeStat(ref, reply);
     return ErrorCode.ok;
   },
 };
 
-function blankDigest(entry: Acl): Acl {
+function maskDigestHash(entry: Acl): Acl {
   if (entry.scheme !== "digest" || entry.id === null) return entry;
   return { perms: entry.perms, scheme: entry.scheme, id: entry.id.replace(/:.*/, ":x") };
 }

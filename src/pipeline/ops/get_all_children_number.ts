@@ -11,7 +11,7 @@ export const getAllChildrenNumber: ReadOp = {
     const ref = findForRead(context, body);
     if (ref < 0) return ref;
     const count = context.tree.countDescendants(ref);
-    context.addWork(ref === context.tree.store.root ? 0 : count * visitWork);
+    context.chargeTimeSlice(ref === context.tree.store.root ? 0 : count * visitWork);
     reply.int(count);
     return ErrorCode.ok;
   },

@@ -34,7 +34,7 @@ export const getChildrenPart: ReadOp = {
     }
     reply.intAt(at, count);
     countRead(context, ref, reply.length - at - 4 * (count + 1));
-    context.addWork(store.numChildrenOf(ref) * visitWork);
+    context.chargeTimeSlice(store.numChildrenOf(ref) * visitWork);
     store.writeStat(ref, reply);
     return ErrorCode.ok;
   },

@@ -25,7 +25,7 @@ export const getChildrenRecursive: ReadOp = {
         if (mayRead(context, child, Perms.read)) found.push(child);
       }
     }
-    context.addWork(found.length * visitWork);
+    context.chargeTimeSlice(found.length * visitWork);
     reply.int(found.length - 1);
     for (let index = 1; index < found.length; index++) store.writePath(found[index], reply);
     return ErrorCode.ok;

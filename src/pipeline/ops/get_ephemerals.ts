@@ -31,7 +31,7 @@ export const getEphemerals: ReadOp = {
       count++;
     }
     reply.intAt(at, count);
-    context.addWork(ephemerals.refsOf(sessionId).size * prefixWork);
+    context.chargeTimeSlice(ephemerals.refsOf(sessionId).size * prefixWork);
     return ErrorCode.ok;
   },
 };

@@ -44,7 +44,7 @@ export const multi: WriteOp = {
   reply: "results",
   prepare(preparation, body) {
     const start = body.position;
-    const count = skimParts(body);
+    const count = validateAndCountParts(body);
     body.position = start;
     const { pending, parts, treeLimit } = preparation;
     parts.begin();
@@ -58,7 +58,7 @@ export const multi: WriteOp = {
       const error = preparePart(preparation, body);
       if (error !== ErrorCode.ok) {
         parts.mark();
-        fail(preparation, error, count - index - 1);
+        abortMulti(preparation, error, count - index - 1);
         break;
       }
       if (firstGrowing >= 0 || treeLimit.growth <= growth) continue;
@@ -70,7 +70,7 @@ export const multi: WriteOp = {
       body.position = firstGrowingAt;
       readMultiHeader(body);
       preparation.path.read(body);
-      fail(preparation, preparation.refuseGrowth(), count - firstGrowing - 1);
+      abortMulti(preparation, preparation.refuseGrowth(), count - firstGrowing - 1);
     }
     parts.end();
     pending.keep();
@@ -79,7 +79,7 @@ export const multi: WriteOp = {
   },
   makesEphemeral(body) {
     let found = false;
-    skimParts(body, (op) => {
+    validateAndCountParts(body, (op) => {
       const { position } = body;
       found ||= op.makesEphemeral?.(body) === true;
       body.position = position;
@@ -104,7 +104,7 @@ function preparePart(preparation: Preparation, body: JuteReader): number {
  *
  * @param later Number of parts after the one that failed.
  */
-function fail({ txn, parts, pending, treeLimit }: Preparation, error: number, later: number): void {
+function abortMulti({ txn, parts, pending, treeLimit }: Preparation, error: number, later: number): void {
   parts.dropFromMark();
   pending.rollBack();
   treeLimit.growth = 0;
@@ -122,7 +122,7 @@ function fail({ txn, parts, pending, treeLimit }: Preparation, error: number, la
 export function encodeRefusedMulti(request: Uint8Array, error: number): Uint8Array | null {
   const body = new JuteReader(request), reply = new JuteWriter();
   try {
-    skimParts(
+    validateAndCountParts(
       body,
       () => writeMultiError(reply, reply.length === 0 ? error : ErrorCode.runtimeInconsistency),
     );
@@ -146,13 +146,13 @@ export function findMultiOp(type: number): WriteOp | undefined {
  * @returns The number of parts.
  * @throws {JuteError}
  */
-export function skimParts(body: JuteReader, look?: (op: WriteOp) => void): number {
+export function validateAndCountParts(body: JuteReader, look?: (op: WriteOp) => void): number {
   for (let count = 0;; count++) {
     const type = readMultiHeader(body);
     if (type === null) return count;
     const op = opsInMulti.get(type);
-    if (op?.skim === undefined) throw new JuteError(`a multi cannot contain operation ${type}`);
+    if (op?.validateAndSkip === undefined) throw new JuteError(`a multi cannot contain operation ${type}`);
     look?.(op);
-    op.skim(body);
+    op.validateAndSkip(body);
   }
 }

@@ -52,7 +52,9 @@ export const multiRead: ReadOp = {
   execute(context, body, reply) {
     const start = body.position;
     // Reserve the whole reply first, so that an oversized reply is refused before it is built.
-    reply.reserve(Math.min(skimParts(context, body), context.multiReadLimits.responseBytesMax));
+    reply.reserve(
+      Math.min(validateAndEstimateReply(context, body), context.multiReadLimits.responseBytesMax),
+    );
     body.position = start;
     const parts = new MultiReadParts();
     while (parts.answerNext(context, body, reply)) { /* The next part follows. */ }
@@ -132,7 +134,7 @@ const partBytes = multiHeaderBytes + lengthPrefixBytes + statBytes;
  * @returns Size of the reply in bytes, without the names and data of children.
  * @throws {JuteError} If a part cannot be decoded or is not allowed.
  */
-function skimParts(context: ReadContext, body: JuteReader): number {
+function validateAndEstimateReply(context: ReadContext, body: JuteReader): number {
   const { store } = context.tree;
   let bytes = partBytes;
   for (let type; (type = readPartType(context, body)) !== null; bytes += partBytes) {

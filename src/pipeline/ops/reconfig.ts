@@ -52,7 +52,7 @@ export const reconfig: WriteOp = {
     txn.string(configPath);
     txn.buffer(data);
     txn.int(configVersion);
-    pending.touch(znode, zxid);
+    pending.markChanged(znode, zxid);
     znode.version = configVersion;
     znode.setModified(zxid, timeMs);
     pending.setData(znode, new DataView(data.buffer, data.byteOffset, data.byteLength), 0, data.length);

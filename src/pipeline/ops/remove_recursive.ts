@@ -8,7 +8,7 @@ import { isReserved } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import { PendingZnode } from "../pending_znode.ts";
 import type { Preparation } from "../preparation.ts";
-import { skimPath } from "./_skim.ts";
+import { skipPathAndFields } from "./_skim.ts";
 import { isDeletable } from "./delete.ts";
 
 /**
@@ -55,7 +55,7 @@ export const removeRecursive: WriteOp = {
     pending.deleteSubtree(parent, path, znodes, preparation.zxid);
     return ErrorCode.ok;
   },
-  skim: (body) => skimPath(body, "a removeRecursive", 4),
+  validateAndSkip: (body) => skipPathAndFields(body, "a removeRecursive", 4),
 };
 
 /**

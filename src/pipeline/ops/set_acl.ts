@@ -29,7 +29,7 @@ export const setACL: WriteOp = {
     txn.int(aversion);
     preparation.checkSize();
     if (preparation.exceedsTreeLimit(growth)) return preparation.refuseGrowth();
-    pending.touch(znode, zxid);
+    pending.markChanged(znode, zxid);
     znode.acl = stored;
     znode.aversion = aversion;
     pending.updateDigest(znode);

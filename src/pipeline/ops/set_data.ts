@@ -4,7 +4,7 @@ import { OpCode } from "../../protocol/op_code.ts";
 import { skipBuffer } from "../../protocol/txn_fields.ts";
 import { missingZnodeError } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
-import { skimPath } from "./_skim.ts";
+import { skipPathAndFields } from "./_skim.ts";
 
 /**
  * setData: replaces the data, and increments the version. The quota is checked before the version, as in
@@ -34,19 +34,19 @@ export const setData: WriteOp = {
     const version = nextVersion(znode.version);
     path.write(txn);
     txn.int(dataLength);
-    txn.rawRun(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
+    txn.rawRangeWithView(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
     txn.int(version);
     preparation.checkSize();
     if (preparation.exceedsTreeLimit(growth)) return preparation.refuseGrowth();
-    pending.touch(znode, zxid);
+    pending.markChanged(znode, zxid);
     znode.version = version;
     znode.setModified(zxid, timeMs);
     pending.setData(znode, body.dataView, dataStart, dataLength);
     pending.updateDigest(znode);
     return ErrorCode.ok;
   },
-  skim(body) {
-    skimPath(body, "a setData", 0);
+  validateAndSkip(body) {
+    skipPathAndFields(body, "a setData", 0);
     skipBuffer(body);
     body.skip(4);
   },

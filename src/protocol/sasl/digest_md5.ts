@@ -64,7 +64,9 @@ export class DigestServer {
   /** Takes the client's next token. */
   step(token: Uint8Array): DigestOutcome | { readonly kind: "continue"; readonly token: Uint8Array } {
     if (++this.#tokens === 1) return { kind: "continue", token: this.challenge() };
-    return this.#tokens === 2 ? this.verifyResponse(token) : refused("an unexpected token after the login");
+    return this.#tokens === 2
+      ? this.verifyResponse(token)
+      : makeRefusal("an unexpected token after the login");
   }
 
   /** The first token. It does not depend on what the client sent. */
@@ -75,21 +77,23 @@ export class DigestServer {
 
   /** Checks the client's answer to the challenge. Call it once. */
   verifyResponse(response: Uint8Array): DigestOutcome {
-    if (response.length > tokenBytesMax) return refused(`a token of ${response.length} bytes`);
+    if (response.length > tokenBytesMax) return makeRefusal(`a token of ${response.length} bytes`);
     const fields = parseFields(new TextDecoder().decode(response));
-    if (fields === undefined) return refused("a token that is not a DIGEST-MD5 response");
+    if (fields === undefined) return makeRefusal("a token that is not a DIGEST-MD5 response");
     const user = fields.get("username");
     const { name, service } = this.#realm;
     const uri = `${service}/${name}`;
-    if (user === undefined) return refused("no user name");
+    if (user === undefined) return makeRefusal("no user name");
     const expected = { realm: name, nonce: this.#nonce, nc: "00000001", "digest-uri": uri };
     for (const [key, value] of Object.entries(expected)) {
-      if (fields.get(key) !== value) return refused(`user ${user}: ${key} is not ${value}`);
+      if (fields.get(key) !== value) return makeRefusal(`user ${user}: ${key} is not ${value}`);
     }
-    if ((fields.get("qop") ?? "auth") !== "auth") return refused(`user ${user}: qop is not auth`);
-    if (!Object.hasOwn(this.#passwords, user)) return refused(`user ${user} has no password here`);
+    if ((fields.get("qop") ?? "auth") !== "auth") return makeRefusal(`user ${user}: qop is not auth`);
+    if (!Object.hasOwn(this.#passwords, user)) return makeRefusal(`user ${user} has no password here`);
     const authorizationId = fields.get("authzid");
-    if ((authorizationId ?? user) !== user) return refused(`user ${user} asks to act as ${authorizationId}`);
+    if ((authorizationId ?? user) !== user) {
+      return makeRefusal(`user ${user} asks to act as ${authorizationId}`);
+    }
     const login = {
       user,
       realm: name,
@@ -102,11 +106,11 @@ export class DigestServer {
     // Java's clients hash names and passwords as Latin-1 where possible. Other clients always hash UTF-8.
     for (const encode of [encodeLatin1OrUtf8, (text: string) => utf8.encode(text)]) {
       const { response: right, proof } = computeDigests(this.#hasher, login, encode);
-      if (isSame(fields.get("response") ?? "", right)) {
+      if (equalsInConstantTime(fields.get("response") ?? "", right)) {
         return { kind: "done", user, token: utf8.encode(`rspauth=${proof}`) };
       }
     }
-    return refused(`user ${user}: wrong password`);
+    return makeRefusal(`user ${user}: wrong password`);
   }
 }
 
@@ -138,7 +142,7 @@ export class DigestClient implements LoginExchange {
 
   next(token: Uint8Array | null): MechanismStep {
     if (this.#proof !== undefined) {
-      if (token !== null && this.isProof(token)) return { kind: "done" };
+      if (token !== null && this.isValidServerProof(token)) return { kind: "done" };
       return { kind: "failed", reason: "does not prove that it knows the password" };
     }
     if (token === null) return { kind: "failed", reason: "has no users for SASL in its JAAS file" };
@@ -167,14 +171,14 @@ export class DigestClient implements LoginExchange {
   }
 
   /** @returns True if the server's last token proves that it knows the password. */
-  isProof(token: Uint8Array): boolean {
+  isValidServerProof(token: Uint8Array): boolean {
     if (token.length > tokenBytesMax) return false;
     const proof = parseFields(new TextDecoder().decode(token))?.get("rspauth");
-    return proof !== undefined && this.#proof !== undefined && isSame(proof, this.#proof);
+    return proof !== undefined && this.#proof !== undefined && equalsInConstantTime(proof, this.#proof);
   }
 }
 
-function refused(reason: string): DigestOutcome {
+function makeRefusal(reason: string): DigestOutcome {
   return { kind: "refused", reason };
 }
 
@@ -241,7 +245,7 @@ function randomText(random: Random): string {
 }
 
 /** Compares in constant time, so that timing does not reveal where the texts differ. */
-function isSame(one: string, other: string): boolean {
+function equalsInConstantTime(one: string, other: string): boolean {
   let difference = one.length ^ other.length;
   for (let index = 0; index < other.length; index++) {
     difference |= one.charCodeAt(index) ^ other.charCodeAt(index);

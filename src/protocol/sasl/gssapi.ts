@@ -97,12 +97,12 @@ export class GssapiServer {
         this.#isBegun = true;
         const next = context.step(token);
         if (!context.isEstablished) return { kind: "continue", token: next };
-        if (next.length === 0) return this.#offer();
+        if (next.length === 0) return this.#offerNoSecurityLayer();
         this.#stage = "offer";
         return { kind: "continue", token: next };
       }
       case "offer":
-        return this.#offer();
+        return this.#offerNoSecurityLayer();
       case "choice": {
         const choice = context.unwrap(token);
         if (choice[0] !== noLayer[0]) {
@@ -119,7 +119,7 @@ export class GssapiServer {
     }
   }
 
-  #offer(): GssServerStep {
+  #offerNoSecurityLayer(): GssServerStep {
     this.#stage = "choice";
     return { kind: "continue", token: this.#context.wrap(noLayer) };
   }

@@ -106,7 +106,7 @@ export class ElectionPort {
    * again over each new connection, because the old one may have broken before it arrived.
    */
   send(to: ServerId, body: Uint8Array): void {
-    const peer = this.#peer(to);
+    const peer = this.#getOrAddPeer(to);
     if (this.#closed || peer === undefined) return;
     const frame = new Uint8Array(4 + body.length);
     new DataView(frame.buffer).setInt32(0, body.length);
@@ -124,7 +124,7 @@ export class ElectionPort {
     const before = this.#retried;
     this.#retried = new Set(sids);
     for (const sid of sids) {
-      const peer = this.#peer(sid);
+      const peer = this.#getOrAddPeer(sid);
       if (peer === undefined || peer.link !== null) continue;
       if (!before.has(sid)) peer.redials = 0;
       this.#maybeConnect(peer);
@@ -189,7 +189,7 @@ export class ElectionPort {
     if (isSelf) {
       this.#warnClosed({ from: socket.remoteAddress, reason: `it claims this server's own id ${sid}` });
     }
-    const peer = isSelf ? undefined : this.#peer(sid);
+    const peer = isSelf ? undefined : this.#getOrAddPeer(sid);
     if (peer === undefined) {
       socket.destroy();
       return null;
@@ -377,7 +377,7 @@ export class ElectionPort {
   }
 
   /** @returns Undefined if there are too many servers. */
-  #peer(sid: ServerId): ElectionPeer | undefined {
+  #getOrAddPeer(sid: ServerId): ElectionPeer | undefined {
     let peer = this.#peers.get(sid);
     if (peer === undefined) {
       if (this.#peers.size >= limits.electionPeersMax && !this.#isKnown(sid)) return undefined;

@@ -57,10 +57,10 @@ export class LeaderFollowers {
       turn.nowMs - progress.heardMs <= progress.heartbeatTimeoutMs
     );
     const isPossible = quorums().length === 1 && this.#isQuorum(voters, self);
-    const quickestMs = Math.min(...voters.map(({ progress }) => progress.ackMs(turn.nowMs)));
+    const quickestMs = Math.min(...voters.map(({ progress }) => progress.ackLatencyMs(turn.nowMs)));
     return this.#voters(null).map((learner) => {
       const { serverId: id, isSick, heardMs } = learner.progress;
-      const keepsUp = learner.progress.ackMs(turn.nowMs) <= quickestMs + timeouts.handOver.lagMs;
+      const keepsUp = learner.progress.ackLatencyMs(turn.nowMs) <= quickestMs + timeouts.handOver.lagMs;
       return {
         id,
         canTakeOver: isPossible && voters.includes(learner) && keepsUp && mayLead(id),
@@ -74,7 +74,7 @@ export class LeaderFollowers {
   }
 
   /** How long each late follower has owed an ack, in ms. Followers that report being sick are left out. */
-  lateAcks(nowMs: number): Map<ServerId, number> {
+  findLateAcks(nowMs: number): Map<ServerId, number> {
     const lags = this.#voters(null).filter(({ progress }) => !progress.isSick)
       .map(({ progress }) => [progress.serverId, progress.ackLagMs(nowMs)] as const);
     return new Map(lags.filter(([, ms]) => ms >= timeouts.health.lateAckMs));

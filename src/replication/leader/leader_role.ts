@@ -229,7 +229,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return this.#proposeOwn(closeSession, session.id, noBody, session);
   }
 
-  submitOwn(op: WriteOp, body: JuteReader): boolean {
+  submitInternalWrite(op: WriteOp, body: JuteReader): boolean {
     return this.#proposeOwn(op, 0n, body, null);
   }
 
@@ -437,7 +437,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#proposals.length > 0) database.snapshots.stop();
     const { tree, trace } = this.#options;
     for (let next = this.#proposals.shift(); next !== undefined; next = this.#proposals.shift()) {
-      if (next.request !== null) next.connection.requests.answerBefore(next.request, next.zxid);
+      if (next.request !== null) next.connection.requests.answerSyncsBeforeWrite(next.request, next.zxid);
       this.#deliver(next);
       database.cacheCommittedTxn(next.entry);
     }

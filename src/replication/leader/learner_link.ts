@@ -71,7 +71,7 @@ export class LearnerLink implements QuorumLinkEffects {
     this.#protocol.onHeard(this.progress, this.#options.host.turn.nowMs);
     try {
       if (this.progress.phase === "hello") this.#onFirstPacket(packet);
-      else this.#onLaterPacket(packet);
+      else this.#onPacketAfterInfo(packet);
     } catch (error) {
       this.#leader.onThrown(error);
     }
@@ -113,7 +113,7 @@ export class LearnerLink implements QuorumLinkEffects {
     this.#leader.onIntroduced(this, { serverId, isObserver, isApache, acceptedEpoch, configVersion });
   }
 
-  #onLaterPacket(packet: QuorumPacket): void {
+  #onPacketAfterInfo(packet: QuorumPacket): void {
     const { progress, link } = this;
     switch (packet.type) {
       case PacketType.ackEpoch: {

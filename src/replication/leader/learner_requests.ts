@@ -102,7 +102,7 @@ export class LearnerRequests {
   #whenConfirmed({ link, progress }: LearnerLink, answer: () => void, asker?: LearnerProgress): void {
     // Read this now: the membership may change before the answer.
     const { isMember } = progress;
-    if (!isMember) this.#limits.onAsked(link);
+    if (!isMember) this.#limits.onNonWriteRequest(link);
     const waits = this.#learners.whenConfirmed(() => {
       if (!isMember) this.#limits.onAnswered();
       answer();
@@ -143,7 +143,7 @@ export class LearnerRequests {
   #onSync({ link, progress }: LearnerLink, { lastProposed, lastCommitted }: LeaderRole): void {
     // Read this now: the membership may change before the answer.
     const isMember = progress.isMember;
-    if (!isMember) this.#limits.onAsked(link);
+    if (!isMember) this.#limits.onNonWriteRequest(link);
     this.#syncs.push({ link, isMember }, lastProposed, lastProposed, this.#learners.confirm());
     this.#syncs.answer(lastCommitted, lastCommitted);
   }

@@ -39,7 +39,7 @@ export class NonMemberLimits {
   }
 
   /** A non-member sent a request that is not a write and is answered later; {@link onAnswered} follows. */
-  onAsked(link: QuorumLink): void {
+  onNonWriteRequest(link: QuorumLink): void {
     this.#add(link, overheadBytes);
   }
 

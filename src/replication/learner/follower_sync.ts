@@ -293,7 +293,7 @@ export class FollowerSync implements LearnerSyncEffects {
         },
         () => {
           tree.lastProcessedZxid = zxid;
-          tree.digestAudit.awaitMatch();
+          tree.digestAudit.ignoreMismatchesUntilMatch();
           trace?.({ kind: "load", zxid, from: "leader", digest: tree.digest });
           logger.info("Received the leader's snapshot", { zxid: `0x${zxidToHex(zxid)}` });
           membership.onTreeLoaded();

@@ -121,7 +121,7 @@ export class LearnerRole implements Role {
 
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     if (!this.takesKeeperWrites) {
-      const error = this.#translated.take(connection, op, request, body);
+      const error = this.#translated.interceptWrite(connection, op, request, body);
       if (error !== null) return error;
     }
     return this.#forward(connection, op, request, body);
@@ -138,7 +138,7 @@ export class LearnerRole implements Role {
     if (op === closeSession) session.closing = true;
     request.forwardedAs = this.#options.requestNumbers.next();
     const out = this.#beginRequest(session.idHigh, session.idLow, request.forwardedAs, op.code);
-    out.rawRun(body.bytes, body.dataView, body.position, body.end - body.position);
+    out.rawRangeWithView(body.bytes, body.dataView, body.position, body.end - body.position);
     this.#options.link.sendWithIds(
       PacketType.request,
       session.isLocal ? -1 : ofGlobalSession,

@@ -67,7 +67,12 @@ export class TranslatedWrites {
    * @returns Null if it does not take the write; 0; or an error to answer at once.
    * @throws {JuteError} If a multi cannot be decoded.
    */
-  take(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number | null {
+  interceptWrite(
+    connection: Connection,
+    op: WriteOp,
+    request: ClientRequest,
+    body: JuteReader,
+  ): number | null {
     const line = this.#isUsed ? this.#lines.get(connection) : undefined;
     const types = findKeeperWrites(op, body);
     // No request of ZooKeeper tells a znode from another one that was created in its place. The error ends

@@ -38,7 +38,7 @@ export class TxnDelivery {
     const session = this.#clients.find(int32At(bytes, start), int32At(bytes, start + 4));
     const connection = session?.owner instanceof Connection ? session.owner : null;
     const request = connection === null ? null : findForwardedWrite(connection, int32At(bytes, start + 8));
-    if (request !== null) connection!.requests.answerBefore(request, zxid);
+    if (request !== null) connection!.requests.answerSyncsBeforeWrite(request, zxid);
     const type = txnTypeOf(bytes, start);
     const reply = this.#reply;
     const isTranslated = this.#translated?.isTranslated(connection, request) === true;

@@ -132,7 +132,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       leader: this.leader?.status,
       election: this.#election.victory,
       blockedPorts: this.#followerPorts.blocked,
-      lateAcks: this.leader?.followers?.lateAcks(this.core.world.clock.monotonicMs()),
+      lateAcks: this.leader?.followers?.findLateAcks(this.core.world.clock.monotonicMs()),
       refusedPeers: this.network.refused,
       healed: this.#waiting.healed,
       waiting: this.#waiting.status,
@@ -203,7 +203,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
         return learner!.reportSickness(effect.isSick);
       case "report port":
         return effect.isReachable
-          ? sickness.onReached()
+          ? sickness.onQuorumPortReached()
           : sickness.onPortUnreachable(formatQuorumAddresses(this.members.own));
       case "leave":
         this.#leave(effect.reason, effect.dropsClients === true);
@@ -299,7 +299,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #joinDesignated({ leader, runsZoon }: DesignatedLeader): void {
     const state = leader === this.options.self ? "LEADING" : this.#isObserver ? "OBSERVING" : "FOLLOWING";
     const zxid = Math.max(0, this.core.tree.lastProcessedZxid);
-    this.#election.settle(state, { leader, zxid, electionEpoch: -1, peerEpoch: -1 });
+    this.#election.adoptDesignatedLeader(state, { leader, zxid, electionEpoch: -1, peerEpoch: -1 });
     this.#join(runsZoon);
   }
 

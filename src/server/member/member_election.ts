@@ -92,11 +92,11 @@ export class MemberElection {
       onMessage: (from, bytes) => {
         const notification = decodeNotification(bytes);
         if (notification === null) return;
-        this.#step((nowMs) => this.#voter.onNotification(from, notification, nowMs));
+        this.#feedElection((nowMs) => this.#voter.onNotification(from, notification, nowMs));
         this.#warnOfMissingLeader(from, notification);
       },
-      onLinkUp: (sid) => this.#step((nowMs) => this.#voter.onLinkUp(sid, nowMs)),
-      onLinkDown: (sid) => this.#step((nowMs) => this.#voter.onLinkDown(sid, nowMs)),
+      onLinkUp: (sid) => this.#feedElection((nowMs) => this.#voter.onLinkUp(sid, nowMs)),
+      onLinkDown: (sid) => this.#feedElection((nowMs) => this.#voter.onLinkDown(sid, nowMs)),
     });
   }
 
@@ -161,14 +161,14 @@ export class MemberElection {
   look(ineligibleReason: IneligibleReason | null = null): void {
     this.#ineligibleReason = ineligibleReason;
     this.#missingLeader = undefined;
-    this.#step((nowMs) => this.#voter.look(nowMs));
+    this.#feedElection((nowMs) => this.#voter.look(nowMs));
   }
 
   /** Sets why this server should not lead, while it looks for a leader; null if it may lead. */
   setIneligible(ineligibleReason: IneligibleReason | null): void {
     if (ineligibleReason === this.#ineligibleReason) return;
     this.#ineligibleReason = ineligibleReason;
-    this.#step((nowMs) => this.#voter.review(nowMs));
+    this.#feedElection((nowMs) => this.#voter.reviewEligibility(nowMs));
   }
 
   /** A client was refused. If that client has seen data, empty servers must not start a new ensemble. */
@@ -176,11 +176,11 @@ export class MemberElection {
     if (seenZxid <= 0 || this.#database.highestZxidSeen > 0 || this.#database.summary.state !== "empty") {
       return;
     }
-    this.#step((nowMs) => this.#voter.onClient(seenZxid, nowMs));
+    this.#feedElection((nowMs) => this.#voter.onClient(seenZxid, nowMs));
   }
 
   /** Adopts the leader that a reconfiguration designated, without an election. */
-  settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
+  adoptDesignatedLeader(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.port.stopRetries();
     this.#voter.settle(state, vote);
   }
@@ -207,7 +207,7 @@ export class MemberElection {
   }
 
   onTimer(): void {
-    this.#step((nowMs) => {
+    this.#feedElection((nowMs) => {
       if (nowMs >= this.#announceAtMs) this.#announce(nowMs);
       this.#voter.onTimer(nowMs);
     });
@@ -258,7 +258,7 @@ export class MemberElection {
   }
 
   /** Gives the election an input, then does what it decided. */
-  #step(input: (nowMs: number) => void): void {
+  #feedElection(input: (nowMs: number) => void): void {
     if (this.#isClosed) return;
     input(this.#clock.monotonicMs());
     while (this.#hasNewMembership) {
@@ -273,7 +273,7 @@ export class MemberElection {
       }
       this.#host.onElected(result.leader);
       // A voter that was ineligible may have committed txns that this server lacks.
-      if (this.state === "LEADING") this.#voter.review(this.#clock.monotonicMs());
+      if (this.state === "LEADING") this.#voter.reviewEligibility(this.#clock.monotonicMs());
     }
     this.#host.onElectionStep();
   }

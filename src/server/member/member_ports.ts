@@ -1,5 +1,9 @@
 import type { EnsembleConfig } from "../../config/server_config.ts";
-import { type ClientAddress, findPlaintextMembers, plainPortWarning } from "../../quorum/membership.ts";
+import {
+  type ClientAddress,
+  findPlaintextMembers,
+  formatPlaintextPortWarning,
+} from "../../quorum/membership.ts";
 import type { ElectionPort } from "../../replication/election/election_port.ts";
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { QuorumPort } from "../../replication/leader/quorum_port.ts";
@@ -61,7 +65,7 @@ export class MemberPorts {
     const secure = core.config.tls?.port;
     const { client, secureClient } = members.own ?? {};
     for (const member of secure === undefined ? [] : findPlaintextMembers(members.committed)) {
-      logger.warn("A port is open to everybody", { reason: plainPortWarning(member) });
+      logger.warn("A port is open to everybody", { reason: formatPlaintextPortWarning(member) });
     }
     if (secureClient !== undefined && secureClient.port !== secure?.port) {
       logger.warn("The new port for TLS opens at the next start", { port: secureClient.port });

@@ -92,7 +92,7 @@ export class Mirror extends Replica<FollowerPeer> {
 
   start(): void {
     this.#onLeaderless();
-    this.#askNext();
+    this.#tryNextVoter();
   }
 
   /** Clients may read the copy while the mirror has no leader, even during long waits between attempts. */
@@ -103,7 +103,7 @@ export class Mirror extends Replica<FollowerPeer> {
     if (tree.lastProcessedZxid > 0) this.readOnly.onLooking();
   }
 
-  #askNext(): void {
+  #tryNextVoter(): void {
     const { core, members } = this;
     const voters = votersOf(members.committed);
     const at = voters.findIndex(({ id }) => id === this.#voter?.id);
@@ -216,18 +216,21 @@ export class Mirror extends Replica<FollowerPeer> {
     if (this.isStopped || this.disk !== "idle") return;
     this.#state = "running";
     if (this.#isLed) this.#onLeaderless();
-    this.#setTimer(this.#isLed ? this.#waitAfterLeader() : this.#waitAfterRefusal(), () => this.#askNext());
+    this.#setTimer(
+      this.#isLed ? this.#backOffAfterFollowing() : this.#backOffAfterRefusal(),
+      () => this.#tryNextVoter(),
+    );
     this.#isLed = false;
   }
 
-  #waitAfterLeader(): number {
+  #backOffAfterFollowing(): number {
     const followedMs = this.core.world.clock.monotonicMs() - this.#followingSinceMs;
     this.#followingSinceMs = Infinity;
     this.#failures = followedMs >= timeouts.mirror.successMs ? 0 : this.#failures + 1;
     return this.#failures === 0 ? 0 : backoffMs(timeouts.mirror.retry, this.#failures - 1);
   }
 
-  #waitAfterRefusal(): number {
+  #backOffAfterRefusal(): number {
     this.#refusals++;
     return this.#refusals % votersOf(this.members.committed).length === 0 ? timeouts.mirror.nextRoundMs : 0;
   }

@@ -16,7 +16,7 @@ export class CommitTimer {
   }
 
   /** The process has run for `ms` since the last call. */
-  onTime(ms: number, proposed: Zxid, applied: Zxid): void {
+  onTimeElapsed(ms: number, proposed: Zxid, applied: Zxid): void {
     if (this.#timed !== undefined) {
       this.#timed.ms += ms;
       if (applied >= this.#timed.zxid) [this.#lastMs, this.#timed] = [this.#timed.ms, undefined];

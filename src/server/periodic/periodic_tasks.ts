@@ -17,7 +17,7 @@ export interface PeriodicTask {
  */
 export function makeMetricsAgingTask({ summaries, histograms }: ServerMetrics): PeriodicTask {
   const all = [...summaries, ...histograms].map(([, histogram]) => histogram);
-  return { everyMs: 60_000, run: () => all.forEach((histogram) => histogram.age(4)) };
+  return { everyMs: 60_000, run: () => all.forEach((histogram) => histogram.beginPeriod(4)) };
 }
 
 /** Runs all tasks of a server on one timer: expire sessions, delete containers, purge files. */

@@ -9,7 +9,7 @@ import type { ReapCandidate } from "../../tree/reapable.ts";
 /** The leader's role, which proposes the deletions of a {@link Reaper}. */
 export interface ReaperHost {
   /** Proposes a write without a client. @returns False if that is not possible now. */
-  submitOwn(op: WriteOp, body: JuteReader): boolean;
+  submitInternalWrite(op: WriteOp, body: JuteReader): boolean;
 }
 
 /**
@@ -50,7 +50,7 @@ export class Reaper {
       // Collect only enough candidates until the next search: the whole tree may be due, and its paths would
       // not fit into memory.
       const countMax = deletionsPerMinuteMax * (1 + checkEveryMs / 60_000);
-      this.#candidates = this.#tree.reapCandidates(wallMs, neverUsedMs, countMax);
+      this.#candidates = this.#tree.findReapCandidates(wallMs, neverUsedMs, countMax);
       this.#nextMs = nowMs;
     }
     if (this.#candidates.length === 0) return;
@@ -61,7 +61,7 @@ export class Reaper {
       this.#body.reset();
       this.#body.string(path);
       this.#body.longNumber(czxid);
-      this.#host.submitOwn(deleteContainer, new JuteReader(this.#body.bytes, 0, this.#body.length));
+      this.#host.submitInternalWrite(deleteContainer, new JuteReader(this.#body.bytes, 0, this.#body.length));
     }
   }
 }

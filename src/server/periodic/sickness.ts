@@ -70,19 +70,19 @@ export class Sickness {
   }
 
   /** This server's quorum port is reachable again. */
-  onReached(): void {
+  onQuorumPortReached(): void {
     this.#past.delete("port");
   }
 
   #check(nowMs: number): void {
     const { fsyncs, database: { log, tree } } = this.#options;
-    fsyncs.onTime(timeouts.health.checkMs);
-    this.#commits.onTime(timeouts.health.checkMs, log.lastZxid, tree.lastProcessedZxid);
+    fsyncs.addElapsedTime(timeouts.health.checkMs);
+    this.#commits.onTimeElapsed(timeouts.health.checkMs, log.lastZxid, tree.lastProcessedZxid);
     for (const [cause, { atMs }] of this.#past) {
       if (nowMs - atMs > timeouts.health.reportedMs) this.#past.delete(cause);
     }
     this.#logChange();
-    this.#warnOfOtherFiles();
+    this.#warnOfSlowNonLogFile();
   }
 
   #describeSlowCall({ directory, ms, hasEnded }: SlowCall): string {
@@ -90,7 +90,7 @@ export class Sickness {
     return `a write or an fsync in ${this.#options.world.absolutePath(directory)} ${time}`;
   }
 
-  #warnOfOtherFiles(): void {
+  #warnOfSlowNonLogFile(): void {
     const { fsyncs: { slow }, world: { logger } } = this.#options;
     if (slow !== undefined && !this.#wasSlow && this.#logged !== "disk") {
       logger.warn(

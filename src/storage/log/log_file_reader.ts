@@ -213,7 +213,7 @@ export class LogFileReader {
     const length = window.view.getInt32(window.at + 8);
     if (length === 0) return "end";
     const isLong = length > this.#entryBytesMax;
-    if (length < 0 || (isLong && !this.#fits(length))) return "length";
+    if (length < 0 || (isLong && !this.#entryFitsInFile(length))) return "length";
     if (!window.has(length + logEntryOverhead)) return "cut";
     const { bytes, view, at } = window;
     const start = at + logEntryContentOffset;
@@ -233,7 +233,7 @@ export class LogFileReader {
   }
 
   /** True if the file is long enough for an entry of that length. */
-  #fits(length: number): boolean {
+  #entryFitsInFile(length: number): boolean {
     return this.#window.offset + length + logEntryOverhead <= (this.#file?.size() ?? 0);
   }
 

@@ -11,7 +11,7 @@ import {
   attempt,
   type DiskWork,
   fileCall,
-  fsyncNames,
+  fsyncDirectoryCall,
   inParallel,
   runLater,
   type WorkDone,
@@ -175,7 +175,7 @@ export class LogWriter {
     if (fileError !== null) return fileError;
     const file = this.#file!;
     this.#startMs = clock.monotonicMs();
-    const nameFsync = isNewFile && forceSync ? inParallel(disk, fsyncNames(directory)) : null;
+    const nameFsync = isNewFile && forceSync ? inParallel(disk, fsyncDirectoryCall(directory)) : null;
     const error = yield* attempt(file.append(batch, durableZxid?.() ?? -1, forceSync));
     if (nameFsync !== null) yield nameFsync;
     if (error === null) return null;
@@ -245,12 +245,12 @@ export class LogWriter {
       this.#closeCurrentFile();
       this.#rolledBytes = 0;
       this.#txnsSinceSnapshot = 0;
-      rollPolicy.redraw();
+      rollPolicy.randomizeLimits();
       effects.onSnapshotWanted();
     } else if (fileBytesLimit > 0 && fileBytes > fileBytesLimit) {
       this.#closeCurrentFile();
     } else if (
-      forceSync && (rollPolicy.isNear(this.#txnsSinceSnapshot, logBytes) ||
+      forceSync && (rollPolicy.isHalfwayToLimit(this.#txnsSinceSnapshot, logBytes) ||
         (fileBytesLimit > 0 && fileBytes > fileBytesLimit / 2))
     ) {
       this.#next.stage("header");

@@ -22,11 +22,11 @@ export class RollPolicy {
   constructor(limits: RollLimits, random: Random) {
     this.#limits = limits;
     this.#random = random;
-    this.redraw();
+    this.randomizeLimits();
   }
 
   /** Draws new random limits. Call it after every new file. */
-  redraw(): void {
+  randomizeLimits(): void {
     const halfCount = Math.floor(Math.max(2, this.#limits.snapCount) / 2);
     const halfBytes = Math.floor(this.#limits.snapSizeLimitBytes / 2);
     this.#txnsMax = halfCount + randomBelow(this.#random, halfCount);
@@ -42,7 +42,7 @@ export class RollPolicy {
   }
 
   /** @returns True if the log is at least halfway to the txn count or size at which a snapshot is due. */
-  isNear(txns: number, logBytes: number): boolean {
+  isHalfwayToLimit(txns: number, logBytes: number): boolean {
     return this.isDue(txns * 2, logBytes * 2);
   }
 }

@@ -131,7 +131,7 @@ export class ServerLog implements LogEffects {
   }
 
   /** Records the next txn, which other code has already made durable. */
-  adopt({ bytes, start, zxid }: LoggedEntry): void {
+  recordDurableTxn({ bytes, start, zxid }: LoggedEntry): void {
     this.#noteTxn(bytes, start, zxid);
     this.durableZxid = zxid;
   }

@@ -1,7 +1,7 @@
 import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
-import { type DiskWork, fileCall, fsyncNames } from "../disk_work.ts";
+import { type DiskWork, fileCall, fsyncDirectoryCall } from "../disk_work.ts";
 import { listByZxidInSteps, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
@@ -42,7 +42,7 @@ export function* truncateData(
   for (const snapshot of snapshots) {
     if (snapshot.zxid > afterZxid) yield* moveOrRemove(snapshot.path, moved);
   }
-  yield fsyncNames(dirs.snapshots);
+  yield fsyncDirectoryCall(dirs.snapshots);
   yield* truncateAt(files, afterZxid, place, moved);
   logger.info("Txn log truncated, as the leader ordered", { lastZxid: `0x${zxidToHex(afterZxid)}` });
   return true;
@@ -97,7 +97,7 @@ function* truncateAt(
     if (log.zxid <= afterZxid) break;
     if (log.path === cut?.path) cut = null;
     yield* moveOrRemove(log.path, moved);
-    yield fsyncNames(dirs.logs);
+    yield fsyncDirectoryCall(dirs.logs);
   }
   if (cut === null) return;
   using file = yield* fileCall({ op: "open", path: cut.path, mode: "write" });

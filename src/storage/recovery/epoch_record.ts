@@ -12,7 +12,7 @@
 import { assert } from "../../base/assert.ts";
 import type { DiskError } from "../../base/disk.ts";
 import { epochOf, type Zxid } from "../../protocol/zxid.ts";
-import { attempt, type DiskWork, fsyncNames, runLater } from "../disk_work.ts";
+import { attempt, type DiskWork, fsyncDirectoryCall, runLater } from "../disk_work.ts";
 import { joinPath, partialName } from "../file_names.ts";
 import type { LogStep, ServerLogOptions } from "../log/server_log.ts";
 import { createFile } from "../small_files.ts";
@@ -70,7 +70,7 @@ export class EpochRecord {
     this.#loggedZxid = loggedZxid;
   }
 
-  /** The epochs that the files will hold once all writes queued by {@link plan} have succeeded. */
+  /** The epochs that the files will hold once all writes queued by {@link planEpochWrite} have succeeded. */
   get planned(): Epochs {
     const { acceptedEpoch, currentEpoch }: Epochs = Object.assign({}, this.#epochs, ...this.#plans);
     return { acceptedEpoch: Math.max(acceptedEpoch, this.#unsavedEpoch), currentEpoch };
@@ -136,7 +136,7 @@ export class EpochRecord {
    *   if that is not sure.
    * @returns A step for the log that writes an epoch, durably. After an error the epoch is unchanged.
    */
-  plan(name: EpochName, epoch: number, loggedZxid: () => Zxid, onEnd: LogStep["onEnd"]): LogStep {
+  planEpochWrite(name: EpochName, epoch: number, loggedZxid: () => Zxid, onEnd: LogStep["onEnd"]): LogStep {
     assertOrder(name, epoch, this.planned);
     const plan = { [name]: epoch };
     this.#plans.push(plan);
@@ -158,7 +158,7 @@ export class EpochRecord {
   *#replaceFile(name: EpochName, text: string): DiskWork {
     const directory = this.#options.dirs.snapshots;
     yield* this.#files[name].renameTo(joinPath(directory, name), text);
-    yield fsyncNames(directory);
+    yield fsyncDirectoryCall(directory);
   }
 
   #onSaved(name: EpochName, epoch: number, loggedZxid: Zxid): void {

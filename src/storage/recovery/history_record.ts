@@ -64,7 +64,7 @@ export type HistoryRecordOptions = Pick<ServerLogOptions, "disk" | "dirs" | "log
 /** What a {@link HistoryRecord} asks of its database. */
 export interface HistorySource {
   /** @returns A txn that is committed and durable now; 0 for none. */
-  findCommitted(): Zxid;
+  findCommittedZxid(): Zxid;
   /** @returns True while an epoch file waits for the disk. The history must not be ahead of it. */
   isEpochPlanned(): boolean;
 }
@@ -190,7 +190,7 @@ export class HistoryRecord {
 
   /** Updates the newest committed txn in memory. */
   noteCommitted(): void {
-    const committed = this.#source.findCommitted();
+    const committed = this.#source.findCommittedZxid();
     if (committed <= this.#stored.committed) return;
     const { history, zxid } = cutHistoryAt(this.#stored.history, committed);
     // The beginning of an epoch is not a txn, and other servers do not count it.
@@ -237,7 +237,7 @@ export class HistoryRecord {
 
   *#update(): DiskWork {
     yield* this.#overwrite(false);
-    if (this.#copied !== this.#written.history) yield* this.#copy(this.#written);
+    if (this.#copied !== this.#written.history) yield* this.#writeBackupCopy(this.#written);
   }
 
   *#overwrite(isStopped: boolean): DiskWork {
@@ -260,7 +260,7 @@ export class HistoryRecord {
   }
 
   /** @throws {DiskError} */
-  *#copy(stored = this.#stored): DiskWork {
+  *#writeBackupCopy(stored = this.#stored): DiskWork {
     yield* writeHistoryCopy(this.#options.dirs.snapshots, this.#clearCommittedWithoutFsync(stored));
     this.#copied = stored.history;
   }
@@ -289,7 +289,7 @@ export class HistoryRecord {
       this.#stored = this.#written;
     } else if (this.#copied === null) {
       // Write the copy now: after a crash, a leader's snapshot without it would look like a lost history.
-      yield* this.#copy();
+      yield* this.#writeBackupCopy();
     }
   }
 
@@ -330,6 +330,6 @@ export class HistoryRecord {
     assert(this.#pace.name === "closed", "the last write of the history follows all others");
     if (this.#stored.isStopped && this.#stored === this.#written) return;
     yield* this.#overwrite(this.#stored.committed <= loggedZxid);
-    yield* attempt(this.#copy());
+    yield* attempt(this.#writeBackupCopy());
   }
 }

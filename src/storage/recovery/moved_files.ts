@@ -1,7 +1,7 @@
 import { DiskError } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { attempt, type DiskWork, fileCall, fsyncNames, type ReadWork } from "../disk_work.ts";
+import { attempt, type DiskWork, fileCall, fsyncDirectoryCall, type ReadWork } from "../disk_work.ts";
 import { joinPath, listByZxidInSteps, nameOf, parentOf } from "../file_names.ts";
 import { discardFile, renameDurably } from "../small_files.ts";
 
@@ -104,7 +104,7 @@ export class MovedFiles {
         at += count;
       }
       yield { op: "fsync", file };
-      yield fsyncNames(parentOf(target));
+      yield fsyncDirectoryCall(parentOf(target));
     } catch (error) {
       // The disk may be full, and the caller may try again often. The first error says more than a second
       // one.
@@ -133,7 +133,7 @@ export class MovedFiles {
       directory = `${first}-${number}`;
     }
     yield { op: "makeDirectory", path: directory };
-    yield fsyncNames(parentOf(directory));
+    yield fsyncDirectoryCall(parentOf(directory));
     this.#directories.set(from, directory);
     this.#used.add(directory);
     return directory;
@@ -158,25 +158,25 @@ export function* moveAllExcept(zxid: Zxid | null, dirs: DataDirs, moved: MovedFi
   for (const snapshot of others.toReversed()) {
     if (zxid === null || snapshot.zxid > zxid) yield* moved.move(snapshot.path);
   }
-  yield fsyncNames(dirs.snapshots);
+  yield fsyncDirectoryCall(dirs.snapshots);
   for (const log of (yield* listByZxidInSteps(dirs.logs, "log")).toReversed()) {
     if (zxid === null || log.zxid <= zxid) yield* moved.move(log.path);
   }
-  yield fsyncNames(dirs.logs);
+  yield fsyncDirectoryCall(dirs.logs);
   for (const snapshot of others) {
     if (zxid === null || snapshot.zxid > zxid) continue;
     // The first snapshot of a server that never had data is not worth keeping.
     if (snapshot.zxid === 0 && moved.directories.length === 0) yield { op: "remove", path: snapshot.path };
     else yield* moved.move(snapshot.path);
   }
-  yield fsyncNames(dirs.snapshots);
+  yield fsyncDirectoryCall(dirs.snapshots);
 }
 
 /**
  * @returns The directories of files that the data of a leader has replaced, the newest first.
  * @throws {DiskError}
  */
-export function* findReplaced(dirs: DataDirs): ReadWork<string[]> {
+export function* findReplacedDirectories(dirs: DataDirs): ReadWork<string[]> {
   const found: string[] = [];
   for (const path of new Set([dirs.snapshots, dirs.logs].flatMap((each) => [parentOf(each), each]))) {
     const names = yield* fileCall({ op: "list", path });
@@ -192,11 +192,15 @@ export function* findReplaced(dirs: DataDirs): ReadWork<string[]> {
  * @returns Paths of the files.
  * @throws {DiskError} If a directory cannot be listed.
  */
-export function* findOldReplaced(dirs: DataDirs, nowMs: number, sinceMs = Infinity): ReadWork<string[]> {
+export function* findExpiredReplacedDirectories(
+  dirs: DataDirs,
+  nowMs: number,
+  sinceMs = Infinity,
+): ReadWork<string[]> {
   const old: string[] = [];
   let snapshots = 0;
   // With a dataLogDir there are two directories with the same name.
-  for (const [name, paths] of Map.groupBy(yield* findReplaced(dirs), nameOf)) {
+  for (const [name, paths] of Map.groupBy(yield* findReplacedDirectories(dirs), nameOf)) {
     const isOld = parseDirectoryTime(name) < Math.min(nowMs - replacedKeptMs, sinceMs) ||
       (name.includes(redundantEnding) && snapshots >= replacedSnapshotsMax);
     for (const path of paths) {

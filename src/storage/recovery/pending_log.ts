@@ -13,7 +13,7 @@
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { type DiskWork, fileCall, fsyncNames, type ReadWork } from "../disk_work.ts";
+import { type DiskWork, fileCall, fsyncDirectoryCall, type ReadWork } from "../disk_work.ts";
 import { type DatedFile, joinPath, listByZxidInSteps, logName, partialName } from "../file_names.ts";
 import { LogEntryBuffer } from "../log/log_entry_buffer.ts";
 import { createLog, LogFile } from "../log/log_file.ts";
@@ -59,12 +59,12 @@ export function* findPendingLog(dirs: DataDirs): ReadWork<DatedFile | undefined>
 }
 
 /** Durably renames the valid pending log to a real log, and removes all others. @throws {DiskError} */
-export function* settlePendingLogs(dirs: DataDirs): DiskWork {
+export function* promoteOrRemovePendingLogs(dirs: DataDirs): DiskWork {
   for (const { path, zxid, counts } of yield* listPendingLogs(dirs)) {
     // The process that renamed the snapshot may have been killed before that was durable.
-    yield fsyncNames(dirs.snapshots);
+    yield fsyncDirectoryCall(dirs.snapshots);
     yield counts ? { op: "rename", path, to: joinPath(dirs.logs, logName(zxid)) } : { op: "remove", path };
-    yield fsyncNames(dirs.logs);
+    yield fsyncDirectoryCall(dirs.logs);
   }
 }
 

@@ -1,7 +1,7 @@
 import { catchDiskError, type Disk, type DiskReader } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
-import { type DiskWork, fileCall, fsyncNames, runNow } from "../disk_work.ts";
+import { type DiskWork, fileCall, fsyncDirectoryCall, runNow } from "../disk_work.ts";
 import { removeIfExists } from "../small_files.ts";
 import {
   historyCopyName,
@@ -65,7 +65,7 @@ export function* fsyncDataDirectory(disk: DiskReader, dirs: DataDirs, zxid: Zxid
     using file = yield* fileCall({ op: "open", path: log.path, mode: "write" });
     yield { op: "fsync", file };
   }
-  for (const directory of new Set([dirs.logs, dirs.snapshots])) yield fsyncNames(directory);
+  for (const directory of new Set([dirs.logs, dirs.snapshots])) yield fsyncDirectoryCall(directory);
 }
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */
@@ -121,7 +121,7 @@ export function* removeLeftovers(dirs: DataDirs): DiskWork {
   const own = [syncMarkerName, zxidSeenName, historyName, historyCopyName];
   const names = (yield* fileCall({ op: "list", path: dirs.snapshots })).filter((name) => own.includes(name));
   for (const name of names) yield { op: "remove", path: joinPath(dirs.snapshots, name) };
-  if (names.length > 0) yield fsyncNames(dirs.snapshots);
+  if (names.length > 0) yield fsyncDirectoryCall(dirs.snapshots);
 }
 
 /** Removes the files named `initialize`. @returns True if there was one. @throws {DiskError} */

@@ -3,10 +3,10 @@
  * mirror. Each of them loads a tree, and replaces all files of a server by one snapshot of that tree. That
  * takes two steps:
  *
- * 1. {@link applyOperatorDecision} gives the tree a zxid 1000 epochs after the newest known epoch. The old ensemble may have
- *    elected more leaders than the files show, and its clients refuse a server with older zxids than they
- *    have seen. The function also adds the decision to the history. From that entry other servers learn which
- *    txns the operator has agreed to lose.
+ * 1. {@link applyOperatorDecision} gives the tree a zxid 1000 epochs after the newest known epoch. The old
+ *    ensemble may have elected more leaders than the files show, and its clients refuse a server with older
+ *    zxids than they have seen. The function also adds the decision to the history. From that entry other
+ *    servers learn which txns the operator has agreed to lose.
  * 2. {@link replaceDataInSteps} writes the tree as a snapshot, and moves the old files aside.
  */
 import { assert } from "../../base/assert.ts";
@@ -17,7 +17,7 @@ import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { bootstrapFrom } from "../snapshots/backup.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { type DiskWork, fileCall, fsyncNames, runNow } from "../disk_work.ts";
+import { type DiskWork, fileCall, fsyncDirectoryCall, runNow } from "../disk_work.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
 import {
@@ -142,7 +142,7 @@ export function* replaceDataInSteps({ dirs, tree, history, old, aside }: NewData
   assert(epochOf(tree.lastProcessedZxid) > old.epoch, "new data is newer than all old files");
   const directory = dirs.snapshots;
   yield { op: "makeDirectory", path: directory };
-  yield fsyncNames(parentOf(directory));
+  yield fsyncDirectoryCall(parentOf(directory));
   if (old.files.length === 0) yield* removeLeftovers(dirs);
   yield* SnapshotWriter.writeAtOnce({
     directory,
@@ -153,7 +153,7 @@ export function* replaceDataInSteps({ dirs, tree, history, old, aside }: NewData
   });
   const moved = new MovedFiles(aside);
   for (const path of old.files) yield* moved.move(path);
-  if (yield* fileCall({ op: "exists", path: dirs.logs })) yield fsyncNames(dirs.logs);
+  if (yield* fileCall({ op: "exists", path: dirs.logs })) yield fsyncDirectoryCall(dirs.logs);
   yield* writeHistory(directory, { history, committed: tree.lastProcessedZxid, isStopped: true });
   return moved.directories;
 }

@@ -26,7 +26,12 @@ export interface Survivor {
  * @param fieldBytesMax See `RecoveryOptions.fieldBytesMax`.
  * @throws {DiskError}
  */
-export function readSurvivor(disk: Disk, dirs: DataDirs, tree: DataTree, fieldBytesMax: number): Survivor {
+export function salvageDataFiles(
+  disk: Disk,
+  dirs: DataDirs,
+  tree: DataTree,
+  fieldBytesMax: number,
+): Survivor {
   let newestMs: number | null = null;
   const { verdict, history: { stored } } = inspect({
     disk,

@@ -13,7 +13,7 @@
 import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { type DiskWork, fsyncNames } from "../disk_work.ts";
+import { type DiskWork, fsyncDirectoryCall } from "../disk_work.ts";
 import { joinPath, syncMarkerName } from "../file_names.ts";
 import { readText, removeIfExists, writeAtomically } from "../small_files.ts";
 
@@ -31,7 +31,9 @@ export function* writeSyncMarker(dirs: DataDirs, acknowledgedMax: Zxid | null): 
 
 /** @throws {DiskError} */
 export function* removeSyncMarker(dirs: DataDirs): DiskWork {
-  if (yield* removeIfExists(joinPath(dirs.snapshots, syncMarkerName))) yield fsyncNames(dirs.snapshots);
+  if (yield* removeIfExists(joinPath(dirs.snapshots, syncMarkerName))) {
+    yield fsyncDirectoryCall(dirs.snapshots);
+  }
 }
 
 /** @returns Null if there is no such file. @throws {DiskError} */

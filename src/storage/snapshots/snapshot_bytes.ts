@@ -28,7 +28,8 @@ export class SnapshotBytes {
   #isDone = false;
 
   /**
-   * @param partsAfterTree Called when the tree is written. Returns the parts after it, without their seals.
+   * @param encodeTrailerParts Called when the tree is written. Returns the parts after it, without their
+   * seals.
    */
   constructor(cursor: TreeSnapshotCursor, partsAfterTree: () => readonly Uint8Array[]) {
     this.#cursor = cursor;
@@ -83,7 +84,7 @@ export function writeEnd(out: JuteWriter, sum: Adler32, parts: readonly Uint8Arr
 const noBytes = new Uint8Array(0);
 
 /** @returns The parts that follow the tree in a snapshot, as they are now. */
-export function partsAfterTree({ tree, withLastZxid }: SnapshotSource): Uint8Array[] {
+export function encodeTrailerParts({ tree, withLastZxid }: SnapshotSource): Uint8Array[] {
   const parts: Uint8Array[] = [];
   if (tree.digestEnabled) {
     const digest = new JuteWriter(digestPartBytes);

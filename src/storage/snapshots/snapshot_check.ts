@@ -57,17 +57,17 @@ export class SnapshotCheck {
   /** Reads the sessions and the ACLs. */
   constructor(input: SnapshotInput) {
     this.#input = input;
-    this.#found.sessions = this.#takeInt();
-    for (let left = this.#found.sessions; left > 0; left--) input.use(12);
-    for (let left = this.#takeInt(); left > 0; left--) {
-      input.need(8);
+    this.#found.sessions = this.#readInt();
+    for (let left = this.#found.sessions; left > 0; left--) input.consumeBytes(12);
+    for (let left = this.#readInt(); left > 0; left--) {
+      input.ensureBuffered(8);
       this.#aclKeys.add(input.longAt(input.at));
-      input.use(8);
-      for (let entries = this.#takeInt(); entries > 0; entries--) {
+      input.consumeBytes(8);
+      for (let entries = this.#readInt(); entries > 0; entries--) {
         // Permissions, scheme and id.
-        input.use(4);
-        input.use(4 + this.#lengthAt(0));
-        input.use(4 + this.#lengthAt(0));
+        input.consumeBytes(4);
+        input.consumeBytes(4 + this.#lengthAt(0));
+        input.consumeBytes(4 + this.#lengthAt(0));
       }
     }
   }
@@ -76,16 +76,16 @@ export class SnapshotCheck {
   nextZnode(onZnode?: OnZnode): boolean {
     const input = this.#input;
     const pathLength = this.#lengthAt(0);
-    input.need(4 + pathLength);
+    input.ensureBuffered(4 + pathLength);
     if (pathLength === 1 && input.bytes[input.at + 4] === slash) return false;
     const dataLength = this.#lengthAt(4 + pathLength);
     const size = 8 + pathLength + dataLength + 8 + statPersistedBytes;
-    input.need(size);
+    input.ensureBuffered(size);
     const path = input.at + 4;
     const data = path + pathLength + 4;
     onZnode?.(input.bytes, path, pathLength, data, dataLength);
     this.#add(path, pathLength, data, dataLength);
-    input.use(size);
+    input.consumeBytes(size);
     return true;
   }
 
@@ -93,7 +93,7 @@ export class SnapshotCheck {
   finish(): SnapshotSummary {
     while (this.nextZnode());
     // Skip the end marker of the znodes: the string "/".
-    this.#input.use(5);
+    this.#input.consumeBytes(5);
     const end = this.#input.readEnd();
     const digest = end.digest?.version === digestVersion ? end.digest : null;
     // Zxid 0 means no txn since the server's start. Then there is no digest, but the snapshot is exact.
@@ -120,15 +120,15 @@ export class SnapshotCheck {
     this.#digest.add(znodeDigest(content, view, stat));
   }
 
-  #takeInt(): number {
-    this.#input.use(4);
+  #readInt(): number {
+    this.#input.consumeBytes(4);
     return this.#input.view.getInt32(this.#input.at - 4);
   }
 
   /** @returns The length of the field `offset` bytes ahead; 0 for null. */
   #lengthAt(offset: number): number {
     const input = this.#input;
-    input.need(offset + 4);
+    input.ensureBuffered(offset + 4);
     const length = input.view.getInt32(input.at + offset);
     if (length < -1 || length > fieldBytesMax) {
       throw new BadSnapshotError(`a field has an invalid length of ${length}`);

@@ -2,7 +2,7 @@ import { JuteWriter } from "../../jute/writer.ts";
 import { digestVersion } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { ExactSnapshotCursor } from "../../tree/exact_snapshot.ts";
-import { partsAfterTree, SnapshotBytes, type SnapshotSource } from "./snapshot_bytes.ts";
+import { encodeTrailerParts, SnapshotBytes, type SnapshotSource } from "./snapshot_bytes.ts";
 import { digestPartBytes, sealBytes, snapshotHeader } from "./snapshot_format.ts";
 
 /**
@@ -27,9 +27,9 @@ export class SnapshotExport {
     this.#onEnd = onEnd;
     const { tree } = source;
     const cursor = this.#cursor = new ExactSnapshotCursor(tree, savedBytesMax);
-    const parts = partsAfterTree(source);
+    const parts = encodeTrailerParts(source);
     if (tree.digestEnabled) {
-      // Before the first txn since the start, partsAfterTree() writes no digest of the tree.
+      // Before the first txn since the start, encodeTrailerParts() writes no digest of the tree.
       const digest = new JuteWriter(digestPartBytes);
       digest.longNumber(tree.lastProcessedZxid);
       digest.int(digestVersion);

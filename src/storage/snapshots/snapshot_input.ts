@@ -34,8 +34,8 @@ export const slash = 0x2f;
 
 /**
  * Reads what surrounds the body of a snapshot, and checks the seals: see snapshot_format.ts. The caller reads
- * the body, by {@link need} and {@link use}. All methods throw a {@link BadSnapshotError} if the file is cut
- * short or damaged.
+ * the body, by {@link ensureBuffered} and {@link consumeBytes}. All methods throw a {@link BadSnapshotError}
+ * if the file is cut short or damaged.
  */
 export class SnapshotInput extends FileWindow {
   readonly #sum = new Adler32();
@@ -46,19 +46,19 @@ export class SnapshotInput extends FileWindow {
       compression === "none" ? packed : joinBlocks((compression === "gz" ? gunzip : unsnappy)(packed)),
       windowBytes,
     );
-    this.need(snapshotHeader.length);
+    this.ensureBuffered(snapshotHeader.length);
     checkMagic(this.bytes, this.at, this.at + this.available);
-    this.use(snapshotHeader.length);
+    this.consumeBytes(snapshotHeader.length);
   }
 
   /** Reads from the file until `count` bytes are buffered. */
-  need(count: number): void {
+  ensureBuffered(count: number): void {
     if (!this.has(count)) throw new BadSnapshotError("it ends too early", true);
   }
 
   /** Advances by `count` bytes, and includes them in the next checksum. */
-  use(count: number): void {
-    this.need(count);
+  consumeBytes(count: number): void {
+    this.ensureBuffered(count);
     this.#sum.update(this.bytes, this.at, this.at + count);
     this.at += count;
   }
@@ -75,9 +75,9 @@ export class SnapshotInput extends FileWindow {
     const onlyLastZxid = lastZxidPartBytes + sealBytes;
     const digest = this.has(onlyLastZxid + 1) ? this.#readDigest() : null;
     if (!this.has(1)) return { digest, lastZxid: null };
-    this.need(onlyLastZxid);
+    this.ensureBuffered(onlyLastZxid);
     const lastZxid = this.longAt(this.at);
-    this.use(lastZxidPartBytes);
+    this.consumeBytes(lastZxidPartBytes);
     this.#checkSeal();
     return { digest, lastZxid };
   }
@@ -93,13 +93,13 @@ export class SnapshotInput extends FileWindow {
     const isString = digest.version < digestVersion;
     const length = view.getInt32(at + 12);
     if (isString && (length < -1 || length > 16)) throw new BadSnapshotError("its digest is not a number");
-    this.use(isString ? 16 + Math.max(length, 0) : digestPartBytes);
+    this.consumeBytes(isString ? 16 + Math.max(length, 0) : digestPartBytes);
     this.#checkSeal();
     return isString ? null : digest;
   }
 
   #checkSeal(): void {
-    this.need(sealBytes);
+    this.ensureBuffered(sealBytes);
     const { bytes, at, view } = this;
     if (this.longAt(at) !== this.#sum.value) {
       throw new BadSnapshotError("a checksum does not match its bytes");
@@ -107,7 +107,7 @@ export class SnapshotInput extends FileWindow {
     if (view.getInt32(at + 8) !== 1 || bytes[at + 12] !== slash) {
       throw new BadSnapshotError("a checksum has no end marker");
     }
-    this.use(sealBytes);
+    this.consumeBytes(sealBytes);
   }
 }
 

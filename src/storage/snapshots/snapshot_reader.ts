@@ -38,18 +38,20 @@ export function loadSnapshot(
   const { store } = tree;
   try {
     for (;;) {
-      input.use(loader.push(input.bytes, input.at, input.at + input.available));
+      input.consumeBytes(loader.push(input.bytes, input.at, input.at + input.available));
       if (loader.done) break;
-      store.expect(store.size / (packed.position / fileBytes));
-      input.need(Math.max(loader.wanted, input.available + 1));
+      store.setExpectedCount(store.size / (packed.position / fileBytes));
+      input.ensureBuffered(Math.max(loader.wanted, input.available + 1));
     }
   } catch (error) {
     throw error instanceof JuteError ? new BadSnapshotError(error.message) : error;
   }
-  store.expect(0);
+  store.setExpectedCount(0);
   const end = input.readEnd();
   tree.lastProcessedZxid = snapshot.zxid;
-  if (end.digest !== null && tree.digestEnabled) tree.digestAudit.expect(end.digest, snapshot.zxid);
+  if (end.digest !== null && tree.digestEnabled) {
+    tree.digestAudit.expectSnapshotDigest(end.digest, snapshot.zxid);
+  }
   return end;
 }
 

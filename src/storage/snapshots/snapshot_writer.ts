@@ -2,7 +2,7 @@ import type { AsyncDisk, DiskError } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
 import { DiskQueue, type DiskWork } from "../disk_work.ts";
-import { partsAfterTree, SnapshotBytes, type SnapshotSource } from "./snapshot_bytes.ts";
+import { encodeTrailerParts, SnapshotBytes, type SnapshotSource } from "./snapshot_bytes.ts";
 import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 
 /** What a {@link SnapshotWriter} needs. */
@@ -144,5 +144,5 @@ export class SnapshotWriter {
 }
 
 function openSnapshotBytes(options: SnapshotSource): SnapshotBytes {
-  return new SnapshotBytes(new TreeSnapshotCursor(options.tree), () => partsAfterTree(options));
+  return new SnapshotBytes(new TreeSnapshotCursor(options.tree), () => encodeTrailerParts(options));
 }

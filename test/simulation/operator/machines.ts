@@ -9,7 +9,7 @@ import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";
 import { parseZxidFromName, syncMarkerName } from "../../../src/storage/file_names.ts";
 import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
-import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survivor.ts";
+import { salvageDataFiles, type Survivor } from "../../../src/storage/recovery/survivor.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/pipeline.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
@@ -41,7 +41,7 @@ export function readImage(image: Image): Survivor {
   const disk = new MemoryDisk();
   disk.makeDirectory(directory);
   for (const [path, bytes] of image) disk.put(path, bytes);
-  return readSurvivor(disk, dirs, makeTree(), 1 << 20);
+  return salvageDataFiles(disk, dirs, makeTree(), 1 << 20);
 }
 
 /** @returns Paths of the txn logs, the oldest first. */

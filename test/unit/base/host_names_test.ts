@@ -85,7 +85,7 @@ test("a dial without any address names the lookup as the cause", async () => {
 test("a certificate's name keeps its address while DNS is down, but not once DNS has dropped it", async () => {
   const { names, answer } = await setUp(["10.0.0.3"]);
   for (const [code, addresses] of [["EAI_AGAIN", ["10.0.0.3"]], ["ENOTFOUND", []]] as const) {
-    const found = Promise.all([names.current("zk"), names.resolve("zk")]);
+    const found = Promise.all([names.resolveOrEmpty("zk"), names.resolve("zk")]);
     await answer(code);
     expect(await found).toEqual([addresses, ["10.0.0.3"]]);
   }

@@ -3,8 +3,8 @@ import {
   decodeLatin1,
   decodePasswordFile,
   decodeText,
-  plainBytes,
-  plainText,
+  normalizeText,
+  normalizeToUtf8,
   splitCommaList,
 } from "../../../src/base/text.ts";
 
@@ -38,17 +38,17 @@ describe("a text file", () => {
 
   test("keeps its bytes, but for the mark and UTF-16", () => {
     const legacy = Uint8Array.of(0x61, 0xe9, 0x80, 0xff);
-    expect(plainBytes(legacy)).toBe(legacy);
+    expect(normalizeToUtf8(legacy)).toBe(legacy);
     expect(decodeLatin1(legacy)).toBe("a\u00e9\u0080\u00ff");
-    expect(plainBytes(utf8.encode("\ufeffa"))).toEqual(utf8.encode("a"));
-    expect(plainBytes(utf16("\ufeffzo\u00eb", true))).toEqual(utf8.encode("zo\u00eb"));
+    expect(normalizeToUtf8(utf8.encode("\ufeffa"))).toEqual(utf8.encode("a"));
+    expect(normalizeToUtf8(utf16("\ufeffzo\u00eb", true))).toEqual(utf8.encode("zo\u00eb"));
   });
 });
 
 test("text has the same lines, whichever system saved it", () => {
   for (const saved of ["a\nb\n", "\ufeffa\r\nb\r\n", "a\rb\r", "a\r\r\n\ufeffb\n"]) {
-    expect(plainText(saved)).toBe("a\nb\n");
-    expect(plainText(Buffer.from(saved, "utf16le"))).toBe("a\nb\n");
+    expect(normalizeText(saved)).toBe("a\nb\n");
+    expect(normalizeText(Buffer.from(saved, "utf16le"))).toBe("a\nb\n");
   }
   expect(decodePasswordFile(Buffer.from("\ufeff open sesame \r\n\r\n", "utf16le"))).toBe(" open sesame ");
   expect(splitCommaList(" a, b ,,c,")).toEqual(["a", "b", "c"]);

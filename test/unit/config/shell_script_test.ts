@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { configSources } from "../../../cli/lib/server_files/config_sources.ts";
+import { collectConfigSources } from "../../../cli/lib/server_files/config_sources.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { runProcessSync } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
@@ -22,7 +22,7 @@ const env = { PATH: process.env.PATH, RESCUE: "no", ZOOCFGDIR: directory };
 function read(sample: string) {
   const text = sample.replaceAll("⏎", "\n").replace(/FLAG(\d)/g, "-Dzookeeper.acl$1=yes");
   writeFileSync(join(directory, "java.env"), text);
-  const files = configSources(undefined, { logLevel: "info", logFormat: "text" });
+  const files = collectConfigSources(undefined, { logLevel: "info", logFormat: "text" });
   const { entries, problems, notices } = readJavaFlags(join(directory, "zoo.cfg"), env, files);
   return { settings: Object.fromEntries(entries.map(({ key, value }) => [key, value])), problems, notices };
 }

@@ -14,11 +14,11 @@ const notOpen = 1_000_000;
 test.skipIf(process.platform === "win32")("each flush gets its own answer", async () => {
   const flush = new DriveFlush(process.platform === "darwin" ? fullFsync : getFlags);
   const file = openSync(import.meta.path, "r");
-  const later = (descriptor: number, by = flush) => new Promise((done) => by.later(descriptor, done));
+  const later = (descriptor: number, by = flush) => new Promise((done) => by.flushAsync(descriptor, done));
   expect(await Promise.all([file, notOpen, file].map((each) => later(each))))
     .toEqual([null, expect.objectContaining({ code: "EBADF" }), null]);
-  flush.now(file);
-  expect(() => flush.now(notOpen)).toThrow("EBADF");
+  flush.flushSync(file);
+  expect(() => flush.flushSync(notOpen)).toThrow("EBADF");
   // A command that the system does not know is no failure.
   expect(await later(file, new DriveFlush(12_345))).toBeNull();
   closeSync(file);
@@ -29,7 +29,8 @@ test.skipIf(process.platform !== "linux")(
   async () => {
     using workers = new WatchedWorkers();
     const flush = new DriveFlush(getFlags);
-    const later = () => new Promise((done) => flush.later(notOpen, () => done(workers.keepProcessAlive)));
+    const later = () =>
+      new Promise((done) => flush.flushAsync(notOpen, () => done(workers.keepProcessAlive)));
     expect(await Promise.all([later(), later()])).toEqual([true, false]);
     const last = later();
     expect([workers.keepProcessAlive, await last]).toEqual([true, false]);
@@ -44,7 +45,7 @@ test.skipIf(process.platform !== "linux")(
     using workers = new WatchedWorkers({ preload });
     const flush = new DriveFlush(getFlags);
     for (const threads of [1, 2]) {
-      const failed = new Promise((done) => flush.later(0, done));
+      const failed = new Promise((done) => flush.flushAsync(0, done));
       expect(workers.started.length).toBe(threads);
       expect(await failed).toMatchObject({ code: "EIO" });
     }
@@ -58,8 +59,8 @@ test.skipIf(process.platform !== "linux")(
     const getPipeSize = 1032;
     const flush = new DriveFlush(getPipeSize);
     const file = openSync(import.meta.path, "r");
-    expect(() => flush.now(file)).toThrow("EBADF");
-    expect(await new Promise((done) => flush.later(file, done))).toMatchObject({ code: "EBADF" });
+    expect(() => flush.flushSync(file)).toThrow("EBADF");
+    expect(await new Promise((done) => flush.flushAsync(file, done))).toMatchObject({ code: "EBADF" });
     closeSync(file);
   },
 );

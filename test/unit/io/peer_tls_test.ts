@@ -9,7 +9,7 @@ import type { QuorumTlsConfig } from "../../../src/config/tls_config.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
-import { securePeers } from "../../../src/io/network/peer_network.ts";
+import { prepareTlsPeerNetwork } from "../../../src/io/network/peer_network.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { until } from "../../kit/wait.ts";
 import { networkSuite } from "./network_suite.ts";
@@ -50,7 +50,7 @@ function server(changes: Partial<QuorumTlsConfig> = {}, hosts = ["localhost"]) {
   };
   // This server has no line, so its own certificate is not checked against a host.
   const membership = parseMembershipText("server.2=localhost:2888:3888");
-  const make = securePeers({ membership, tcpKeepAlive: false, tls: configOf(changes) }, 1, logger);
+  const make = prepareTlsPeerNetwork({ membership, tcpKeepAlive: false, tls: configOf(changes) }, 1, logger);
   return { network: make(() => hosts), refused };
 }
 

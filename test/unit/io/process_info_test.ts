@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { processStatus, utcMinutes } from "../../../src/io/process_info.ts";
+import { formatUtcTime, processStatus } from "../../../src/io/process_info.ts";
 
 test("the build date is a time in UTC to the minute, or says that this is source", () => {
-  expect(utcMinutes("2026-11-21T03:17:33+02:00")).toBe("2026-11-21 01:17 UTC");
-  expect(utcMinutes("")).toBe("source");
+  expect(formatUtcTime("2026-11-21T03:17:33+02:00")).toBe("2026-11-21 01:17 UTC");
+  expect(formatUtcTime("")).toBe("source");
 });
 
 test("the environment has Apache's keys in its order, each with a value", () => {

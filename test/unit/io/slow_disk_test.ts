@@ -8,7 +8,7 @@ const directory = makeTempDir();
 
 test("asynchronous fsyncs are held while the event loop runs, and end when the delay is taken away", async () => {
   const delay = new FsyncDelay();
-  const disk = delay.slow(nodeDisk);
+  const disk = delay.wrapDiskWithDelay(nodeDisk);
   using file = disk.open(join(directory, "a"), "create");
   delay.set(3_600_000);
   const both = Promise.all([
@@ -24,7 +24,7 @@ test("asynchronous fsyncs are held while the event loop runs, and end when the d
 
 test("blocking fsyncs block for the delay, and not without one", () => {
   const delay = new FsyncDelay();
-  const disk = delay.slow(nodeDisk);
+  const disk = delay.wrapDiskWithDelay(nodeDisk);
   using file = disk.open(join(directory, "b"), "create");
   using sleep = spyOn(Bun, "sleepSync").mockImplementation(() => {});
   for (const delayMs of [0, 300]) {

@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { slowTest } from "../../kit/quick_run.ts";
 import * as fs from "node:fs";
-import { loadCall } from "../../../src/io/libc.ts";
+import { loadLibcFunction } from "../../../src/io/libc.ts";
 import { takeSystemLock } from "../../../src/io/system_lock.ts";
 import type { DataLock } from "../../../src/storage/data_lock.ts";
 import { startProcess } from "../../kit/process.ts";
@@ -44,7 +44,7 @@ slowTest("one of several processes gets the lock, and it ends with kill -9", asy
 function lockAsAnother(directory: string): number | null {
   const descriptor = fs.openSync(directory, "r");
   const exclusiveAtOnce = 2 | 4;
-  if (loadCall("flock")!(descriptor, exclusiveAtOnce) === 0) return descriptor;
+  if (loadLibcFunction("flock")!(descriptor, exclusiveAtOnce) === 0) return descriptor;
   fs.closeSync(descriptor);
   return null;
 }

@@ -26,8 +26,10 @@ const storeOf = (name: string) => ({
 beforeAll(async () => {
   directory = makeTempDir();
   files = await CertificateFiles.open(directory, terms);
-  for (const name of ["server", "localhost", "127.0.0.1"]) await files.ensure({ name, hosts: [name] }, terms);
-  for (const name of ["ada", "bob", "carl"]) await files.ensure({ name }, terms);
+  for (const name of ["server", "localhost", "127.0.0.1"]) {
+    await files.ensureCertificate({ name, hosts: [name] }, terms);
+  }
+  for (const name of ["ada", "bob", "carl"]) await files.ensureCertificate({ name }, terms);
   const bob = readFileSync(pathOf("bob"));
   await files.revoke("bob");
   await Bun.write(pathOf("bob"), bob);

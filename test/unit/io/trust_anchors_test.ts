@@ -16,7 +16,7 @@ import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
-import { pemBlocks } from "../../../src/tls/pem.ts";
+import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
@@ -138,7 +138,7 @@ test("a server that connects must not show a certificate for clients only, whate
       memberHosts: () => ["localhost"],
       resolve: () => Promise.resolve([]),
     });
-    const { der } = pemBlocks(textOf(name)).find(({ label }) => label === "CERTIFICATE")!;
+    const { der } = parsePemBlocks(textOf(name)).find(({ label }) => label === "CERTIFICATE")!;
     return await peers.findCallerProblem(der, "127.0.0.1");
   };
   for (const checksCallers of [true, false]) {

@@ -2,7 +2,11 @@ import { describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Socket } from "../../../src/base/network.ts";
-import { dialPrivately, listenPrivately, makePrivateSocket } from "../../../src/io/network/private_socket.ts";
+import {
+  dialUnixSocket,
+  listenOnUnixSocket,
+  makePrivateSocket,
+} from "../../../src/io/network/private_socket.ts";
 import { WorkerProcesses } from "../../../src/io/workers/worker_processes.ts";
 import { failure } from "../../kit/failure.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
@@ -88,7 +92,7 @@ describe.skipIf(process.platform === "win32")("a private socket", () => {
   test("carries bytes both ways, is open to this user only, and leaves no file", async () => {
     const { path, remove } = makePrivateSocket("workers");
     const sides: Side[] = [];
-    const listener = listenPrivately(path, (socket: Socket) => {
+    const listener = listenOnUnixSocket(path, (socket: Socket) => {
       const side = new Side(socket);
       sides.push(side);
       side.onBytes = () => socket.write(new TextEncoder().encode("back"));
@@ -96,7 +100,7 @@ describe.skipIf(process.platform === "win32")("a private socket", () => {
     });
     expect(statSync(dirname(path)).mode & 0o777).toBe(0o700);
     let own: Side | undefined;
-    const socket = await dialPrivately(path, (one) => own = new Side(one));
+    const socket = await dialUnixSocket(path, (one) => own = new Side(one));
     socket.write(new TextEncoder().encode("there"));
     let answer = "";
     own!.onBytes = (bytes) => answer += new TextDecoder().decode(bytes);
@@ -107,6 +111,6 @@ describe.skipIf(process.platform === "win32")("a private socket", () => {
     listener.close();
     remove();
     expect(existsSync(dirname(path))).toBe(false);
-    await failure(dialPrivately(path, (one) => new Side(one)));
+    await failure(dialUnixSocket(path, (one) => new Side(one)));
   });
 });

@@ -7,7 +7,7 @@ test("a pool keeps no more than its limit, and makes room for a new size", () =>
   const pool = new ChunkPool(64 * 1024);
   const takeSmall = () => Array.from({ length: 100 }, () => pool.take(3000));
   const [small, large] = [takeSmall(), pool.take(10_000)];
-  for (const chunk of [...small, large]) pool.give(chunk);
+  for (const chunk of [...small, large]) pool.returnChunk(chunk);
   expect(pool.take(16_384)).toBe(large);
   expect(takeSmall().filter((chunk) => small.includes(chunk)).length).toBe(12);
 });

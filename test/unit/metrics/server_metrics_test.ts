@@ -166,7 +166,7 @@ describe("TreeTraffic", () => {
     record(one, "a", 1);
     record(other, "b", 3);
     record(other, "a", 2);
-    one.add("reads", JSON.parse(JSON.stringify(other.share("reads"))));
+    one.add("reads", JSON.parse(JSON.stringify(other.exportValues("reads"))));
     expect(sums(one)).toEqual({ a: [2, 3], b: [1, 3] });
   });
 

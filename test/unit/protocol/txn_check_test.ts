@@ -6,7 +6,7 @@ import { describe, expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { openAcl } from "../../../src/protocol/acl.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
-import { txnProblem } from "../../../src/protocol/txn_check.ts";
+import { findTxnProblem } from "../../../src/protocol/txn_check.ts";
 import { create, entryOf } from "../../kit/txns.ts";
 
 const data = new TextEncoder().encode("data");
@@ -29,16 +29,16 @@ describe("txnProblem()", () => {
   for (const body of bodies) {
     test(`lets type ${body.type} pass whole, and never throws however it is cut`, () => {
       const entry = entryOf(body, { zxid: 7 });
-      expect(txnProblem(entry, 0, entry.length)).toBeNull();
-      for (let end = 0; end < 32; end++) expect(txnProblem(entry, 0, end)).not.toBeNull();
-      for (let end = 32; end < entry.length; end++) expect(() => txnProblem(entry, 0, end)).not.toThrow();
+      expect(findTxnProblem(entry, 0, entry.length)).toBeNull();
+      for (let end = 0; end < 32; end++) expect(findTxnProblem(entry, 0, end)).not.toBeNull();
+      for (let end = 32; end < entry.length; end++) expect(() => findTxnProblem(entry, 0, end)).not.toThrow();
     });
   }
 
   test("refuses what no ZooKeeper writes: a lone check, an unknown type, odd parts, impossible paths", () => {
     const problemOf = (body: TxnBody) => {
       const entry = entryOf(body, { zxid: 7 });
-      return txnProblem(entry, 0, entry.length);
+      return findTxnProblem(entry, 0, entry.length);
     };
     expect(problemOf({ type: OpCode.check, path: "/a", version: 1 })).toContain("13");
     expect(problemOf({ type: OpCode.multi, txns: [{ type: OpCode.createSession, timeoutMs: 1 }] })).toContain(
@@ -48,6 +48,6 @@ describe("txnProblem()", () => {
     expect(problemOf({ type: OpCode.closeSession, paths: ["e"] })).toContain('"e"');
     const odd = entryOf(create("/a"), { zxid: 7 });
     new DataView(odd.buffer, odd.byteOffset).setInt32(28, 99);
-    expect(txnProblem(odd, 0, odd.length)).toContain("99");
+    expect(findTxnProblem(odd, 0, odd.length)).toContain("99");
   });
 });

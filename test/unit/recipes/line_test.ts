@@ -1,6 +1,6 @@
 /** Who waits for whom, by the names that Zoon, Curator, kazoo and go-zookeeper give their znodes. */
 import { expect, test } from "bun:test";
-import { isFree, parseLine, parsePlace, placesBefore } from "../../../src/recipes/_line.ts";
+import { findBlockersAhead, isFree, parseLine, parsePlace } from "../../../src/recipes/_line.ts";
 
 const uuid = "47a90b44-dac5-449b-aaef-b162168c91dd";
 const nobody = { count: 0, last: null, secondLast: null };
@@ -16,13 +16,13 @@ test("participants of all libraries stand in one line, by number", () => {
     `${hex}-0000000000`,
   ];
   expect(parseLine(names).map(({ number }) => number)).toEqual([0, 1, 2, 3]);
-  expect(placesBefore(names, names[0])).toEqual({ count: 3, last: names[3], secondLast: names[1] });
-  expect(placesBefore(names, names[2])).toEqual(nobody);
+  expect(findBlockersAhead(names, names[0])).toEqual({ count: 3, last: names[3], secondLast: names[1] });
+  expect(findBlockersAhead(names, names[2])).toEqual(nobody);
 });
 
 test("a participant that is not in the list has no place", () => {
-  expect(placesBefore([`_c_${uuid}-lock-0000000001`], `_c_${uuid}-lock-0000000002`)).toBeNull();
-  expect(placesBefore([], "")).toBeNull();
+  expect(findBlockersAhead([`_c_${uuid}-lock-0000000001`], `_c_${uuid}-lock-0000000002`)).toBeNull();
+  expect(findBlockersAhead([], "")).toBeNull();
 });
 
 test("a reader waits for the writers before it, a writer for all before it", () => {
@@ -32,18 +32,18 @@ test("a reader waits for the writers before it, a writer for all before it", () 
     "c-__WRIT__0000000002",
     "d-__READ__0000000003",
   ];
-  expect(placesBefore(names, names[1])).toEqual(nobody);
-  expect(placesBefore(names, names[2])).toEqual({ count: 2, last: names[1], secondLast: names[0] });
-  expect(placesBefore(names, names[3])).toEqual({ count: 1, last: names[2], secondLast: null });
+  expect(findBlockersAhead(names, names[1])).toEqual(nobody);
+  expect(findBlockersAhead(names, names[2])).toEqual({ count: 2, last: names[1], secondLast: names[0] });
+  expect(findBlockersAhead(names, names[3])).toEqual({ count: 1, last: names[2], secondLast: null });
   expect(isFree(names.slice(0, 2), "shared")).toBe(true);
   expect(isFree(names.slice(0, 2), "exclusive")).toBe(false);
 });
 
 test("a reader that Curator gave its own writer's number comes right after the writer", () => {
   const names = ["r-__READ__0000000002", "w-__WRIT__0000000002", "x-__WRIT__0000000005"];
-  expect(placesBefore(names, names[1])).toEqual(nobody);
-  expect(placesBefore(names, names[0])).toEqual({ count: 1, last: names[1], secondLast: null });
-  expect(placesBefore(names, names[2])).toEqual({ count: 2, last: names[0], secondLast: names[1] });
+  expect(findBlockersAhead(names, names[1])).toEqual(nobody);
+  expect(findBlockersAhead(names, names[0])).toEqual({ count: 1, last: names[1], secondLast: null });
+  expect(findBlockersAhead(names, names[2])).toEqual({ count: 2, last: names[0], secondLast: names[1] });
 });
 
 test("after 2147483647 the numbers continue with -2147483648", () => {

@@ -97,7 +97,7 @@ class RawLearner {
 test("the name of a port probe is not read as features: the first answer is the one that it awaits", async () => {
   const { group } = await ensemble();
   const probe = await new RawLearner(group).connect();
-  await probe.send((out) => out.raw(portProbes.quorum.request()));
+  await probe.send((out) => out.raw(portProbes.quorum.encodeRequest()));
   expect(probe.received()).toEqual(["LEADERINFO 10.0"]);
 });
 

@@ -4,7 +4,7 @@ import { CommitTimer } from "../../../src/server/periodic/commit_timer.ts";
 test("commits count as slow from a slow one until the next quick one", () => {
   const timer = new CommitTimer();
   const isSlowAfter = (ms: number, proposed: number, applied: number) => {
-    for (let passed = 0; passed < ms; passed += 100) timer.onTime(100, proposed, applied);
+    for (let passed = 0; passed < ms; passed += 100) timer.onTimeElapsed(100, proposed, applied);
     return timer.isSlow;
   };
   expect(isSlowAfter(5_000, 1, 1)).toBe(false);

@@ -51,7 +51,7 @@ async function member(world: World, self: number, listed: readonly number[], war
 test("a leader that the own list lacks is named once, with the line to add", async () => {
   const world = new World();
   const follower = await member(world, 1, [1, 2, 3]);
-  follower.settle("FOLLOWING", { leader: 2, zxid: 0, electionEpoch: 1, peerEpoch: 1 });
+  follower.adoptDesignatedLeader("FOLLOWING", { leader: 2, zxid: 0, electionEpoch: 1, peerEpoch: 1 });
   const warnings: LogFields[] = [];
   const lost = await member(world, 3, [1, 3], warnings);
   lost.look();

@@ -34,7 +34,7 @@ test("a TTL znode is deleted at the first look after its time, and not before a 
   const deleted: string[] = [];
   const tree = treeWithTtls(1);
   const reaper = new Reaper(tree, config, {
-    submitOwn: (op, body) => op.code === OpCode.deleteContainer && deleted.push(body.string()!) > 0,
+    submitInternalWrite: (op, body) => op.code === OpCode.deleteContainer && deleted.push(body.string()!) > 0,
   }, 0);
   reaper.tick(999, 5000);
   expect(deleted).toEqual([]);
@@ -47,7 +47,7 @@ test("a TTL znode is deleted at the first look after its time, and not before a 
 test("deletions are spread by the rate allowed", () => {
   const deleted: string[] = [];
   const reaper = new Reaper(treeWithTtls(30), config, {
-    submitOwn: (_op, body) => deleted.push(body.string()!) > 0,
+    submitInternalWrite: (_op, body) => deleted.push(body.string()!) > 0,
   }, 0);
   reaper.tick(1000, 5000);
   expect(deleted.length).toBe(1);
@@ -60,7 +60,7 @@ test("deletions are spread by the rate allowed", () => {
 test("with a short interval, a znode whose deletion is in flight is not found again at once", () => {
   const deleted: string[] = [];
   const reaper = new Reaper(treeWithTtls(1), { ...config, checkEveryMs: 1 }, {
-    submitOwn: (_op, body) => deleted.push(body.string()!) > 0,
+    submitInternalWrite: (_op, body) => deleted.push(body.string()!) > 0,
   }, 0);
   reaper.tick(1, 5000);
   reaper.tick(2, 5000);

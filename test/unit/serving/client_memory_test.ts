@@ -10,7 +10,6 @@ import { frame } from "../../kit/frame.ts";
 import { BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
 import { isQuickRun, slowTest } from "../../kit/quick_run.ts";
 import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
-import { slowTest } from "../../kit/quick_run.ts";
 
 /** @returns The error of a read that sets a watch. */
 function watch(server: SmallServer, client: BenchClient, path: string): number {

@@ -48,7 +48,7 @@ test("a write of the server itself is applied without any input from a client", 
   const bench = new HubBench();
   const body = new JuteWriter();
   createBody("/own")(body);
-  bench.hub.submitOwn(findOp(OpCode.create) as WriteOp, new JuteReader(body.view()));
+  bench.hub.submitInternalWrite(findOp(OpCode.create) as WriteOp, new JuteReader(body.view()));
   bench.settle();
   expect(bench.tree.lastProcessedZxid).toBe(1);
 });
@@ -76,7 +76,7 @@ test("a sync without an answer is done when the write behind it is about to be a
   client.request(2, OpCode.create, createBody("/a"));
   bench.settle();
   expect(xidsOf(client)).toEqual([]);
-  connection.requests.answerBefore(connection.requests.oldestWrite!, makeZxid(0, 2));
+  connection.requests.answerSyncsBeforeWrite(connection.requests.oldestWrite!, makeZxid(0, 2));
   bench.settle();
   expect(xidsOf(client)).toEqual([1]);
 });

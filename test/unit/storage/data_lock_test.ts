@@ -20,7 +20,7 @@ function machine(...running: string[]) {
     as: (identity: string, place = "1:2 host boot"): LockHolder => ({
       identity,
       isRunning: (other) => processes.has(other),
-      placeOf: () => place,
+      identifyDirectory: () => place,
     }),
   };
 }

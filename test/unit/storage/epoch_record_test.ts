@@ -34,7 +34,7 @@ class Server {
 type Event = (server: Server) => void;
 
 const plan = (name: EpochName, epoch: number): Event => ({ record, steps }) =>
-  steps.push(record.plan(name, epoch, () => name === "currentEpoch" ? zxid("3.7") : 0, () => {}));
+  steps.push(record.planEpochWrite(name, epoch, () => name === "currentEpoch" ? zxid("3.7") : 0, () => {}));
 const accept = (epoch: number) => plan("acceptedEpoch", epoch);
 const begin = (epoch: number) => plan("currentEpoch", epoch);
 const recall = (epoch: number): Event => ({ record }) => record.recallAccepted(epoch);

@@ -13,18 +13,18 @@ function fsyncing() {
 
 test("an fsync is slow from 1 s on, while it lasts and after it", () => {
   const { disk, timer } = fsyncing();
-  timer.onTime(900);
+  timer.addElapsedTime(900);
   expect(timer.slow).toBeUndefined();
-  timer.onTime(100);
+  timer.addElapsedTime(100);
   expect(timer.slow).toEqual({ directory: "/data", ms: 1000, hasEnded: false });
   disk.settle();
-  timer.onTime(5000);
+  timer.addElapsedTime(5000);
   expect(timer.slow).toEqual({ directory: "/data", ms: 1000, hasEnded: true });
 });
 
 test("only a quick fsync of a file in the same directory ends that", () => {
   const { disk, timer } = fsyncing();
-  timer.onTime(2000);
+  timer.addElapsedTime(2000);
   disk.settle();
   disk.makeDirectory("/other");
   timer.disk.start({ op: "fsync", file: disk.open("/other/snapshot", "create") }, () => {});
@@ -37,7 +37,7 @@ test("a probe finds out whether an idle disk has recovered, and leaves no file",
   const { disk, timer } = fsyncing();
   for (const [ms, isSlow] of [[2000, true], [1500, true], [100, false]] as const) {
     timer.probe();
-    timer.onTime(ms);
+    timer.addElapsedTime(ms);
     disk.settle();
     expect([timer.slow !== undefined, disk.list("/data")]).toEqual([isSlow, ["log"]]);
   }
@@ -51,7 +51,7 @@ test("any call can be slow, and only those of the txn log make the log slow", ()
     disk.defers = "all";
     const timer = new FsyncTimer(disk);
     timer.disk.start({ op: "open", path: `/${name}`, mode: "create" }, () => {});
-    timer.onTime(1000);
+    timer.addElapsedTime(1000);
     expect([timer.isStalled, timer.slow?.ms, timer.slowLog !== undefined]).toEqual([true, 1000, isLog]);
     disk.settle();
     expect([timer.isStalled, timer.slow?.ms, timer.slowLog !== undefined]).toEqual([false, 1000, isLog]);

@@ -21,7 +21,7 @@ class Server {
   isEpochPlanned = false;
   readonly record = new HistoryRecord(
     { disk: this.disk, clock: this.clock, dirs, config, logger: silentLogger },
-    { findCommitted: () => this.committed, isEpochPlanned: () => this.isEpochPlanned },
+    { findCommittedZxid: () => this.committed, isEpochPlanned: () => this.isEpochPlanned },
   );
 
   constructor(missing: readonly string[]) {

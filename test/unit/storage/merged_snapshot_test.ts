@@ -8,7 +8,7 @@ import type { TxnBody } from "../../../src/protocol/txn.ts";
 import { loadBackup } from "../../../src/storage/snapshots/backup.ts";
 import type { Compression } from "../../../src/storage/file_names.ts";
 import { mergeSnapshot } from "../../../cli/data/backup/merged_snapshot.ts";
-import { partsAfterTree, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
+import { encodeTrailerParts, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -52,7 +52,7 @@ class Server {
     const cursor = mergeSnapshot({ disk: this.disk, dirs, tree, fieldBytesMax: 1e6 });
     if (cursor === null) return null;
     const file = new JuteWriter(1024);
-    const bytes = new SnapshotBytes(cursor, () => partsAfterTree({ tree, withLastZxid: true }));
+    const bytes = new SnapshotBytes(cursor, () => encodeTrailerParts({ tree, withLastZxid: true }));
     while (!bytes.isDone) file.raw(bytes.next());
     this.disk.put("/data/backup", file.copy());
     const all = makeTree();

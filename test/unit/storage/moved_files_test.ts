@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSyn
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import {
-  findOldReplaced,
+  findExpiredReplacedDirectories,
   makeOldFilesDirName,
   MovedFiles,
   removeOldFile,
@@ -30,7 +30,10 @@ test.skipIf(statSync(scratch).dev === statSync(elsewhere).dev)(
     expect(readdirSync(scratch)).toEqual(["version-2"]);
     expect(readdirSync(join(version2, name)).sort()).toEqual(["log.1", "snapshot.0"]);
 
-    const old = runNow(nodeDisk, findOldReplaced({ snapshots: version2, logs: version2 }, Date.now()));
+    const old = runNow(
+      nodeDisk,
+      findExpiredReplacedDirectories({ snapshots: version2, logs: version2 }, Date.now()),
+    );
     for (const path of old) runNow(nodeDisk, removeOldFile(path));
     expect(readdirSync(version2)).toEqual([]);
   },

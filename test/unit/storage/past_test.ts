@@ -1,6 +1,6 @@
 /** The tree as it was: from the right snapshot, and no txn too many. */
 import { expect, test } from "bun:test";
-import { findReach, loadPast, zxidAt } from "../../../cli/lib/server_files/look_back/past.ts";
+import { findRecoverableRange, loadPast, zxidAt } from "../../../cli/lib/server_files/look_back/past.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/txns.ts";
@@ -55,7 +55,7 @@ test("a snapshot with parts of later txns is not taken for a moment before them"
   expect([2, 3, 5, 6, 7, 8, 12].map((zxid) => newestAt(disk, zxid))).toEqual([2, 3, 5, 6, 7, 8, 12]);
   expect(newestAt(disk, Infinity)).toBe(12);
   expect([newestAt(disk, 1), newestAt(disk, 13)]).toEqual([null, null]);
-  expect(findReach({ disk, dirs }, makeTree())).toEqual({
+  expect(findRecoverableRange({ disk, dirs }, makeTree())).toEqual({
     oldest: { zxid: 2, timeMs: 3000 },
     newest: { zxid: 12, timeMs: 12_000 },
   });

@@ -28,7 +28,7 @@ function start(
   return startServer(config, {
     ...environmentWithDisk(disk),
     ...environment,
-    lockHolder: { identity: holder, isRunning: () => true, placeOf: () => "here" },
+    lockHolder: { identity: holder, isRunning: () => true, identifyDirectory: () => "here" },
   });
 }
 

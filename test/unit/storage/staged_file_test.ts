@@ -5,7 +5,7 @@ import { StagedFile } from "../../../src/storage/staged_file.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import {
   type DiskWork,
-  fsyncNames,
+  fsyncDirectoryCall,
   runLater,
   runNow,
   type WorkDone,
@@ -21,7 +21,7 @@ function setUp() {
   const file = new StagedFile<string>(disk, "/data/.epoch.partial", createFile);
   function* replacing(text: string): DiskWork {
     yield* file.renameTo("/data/epoch", text);
-    yield fsyncNames("/data");
+    yield fsyncDirectoryCall("/data");
   }
   const begin = (text: string, done: WorkDone) => runLater(disk, replacing(text), done);
   /** @returns The number of fsyncs that it has waited for. */

@@ -5,11 +5,11 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { isSubject } from "../../../src/base/subject.ts";
 import { readSubject } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
-import { pemBlocks } from "../../../src/tls/pem.ts";
+import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { countCases, slowTest } from "../../kit/quick_run.ts";
 
 const derOf = (name: string) =>
-  pemBlocks(readFileSync(new URL(`stores/${name}`, import.meta.url), "utf8")).at(-1)!.der;
+  parsePemBlocks(readFileSync(new URL(`stores/${name}`, import.meta.url), "utf8")).at(-1)!.der;
 
 describe("the subject of a certificate", () => {
   test("is written as Java does", () => {
@@ -72,8 +72,8 @@ describe("the subject of a certificate", () => {
 
 test("a PEM file with many beginnings and no end is read only once", () => {
   const text = "-----BEGIN CERTIFICATE-----\nQUJD\n";
-  expect(pemBlocks(text.repeat(100_000))).toEqual([]);
-  expect(pemBlocks(`${text.repeat(100_000)}-----END CERTIFICATE-----`)).toHaveLength(1);
+  expect(parsePemBlocks(text.repeat(100_000))).toEqual([]);
+  expect(parsePemBlocks(`${text.repeat(100_000)}-----END CERTIFICATE-----`)).toHaveLength(1);
 });
 
 /** @returns A value of DER with these parts as its content. */

@@ -329,7 +329,7 @@ describe("digests", () => {
 
   test("after a snapshot nothing is compared or recorded until replay reaches the digest noted in it", () => {
     const at = make();
-    at.tree.digestAudit.expect({ zxid: 3, version: 2, digest: 5n }, 1);
+    at.tree.digestAudit.expectSnapshotDigest({ zxid: 3, version: 2, digest: 5n }, 1);
     at.applyEntry(entryOf(create("/a"), { zxid: 2 }, 99n));
     expect(at.tree.digestMismatches).toBe(0);
     expect(at.tree.digestAudit.recorded).toBe(null);
@@ -342,11 +342,11 @@ describe("digests", () => {
 
   test("a digest noted for the snapshot's own zxid is compared at once, an older one is ignored", () => {
     const at = make();
-    at.tree.digestAudit.expect({ zxid: 7, version: 2, digest: 0x51c6d660n }, 7);
+    at.tree.digestAudit.expectSnapshotDigest({ zxid: 7, version: 2, digest: 0x51c6d660n }, 7);
     expect(at.tree.digestMismatches).toBe(0);
-    at.tree.digestAudit.expect({ zxid: 7, version: 2, digest: 1n }, 7);
+    at.tree.digestAudit.expectSnapshotDigest({ zxid: 7, version: 2, digest: 1n }, 7);
     expect(at.tree.digestMismatches).toBe(1);
-    at.tree.digestAudit.expect({ zxid: 6, version: 2, digest: 1n }, 7);
+    at.tree.digestAudit.expectSnapshotDigest({ zxid: 6, version: 2, digest: 1n }, 7);
     expect(at.tree.digestMismatches).toBe(1);
   });
 

@@ -216,7 +216,7 @@ describe("a fuzzy snapshot and the txns behind it give back the tree", () => {
       expect(loader.push(writer.bytes, 0, writer.length)).toBe(writer.length);
       expect(loader.done).toBe(true);
       tree.lastProcessedZxid = cursor.zxid;
-      if (noted !== null) tree.digestAudit.expect(noted, cursor.zxid);
+      if (noted !== null) tree.digestAudit.expectSnapshotDigest(noted, cursor.zxid);
       for (const entry of leader.entries.slice(cursor.zxid)) tree.apply(entry, 0, entry.length, null, null);
 
       expect(dump(tree)).toBe(dump(leader.tree));

@@ -82,7 +82,7 @@ describe("snapshots of a tree", () => {
     load(loaded, bytes);
     loaded.lastProcessedZxid = cursor.zxid;
     expect(dump(loaded)).toBe(dump(at.tree));
-    expect(loaded.quotas.exceeds("/a/x", 10, 0)).toBe(false);
+    expect(loaded.quotas.wouldExceedQuota("/a/x", 10, 0)).toBe(false);
     expect([...loaded.quotas.paths]).toEqual(["/a"]);
   });
 

@@ -327,10 +327,10 @@ describe("memory", () => {
       for (const expected of [0, 300, 3000, 1e9]) {
         const store = makeStore();
         for (let index = 0; index < 3000; index++) {
-          store.expect(expected);
+          store.setExpectedCount(expected);
           put(store, `/a${index}`);
         }
-        store.expect(0);
+        store.setExpectedCount(0);
         for (let index = 0; index < 3000; index++) expect(store.findPath(`/a${index}`)).not.toBe(noZnode);
         expect(store.findPath("/a3000")).toBe(noZnode);
         expect(store.totalBytes).toBeLessThan(4e6);

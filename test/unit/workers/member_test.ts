@@ -6,7 +6,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../../src/server/server.ts";
 import { viewOf } from "../../kit/status.ts";
-import { workersBehind } from "../../../src/workers/worker_hub.ts";
+import { makeWorkerSupport } from "../../../src/workers/worker_hub.ts";
 import { WorkerServer } from "../../../src/workers/worker_server.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { load } from "../../kit/load_config.ts";
@@ -105,7 +105,7 @@ class Members {
     const { network } = this.group;
     return {
       ...this.group.environment(new MemoryDisk(id), id),
-      workers: workersBehind({
+      workers: makeWorkerSupport({
         listen: (accept) => network.listen("", doorPortOf(id), accept),
         onSilent() {},
       }),

@@ -33,7 +33,7 @@ export function readAclText(text: string): AclEntry {
   return { scheme: text.slice(0, first), id: text.slice(first + 1, last), perms: text.slice(last + 1) };
 }
 
-export function aclText({ scheme, id, perms }: AclEntry): string {
+export function formatAclEntry({ scheme, id, perms }: AclEntry): string {
   return `${scheme}:${id}:${perms}`;
 }
 
@@ -53,7 +53,7 @@ export function mergeAcl(
 }
 
 /** @returns `everything`, or the names of what is allowed. */
-export function permissionsText(perms: string): string {
+export function formatPermissions(perms: string): string {
   const names = permissions.filter(([letter]) => perms.includes(letter)).map(([, name]) => name);
   return names.length === permissions.length ? "everything" : names.join(", ") || "nothing";
 }

@@ -1,9 +1,9 @@
 /** The form for a znode's ACL. */
 import { useEffect, useState } from "preact/hooks";
 import { DiffText } from "../diff_text.tsx";
-import { type AclEntry, aclText, mergeAcl, permissions, readAclText, schemes } from "./acl_entries.ts";
+import { type AclEntry, formatAclEntry, mergeAcl, permissions, readAclText, schemes } from "./acl_entries.ts";
 import type { FormProps } from "./change.ts";
-import { forgetDrafts, getDraft, isTyped, keepDraft, useDraft } from "./drafts.ts";
+import { forgetDrafts, getDraft, hasUnsavedInput, keepDraft, useDraft } from "./drafts.ts";
 import { Steps } from "./steps.tsx";
 
 interface Base {
@@ -24,15 +24,15 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
   useEffect(() => {
     if (now === null || now.aclVersion === base.version) return;
     const next = { acl: now.acl, version: now.aclVersion };
-    const merged = mergeAcl(base.acl, entries.map(aclText), now.acl);
-    const wasTyped = isTyped(form);
+    const merged = mergeAcl(base.acl, entries.map(formatAclEntry), now.acl);
+    const wasTyped = hasUnsavedInput(form);
     setDraft(merged.map(readAclText));
     keepDraft(form, "base", next);
     if (!wasTyped) forgetDrafts(form);
     setBase(next);
     setNote("Somebody else changed the ACL meanwhile. Both changes were merged: review the entries.");
   }, [now?.aclVersion]);
-  const acl = entries.map(aclText);
+  const acl = entries.map(formatAclEntry);
   const isReady = acl.length > 0 && entries.every(({ scheme, id }) => id !== "" || scheme === "auth") &&
     acl.join() !== base.acl.join();
   const edit = (at: number, change: Partial<AclEntry>) =>

@@ -6,7 +6,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { decodeUtf8, isReadable } from "../data_view.ts";
 import { pack, unpack } from "../gzip.ts";
 import { useDraft } from "./drafts.ts";
-import { counterText, hexText, parseCounter, parseHex } from "./hex_text.ts";
+import { formatCounter, formatHex, parseCounter, parseHex } from "./hex_text.ts";
 
 /** Longer data cannot be edited in hexadecimal. */
 const hexBytesMax = 64 * 1024;
@@ -68,9 +68,9 @@ export function DataField({ form: owner, before, onChange }: {
     try {
       const bytes = encodeDraft(draft);
       const text = form === "hex"
-        ? hexText(bytes)
+        ? formatHex(bytes)
         : form === "number"
-        ? counterText(bytes)
+        ? formatCounter(bytes)
         : decodeUtf8(bytes);
       if (text === null) return setProblem("These bytes are not text.");
       if (form === "hex" && bytes.length > hexBytesMax) return setProblem("That is too long to edit in hex.");
@@ -83,7 +83,7 @@ export function DataField({ form: owner, before, onChange }: {
     }
   };
   const forms: readonly Form[] = draft.counterBytes > 0 ? ["number", "hex"] : ["text", "hex"];
-  const formatted = draft.form === "text" ? formattedJson(draft.text) : null;
+  const formatted = draft.form === "text" ? indentJson(draft.text) : null;
   return (
     <div class="field">
       <div class="bar">
@@ -130,9 +130,9 @@ export function DataField({ form: owner, before, onChange }: {
 function toDraft(bytes: Uint8Array, isPacked: boolean): Draft {
   const text = decodeUtf8(bytes);
   if (text !== null && isReadable(text)) return { form: "text", text, isPacked, counterBytes: 0 };
-  const counter = counterText(bytes);
+  const counter = formatCounter(bytes);
   if (counter !== null) return { form: "number", text: counter, isPacked, counterBytes: bytes.length };
-  return { form: "hex", text: hexText(bytes), isPacked, counterBytes: 0 };
+  return { form: "hex", text: formatHex(bytes), isPacked, counterBytes: 0 };
 }
 
 function encodeDraft({ form, text, counterBytes }: Draft): Uint8Array<ArrayBuffer> {
@@ -147,7 +147,7 @@ function encodeDraft({ form, text, counterBytes }: Draft): Uint8Array<ArrayBuffe
 }
 
 /** @returns Indented JSON; null if the text is not JSON, or has numbers that would change. */
-function formattedJson(text: string): string | null {
+function indentJson(text: string): string | null {
   if (!/^\s*[[{]/.test(text) || /(?<![\w."])-?\d{16,}(?![\w"])/.test(text)) return null;
   try {
     return JSON.stringify(JSON.parse(text), null, 2);

@@ -3,10 +3,10 @@ import { useEffect, useState } from "preact/hooks";
 import { encodeBase64, readData } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
 import { Path } from "../path.tsx";
-import { size } from "../text.ts";
+import { formatBytes } from "../text.ts";
 import { type FormProps, joinPath } from "./change.ts";
 import { dataDraft, DataField, type Draft } from "./data_field.tsx";
-import { forgetDrafts, getDraft, isTyped, keepDraft, useDraft } from "./drafts.ts";
+import { forgetDrafts, getDraft, hasUnsavedInput, keepDraft, useDraft } from "./drafts.ts";
 import { mergeDraft } from "./merge_draft.ts";
 import { Steps } from "./steps.tsx";
 import { formatCount } from "../../../lib/kit/text/quantities.ts";
@@ -27,9 +27,9 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   const [note, setNote] = useState("");
   const isNew = now !== null && (now.version !== base.version || !isSame(now.data, base.data));
   // A new version is not somebody else's if it equals the typed data: the user has just saved it.
-  const isForeign = isNew && isTyped(form) && (data === null || !isSame(now.data, data));
+  const isForeign = isNew && hasUnsavedInput(form) && (data === null || !isSame(now.data, data));
   const startFrom = (next: Version, text: string) => {
-    if (isTyped(form)) keepDraft(form, "base", next);
+    if (hasUnsavedInput(form)) keepDraft(form, "base", next);
     setBase(next);
     setData(next.data);
     setNote(text);
@@ -41,7 +41,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
     startFrom(next, describeMerge(merged?.clashes ?? null));
   };
   useEffect(() => {
-    if (isNew && !isTyped(form)) startFrom(now, "");
+    if (isNew && !hasUnsavedInput(form)) startFrom(now, "");
   }, [now]);
   const isChanged = data !== null && !isSame(data, base.data);
   return (
@@ -139,8 +139,8 @@ export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<
       review={
         <>
           <p>
-            Create <Path path={path} />, persistent and open to everybody, with {size(data?.length ?? 0)}{" "}
-            of data:
+            Create <Path path={path} />, persistent and open to everybody, with{" "}
+            {formatBytes(data?.length ?? 0)} of data:
           </p>
           <DataDiff before={nothing} after={data ?? nothing} />
         </>

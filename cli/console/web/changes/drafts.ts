@@ -16,7 +16,7 @@ export function hasDrafts(): boolean {
   return drafts.size > 0;
 }
 
-export function isTyped(form: string): boolean {
+export function hasUnsavedInput(form: string): boolean {
   return drafts.has(form);
 }
 

@@ -1,7 +1,7 @@
 /** Bytes as text that people can edit. */
 
 /** @returns Lines of 16 bytes in hexadecimal. */
-export function hexText(bytes: Uint8Array): string {
+export function formatHex(bytes: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < bytes.length; at += 16) {
     lines.push([...bytes.subarray(at, at + 16)].map((byte) => byte.toString(16).padStart(2, "0")).join(" "));
@@ -22,7 +22,7 @@ export function parseHex(text: string): Uint8Array<ArrayBuffer> {
 }
 
 /** @returns A big-endian counter of 4 or 8 bytes as text; null if the bytes are not a counter. */
-export function counterText(bytes: Uint8Array): string | null {
+export function formatCounter(bytes: Uint8Array): string | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (bytes.length === 4) return String(view.getInt32(0));
   return bytes.length === 8 ? String(view.getBigInt64(0)) : null;

@@ -1,5 +1,5 @@
 import { Path } from "../path.tsx";
-import { amount } from "../text.ts";
+import { formatInteger } from "../text.ts";
 
 /** Lists the first few znodes that a change affects, and how many more there are. */
 export function PathList({ paths, total }: { readonly paths: readonly string[]; readonly total: number }) {
@@ -10,7 +10,7 @@ export function PathList({ paths, total }: { readonly paths: readonly string[]; 
           <Path path={path} />
         </li>
       ))}
-      {total > paths.length && <li>and {amount(total - paths.length)} more</li>}
+      {total > paths.length && <li>and {formatInteger(total - paths.length)} more</li>}
     </ul>
   );
 }

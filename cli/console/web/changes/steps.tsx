@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post } from "../api.ts";
 import { goTo } from "../place.ts";
 import type { ReadyChange } from "./change.ts";
-import { forgetDrafts, isTyped } from "./drafts.ts";
+import { forgetDrafts, hasUnsavedInput } from "./drafts.ts";
 
 export function Steps({ form: owner = "", title, notice, ready, review, children, onDone, onRefused }: {
   /** Key of the form's drafts; none if there is nothing to type. */
@@ -40,7 +40,7 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
     forgetDrafts(owner);
     onDone();
   };
-  const cancel = () => isTyped(owner) ? setIsLeaving(true) : close();
+  const cancel = () => hasUnsavedInput(owner) ? setIsLeaving(true) : close();
   const next = async (event: SubmitEvent) => {
     event.preventDefault();
     if (ready === null || isBusy || isLeaving) return;

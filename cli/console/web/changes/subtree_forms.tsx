@@ -4,7 +4,7 @@ import type { SubtreeSize } from "../../messages.ts";
 import { post } from "../api.ts";
 import { Path } from "../path.tsx";
 import { parentOf } from "../place.ts";
-import { amount } from "../text.ts";
+import { formatInteger } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { useDraft } from "./drafts.ts";
 import { PathList } from "./path_list.tsx";
@@ -39,7 +39,7 @@ export function DeleteForm(
         request: znodes === 1 && now !== null
           ? { op: "delete", path: paths[0], version: now.version }
           : { op: "deleteAll", paths, znodes },
-        verb: znodes === 1 ? "Delete" : `Delete ${amount(znodes)} znodes`,
+        verb: znodes === 1 ? "Delete" : `Delete ${formatInteger(znodes)} znodes`,
         isDangerous: true,
         then: parentOf(paths[0]),
         onWritten: () => onDeleted(paths),

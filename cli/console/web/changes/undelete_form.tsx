@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { UndeletePlan } from "../../messages.ts";
 import { get } from "../api.ts";
-import { amount } from "../text.ts";
+import { formatInteger } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
@@ -39,7 +39,7 @@ export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<
               <p>
                 They get the data and the ACLs that they had before they were deleted. Ephemeral znodes do not
                 come back.
-                {plan.kept > 0 && ` ${amount(plan.kept)} exist again, and are not changed.`}
+                {plan.kept > 0 && ` ${formatInteger(plan.kept)} exist again, and are not changed.`}
               </p>
             </>
           )}

@@ -3,7 +3,7 @@ import type { UndeletePlan } from "../../messages.ts";
 import { get, post } from "../api.ts";
 import { Path } from "../path.tsx";
 import { goTo } from "../place.ts";
-import { amount } from "../text.ts";
+import { formatInteger } from "../text.ts";
 
 /** Offers to put back what was just deleted. */
 export function Undo({ paths, onDone }: { readonly paths: readonly string[]; readonly onDone: () => void }) {
@@ -32,7 +32,7 @@ export function Undo({ paths, onDone }: { readonly paths: readonly string[]; rea
         {problem ?? (
           <>
             Deleted <Path path={outer[0]} />
-            {outer.length > 1 && ` and ${amount(outer.length - 1)} more`}
+            {outer.length > 1 && ` and ${formatInteger(outer.length - 1)} more`}
           </>
         )}
       </span>

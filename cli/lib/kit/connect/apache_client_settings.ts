@@ -31,7 +31,7 @@ const kafkaSecure = "ssl.client.enable";
  *   {@link flagVariables}. The file takes precedence.
  * @throws {CliError} If the file cannot be read.
  */
-export function apacheClientSettings(
+export function readApacheClientSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): ClientSettings {
   const settings = new Map<string, ClientSetting>();
@@ -54,8 +54,8 @@ export function apacheClientSettings(
 }
 
 /** @returns The client's limits for `jute.maxbuffer`; none without a valid one. */
-export function clientByteLimits(): Pick<ClientOptions, "requestBytesMax" | "replyBytesMax"> {
-  const bytes = Number(apacheClientSettings(process.env)("jute.maxbuffer")?.value);
+export function readClientByteLimits(): Pick<ClientOptions, "requestBytesMax" | "replyBytesMax"> {
+  const bytes = Number(readApacheClientSettings(process.env)("jute.maxbuffer")?.value);
   if (!Number.isInteger(bytes) || bytes < 1) return {};
   return { requestBytesMax: bytes, replyBytesMax: Math.max(bytes, limits.clientReplyBytesMax) };
 }

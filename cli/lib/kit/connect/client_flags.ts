@@ -4,7 +4,7 @@
  * `client_session.ts` does.
  */
 import { Command, Option } from "@commander-js/extra-typings";
-import { collect, durationMs } from "../flags.ts";
+import { collect, parseDurationFlag } from "../flags.ts";
 import { serversVariable } from "./named_servers.ts";
 import { withTlsFlags } from "./tls_flags.ts";
 
@@ -25,7 +25,7 @@ export interface CredentialFlags {
   readonly jaas?: string;
 }
 
-/** Values of the flags that {@link clientCommand} gives a command. */
+/** Values of the flags that {@link createClientCommand} gives a command. */
 export interface ClientFlags extends CredentialFlags {
   readonly server?: string;
   readonly sessionTimeout: number;
@@ -37,11 +37,13 @@ else the installed server, else 127.0.0.1:2181. Credentials can also come
 from the variable ${credentialsVariable}, which keeps them out of the output of ps.`;
 
 /** @returns A command with flags for servers, session and credentials. */
-export function clientCommand(name: string) {
+export function createClientCommand(name: string) {
   return withTlsFlags(new Command(name))
     .option("-s, --server <hosts>", "servers to connect to: host:port,host:port…/chroot")
     .addOption(
-      new Option("--session-timeout <time>", "session timeout to ask for, such as 10s").argParser(durationMs)
+      new Option("--session-timeout <time>", "session timeout to ask for, such as 10s").argParser(
+        parseDurationFlag,
+      )
         .default(30_000, "30s"),
     )
     .option("--auth <credentials>", authHelp, collect)

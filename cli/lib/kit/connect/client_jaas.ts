@@ -4,16 +4,16 @@ import type { SaslMechanism, SaslOptions } from "../../../../mod.ts";
 import {
   findKerberosSection,
   findLoginUser,
-  jaasPath,
   type JavaProperties,
   type LoginModule,
   parseJaas,
+  resolveJaasPath,
 } from "../../../../src/config/jaas.ts";
 import { kerberosInitiator } from "../../../../src/io/gssapi.ts";
 import { GssapiClient } from "../../../../src/protocol/sasl/gssapi.ts";
-import { apacheClientSettings } from "./apache_client_settings.ts";
+import { readApacheClientSettings } from "./apache_client_settings.ts";
 import { CliError, wrongUsage } from "../errors.ts";
-import { builtInProperty } from "../java_properties.ts";
+import { getBuiltInProperty } from "../java_properties.ts";
 import { writeErr } from "../output.ts";
 import { readNamedFile, readNamedText } from "../files/read_named_file.ts";
 
@@ -31,14 +31,14 @@ export function readJaasUser(
   environment: Readonly<Record<string, string | undefined>>,
 ): SaslOptions | SaslMechanism | undefined {
   const path = file ?? (environment[jaasVariable] || undefined);
-  const settings = apacheClientSettings(environment);
+  const settings = readApacheClientSettings(environment);
   const propertyOf: JavaProperties = (name) =>
-    settings(name.replace(/^zookeeper\./, ""))?.value ?? builtInProperty(name);
+    settings(name.replace(/^zookeeper\./, ""))?.value ?? getBuiltInProperty(name);
   if (path !== undefined) return parseLogin(path, "Client", propertyOf);
   const named = settings("java.security.auth.login.config");
   if (named === undefined || settings("sasl.client")?.value.toLowerCase() === "false") return undefined;
   const section = settings("sasl.clientconfig")?.value ?? "Client";
-  const namedPath = jaasPath(named.value, propertyOf);
+  const namedPath = resolveJaasPath(named.value, propertyOf);
   // JVMFLAGS may be meant for a server, whose JAAS file may lack a client section or be unreadable.
   try {
     if (named.where === "JVMFLAGS" && readLoginModules(namedPath, section, propertyOf) === undefined) {

@@ -1,7 +1,7 @@
 /** Opens the session that the flags of `client_flags.ts` describe. */
 import { type ClientOptions, openClient, type ZooKeeper } from "../../../../mod.ts";
 import type { ClientFlags } from "./client_flags.ts";
-import { clientTls } from "./client_tls.ts";
+import { getClientTls } from "./client_tls.ts";
 import { readCredentials } from "./credentials.ts";
 import { openSession, type SessionWait } from "./session.ts";
 import { chooseTarget, type Target } from "./target.ts";
@@ -21,17 +21,17 @@ export async function resolveServers({ server }: Pick<ClientFlags, "server">): P
  * @throws {CliError} If there is none in time; says why.
  */
 export async function openSessionFromFlags(flags: ClientFlags, wait?: SessionWait): Promise<ZooKeeper> {
-  return await openSession(await resolveServers(flags), clientOptions(flags), wait);
+  return await openSession(await resolveServers(flags), buildClientOptions(flags), wait);
 }
 
 /** Opens a new session after the first has expired, and waits for a server without a time limit. */
 export async function reopenSessionFromFlags(flags: ClientFlags): Promise<ZooKeeper> {
-  const client = openClient(await resolveServers(flags), clientOptions(flags));
+  const client = openClient(await resolveServers(flags), buildClientOptions(flags));
   await client.connected();
   return client;
 }
 
 /** Builds the client's options from the flags. */
-export function clientOptions(flags: ClientFlags): ClientOptions {
-  return { sessionTimeoutMs: flags.sessionTimeout, ...readCredentials(flags), tls: clientTls() };
+export function buildClientOptions(flags: ClientFlags): ClientOptions {
+  return { sessionTimeoutMs: flags.sessionTimeout, ...readCredentials(flags), tls: getClientTls() };
 }

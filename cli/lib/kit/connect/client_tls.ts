@@ -12,7 +12,7 @@ import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
 import { describeTlsError } from "../../../../src/tls/library_error.ts";
 import { readStore } from "../../../../src/tls/read_store.ts";
 import { type Store, type StoredKey } from "../../../../src/tls/store.ts";
-import { apacheClientSettings, type ClientSettings } from "./apache_client_settings.ts";
+import { type ClientSettings, readApacheClientSettings } from "./apache_client_settings.ts";
 import { wrongUsage } from "../errors.ts";
 import { readNamedFile } from "../files/read_named_file.ts";
 import { passwordVariable, tlsVariables } from "./tls_flags.ts";
@@ -25,8 +25,8 @@ let known: { readonly options: TlsOptions | undefined } | null = null;
  * @returns How this process connects to servers; undefined without TLS.
  * @throws {CliError} If a file cannot be read.
  */
-export function clientTls(): TlsOptions | undefined {
-  return (known ??= { options: tlsOptions(process.env) }).options;
+export function getClientTls(): TlsOptions | undefined {
+  return (known ??= { options: loadTlsOptions(process.env) }).options;
 }
 
 /**
@@ -35,10 +35,10 @@ export function clientTls(): TlsOptions | undefined {
  * @param options.isAlone True if only that server is asked. Its address then need not be in its certificate.
  * @throws {CliError} If a file cannot be read.
  */
-export function connectAsServer(config: TlsConfig, { isAlone }: { isAlone: boolean }): void {
+export function useServerTlsStores(config: TlsConfig, { isAlone }: { isAlone: boolean }): void {
   const { keyStore, trustStore } = config.dialStores ?? config;
   const own = readClientKey(keyStore);
-  const { cert } = serverTls(config.keyStore.path, readStorePassword(config.keyStore));
+  const { cert } = readServerKey(config.keyStore.path, readStorePassword(config.keyStore));
   const trusted = trustStore === undefined
     ? []
     : readStoreFile(trustStore.path, readStorePassword(trustStore)).trusted;
@@ -57,7 +57,7 @@ function readStorePassword({ password, passwordPath }: Pick<StoreFile, "password
 }
 
 /** Reads the files that the environment names. They may be PEM, PKCS12 or JKS. @throws {CliError} */
-export function tlsOptions(environment: Environment): TlsOptions | undefined {
+export function loadTlsOptions(environment: Environment): TlsOptions | undefined {
   const files = findTlsFiles(environment);
   if (files === undefined) return undefined;
   const { ca, cert, key, caPassword, keyPassword } = files;
@@ -105,7 +105,10 @@ export interface KeyAndCertificate {
  * Reads the key and the certificate of a port that speaks TLS.
  * @throws {CliError} If the file does not have them.
  */
-export function serverTls(file: string, password = process.env[passwordVariable] ?? ""): KeyAndCertificate {
+export function readServerKey(
+  file: string,
+  password = process.env[passwordVariable] ?? "",
+): KeyAndCertificate {
   const { keys } = readStoreFile(file, password);
   if (keys.length === 0) {
     throw wrongUsage(`${describeKeySource(file)} must have a private key and its certificate`);
@@ -130,7 +133,7 @@ function findTlsFiles(environment: Environment): Files | undefined {
     ca === undefined && cert === undefined && key === undefined &&
     !/^(?:true|1|yes)$/i.test(value("tls") ?? "")
   ) {
-    return findApacheTlsFiles(apacheClientSettings(environment));
+    return findApacheTlsFiles(readApacheClientSettings(environment));
   }
   return { ca, cert, key, caPassword: password, keyPassword: password };
 }
@@ -201,7 +204,7 @@ function readStoreFile(path: string, password: string): Store {
   }
 }
 
-export function bunTls({ ca, serverName, ...identity }: TlsOptions, host: string): Bun.TLSOptions {
+export function toBunTlsOptions({ ca, serverName, ...identity }: TlsOptions, host: string): Bun.TLSOptions {
   const name = serverName ?? host;
   return {
     ...identity,

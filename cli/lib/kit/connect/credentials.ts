@@ -1,11 +1,11 @@
 /** Reads the credentials of a session from flags, files and the environment. */
 import { readFileSync } from "node:fs";
 import type { ClientOptions, Credentials, SaslOptions } from "../../../../mod.ts";
-import { plainText } from "../../../../src/base/text.ts";
+import { normalizeText } from "../../../../src/base/text.ts";
 import { type CredentialFlags, credentialsVariable } from "./client_flags.ts";
 import { readJaasUser } from "./client_jaas.ts";
 import { wrongUsage } from "../errors.ts";
-import { fileReason } from "../files/file_reason.ts";
+import { describeFileError } from "../files/file_reason.ts";
 import { writeErr } from "../output.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -49,7 +49,7 @@ function parseSasl(text: string): SaslOptions {
 }
 
 function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
-  const lines = plainText(text).split("\n").map((line) => line.trimStart()).filter((line) =>
+  const lines = normalizeText(text).split("\n").map((line) => line.trimStart()).filter((line) =>
     /^[^#]/.test(line)
   );
   // With the scheme digest a wrong password is not an error: it just gives a different id.
@@ -61,9 +61,9 @@ function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
 
 function readSecret(path: string): string {
   try {
-    return plainText(readFileSync(path));
+    return normalizeText(readFileSync(path));
   } catch (error) {
-    throw wrongUsage(`--auth-file: ${fileReason(error)}`);
+    throw wrongUsage(`--auth-file: ${describeFileError(error)}`);
   }
 }
 

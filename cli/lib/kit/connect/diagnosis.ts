@@ -6,9 +6,9 @@ import {
 } from "../../../../src/client/connection_string.ts";
 import { makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { CliError } from "../errors.ts";
-import { clientTls } from "./client_tls.ts";
-import { askWord, type WordAnswer } from "./four_letter_word.ts";
-import { distinctServers } from "./server_addresses.ts";
+import { getClientTls } from "./client_tls.ts";
+import { sendFourLetterWord, type WordAnswer } from "./four_letter_word.ts";
+import { deduplicateServers } from "./server_addresses.ts";
 
 /** How long each server may take, in ms. All are asked at the same time. */
 const askTimeoutMs = 1_500;
@@ -29,7 +29,7 @@ export interface Finding {
 export async function diagnose(connectionString: string): Promise<Finding[]> {
   const { servers } = parseConnectionString(connectionString);
   try {
-    return await Promise.all((await distinctServers(servers)).map(ask));
+    return await Promise.all((await deduplicateServers(servers)).map(ask));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     const server = formatServer(servers[0]);
@@ -38,7 +38,7 @@ export async function diagnose(connectionString: string): Promise<Finding[]> {
 }
 
 /** @returns One line per server. */
-export function findingsText(findings: readonly Finding[]): string {
+export function formatServerProblems(findings: readonly Finding[]): string {
   return findings.map(({ server, problem }) => `  ${server}: ${problem}`).join("\n");
 }
 
@@ -51,16 +51,16 @@ export async function askOrExplain(
   word: string,
   timeoutMs: number,
 ): Promise<WordAnswer> {
-  const answer = await askWord(address, word, timeoutMs);
+  const answer = await sendFourLetterWord(address, word, timeoutMs);
   const isText = answer.kind === "text";
   if (isText ? answer.text !== "" : answer.isDropped !== true) return answer;
-  const problem = await tlsProblem(address, isText ? null : answer.problem);
+  const problem = await findTlsMismatch(address, isText ? null : answer.problem);
   return problem === null ? answer : { kind: "problem", problem, nothingListens: false };
 }
 
 async function ask(address: ServerAddress): Promise<Finding> {
   const server = formatServer(address);
-  const answer = await askWord(address, "srvr", askTimeoutMs);
+  const answer = await sendFourLetterWord(address, "srvr", askTimeoutMs);
   if (answer.kind === "problem" && answer.nothingListens) {
     return { server, problem: answer.problem, isLasting: true, nothingListens: true };
   }
@@ -68,7 +68,7 @@ async function ask(address: ServerAddress): Promise<Finding> {
     return { server, problem: explainSrvrReply(answer.text), isLasting: false };
   }
   const problem = answer.kind === "text" ? null : answer.problem;
-  const byTls = await tlsProblem(address, problem);
+  const byTls = await findTlsMismatch(address, problem);
   return {
     server,
     problem: byTls ?? problem ?? explainSrvrReply(""),
@@ -81,11 +81,11 @@ async function ask(address: ServerAddress): Promise<Finding> {
  *   without an answer.
  * @returns What is wrong if one side speaks TLS and the other does not; null if both do the same.
  */
-async function tlsProblem(address: ServerAddress, problem: string | null): Promise<string | null> {
-  if (clientTls() === undefined) {
+async function findTlsMismatch(address: ServerAddress, problem: string | null): Promise<string | null> {
+  if (getClientTls() === undefined) {
     return await speaksTls(address) ? "speaks TLS at this port: add --ca FILE, or --tls" : null;
   }
-  const plain = await askWord(address, "srvr", askTimeoutMs, null);
+  const plain = await sendFourLetterWord(address, "srvr", askTimeoutMs, null);
   if (plain.kind !== "text" || plain.text === "") return null;
   if (!await speaksTls(address)) {
     return "does not speak TLS at this port: use its secure port, or leave out the flags for TLS";

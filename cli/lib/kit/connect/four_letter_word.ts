@@ -4,7 +4,7 @@ import type { ServerAddress } from "../../../../src/client/connection_string.ts"
 import { describeDialError, isRefused, isReset, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
 import { connectSecurely, makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isTooShort } from "../text/timeouts.ts";
-import { clientTls } from "./client_tls.ts";
+import { getClientTls } from "./client_tls.ts";
 
 /** Reply to a four-letter word, or what went wrong. */
 export type WordAnswer =
@@ -41,11 +41,11 @@ const answerBytesMax = 16 * 1024 * 1024;
  * @param timeoutMs For everything, from connecting to the last byte.
  * @param tls Null connects without TLS (default: as the flags say).
  */
-export function askWord(
+export function sendFourLetterWord(
   { host, port }: ServerAddress,
   word: string,
   timeoutMs: number,
-  tls = clientTls() ?? null,
+  tls = getClientTls() ?? null,
 ): Promise<WordAnswer> {
   return new Promise((done) => {
     let connected = false;

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { hostAndPort } from "../../../../src/base/host.ts";
-import { plainText } from "../../../../src/base/text.ts";
+import { normalizeText } from "../../../../src/base/text.ts";
 import { parseMemberLines } from "../../../../src/quorum/member_lines.ts";
 import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../../src/quorum/membership.ts";
 import { parsePropertiesLeniently } from "../../../../src/quorum/properties.ts";
@@ -26,7 +26,7 @@ export interface InstalledAddresses {
  * @param wantsTls Prefer the TLS ports. If false, they are used only for servers without a plain port.
  * @returns Undefined if the zoo.cfg cannot be read, or has no port for clients.
  */
-export function installedAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {
+export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {
   const keys = readConfigKeys(zooCfg);
   const lines = [...keys, ...readConfigKeys(keys.get("dynamicConfigFile"))].map(([key, value]) => ({
     key,
@@ -73,7 +73,7 @@ function readConfigKeys(path: string | undefined): Map<string, string> {
 
 function readTextOrEmpty(path: string | undefined): string {
   try {
-    return path === undefined ? "" : plainText(readFileSync(path));
+    return path === undefined ? "" : normalizeText(readFileSync(path));
   } catch {
     return "";
   }

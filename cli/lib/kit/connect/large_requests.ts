@@ -44,6 +44,6 @@ export async function checkRequestSize(client: ZooKeeper, bytes: number, path: s
 }
 
 /** @returns How many writes of this size to have in flight, so that they fit into the client's queue. */
-export function writesInFlight(dataBytes: number, max: number): number {
+export function chooseMaxWritesInFlight(dataBytes: number, max: number): number {
   return Math.min(max, Math.ceil(limits.clientWaitingBytesMax / 8 / dataBytes));
 }

@@ -2,6 +2,6 @@
 export const serversVariable = "ZOON_SERVER";
 
 /** @returns The servers that the environment names; undefined if it names none. */
-export function namedServers(): string | undefined {
+export function readServersVariable(): string | undefined {
   return process.env[serversVariable]?.trim() || undefined;
 }

@@ -7,12 +7,12 @@ import {
   ZkError,
   type ZooKeeper,
 } from "../../../../mod.ts";
-import { clientTls } from "./client_tls.ts";
+import { getClientTls } from "./client_tls.ts";
 import { readEnvironmentCredentials } from "./credentials.ts";
-import { diagnose, type Finding, findingsText } from "./diagnosis.ts";
+import { diagnose, type Finding, formatServerProblems } from "./diagnosis.ts";
 import { failure, wrongUsage } from "../errors.ts";
 import { writeErr } from "../output.ts";
-import { howToStart } from "../files/installed_config.ts";
+import { adviseOnStartingServer } from "../files/installed_config.ts";
 import { explainTimeout, formatTimeout } from "../text/timeouts.ts";
 import { anyRequestSize } from "./large_requests.ts";
 
@@ -51,10 +51,10 @@ export async function waitForSession(
   // A silent server may delay the diagnosis. If a session opens meanwhile, do not wait for it.
   const findings = await Promise.race([diagnosis, client.connected().then(() => null, () => diagnosis)]);
   if (findings === null) return null;
-  if (!evenIfRefused && findings.every(({ isLasting }) => isLasting)) return noSessionText(findings);
+  if (!evenIfRefused && findings.every(({ isLasting }) => isLasting)) return formatConnectFailure(findings);
   if (firstMs < timeoutMs && await isConnected(client, timeoutMs - firstMs)) return null;
   const last = firstMs < timeoutMs ? await diagnose(servers) : findings;
-  return `${noSessionText(last)}\nNo session within ${explainTimeout(timeoutMs)}`;
+  return `${formatConnectFailure(last)}\nNo session within ${explainTimeout(timeoutMs)}`;
 }
 
 /**
@@ -75,7 +75,7 @@ export async function keepWaitingForSession(
   if (problem === null || timeoutMs <= 0 || signal?.aborted === true) return problem;
   writeErr(`zoon: ${problem}\nzoon: waiting for a server\n`);
   if (await isConnected(client, timeoutMs)) return null;
-  return `${noSessionText(await diagnose(servers))}\nNo session within ${formatTimeout(waitMs)}`;
+  return `${formatConnectFailure(await diagnose(servers))}\nNo session within ${formatTimeout(waitMs)}`;
 }
 
 async function isConnected(client: ZooKeeper, timeoutMs: number): Promise<boolean> {
@@ -104,7 +104,7 @@ export async function openSession(
     client = openClient(servers, {
       ...anyRequestSize,
       ...readEnvironmentCredentials(),
-      tls: clientTls(),
+      tls: getClientTls(),
       connectTimeoutMs: wait.forEver ? undefined : wait.timeoutMs ?? connectTimeoutMs,
       ...options,
     });
@@ -126,9 +126,11 @@ export async function openSession(
 }
 
 /** @returns One line for each server, and how to start one if there is none at the default address. */
-export function noSessionText(findings: readonly Finding[]): string {
+export function formatConnectFailure(findings: readonly Finding[]): string {
   const isNoneHere = findings.every(({ server, nothingListens }) =>
     nothingListens && /^(localhost|127\.0\.0\.1):2181$/.test(server)
   );
-  return `Cannot connect to ZooKeeper:\n${findingsText(findings)}${isNoneHere ? `\n${howToStart()}` : ""}`;
+  return `Cannot connect to ZooKeeper:\n${formatServerProblems(findings)}${
+    isNoneHere ? `\n${adviseOnStartingServer()}` : ""
+  }`;
 }

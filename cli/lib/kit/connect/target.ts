@@ -21,7 +21,7 @@ import { describeSilentLauncher } from "../launcher_socket.ts";
 import { defaultDataDir, namedDataDir, usualDataDir } from "../local_ensemble.ts";
 import { writeErr } from "../output.ts";
 import type { FoundEnsemble } from "../running_ensemble.ts";
-import { namedServers } from "./named_servers.ts";
+import { readServersVariable } from "./named_servers.ts";
 
 export interface TargetFlags {
   /** The value of `-s`. */
@@ -52,7 +52,7 @@ export interface Target {
 /** @throws {CliError} If a directory is named, and its ensemble does not run. */
 export async function chooseTarget(flags: TargetFlags, options: TargetOptions = {}): Promise<Target> {
   const hasFlag = flags.server !== undefined || flags.dataDir !== undefined;
-  const { server, dataDir } = hasFlag ? flags : { server: namedServers(), dataDir: namedDataDir };
+  const { server, dataDir } = hasFlag ? flags : { server: readServersVariable(), dataDir: namedDataDir };
   if (server !== undefined) {
     return {
       servers: server,
@@ -62,7 +62,7 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
   const here = await readEnsemble(dataDir ?? usualDataDir);
   if (here?.isRunning) {
     // `ZOON_SERVER` may add a chroot, or choose one server.
-    const variable = namedServers();
+    const variable = readServersVariable();
     const servers = variable !== undefined && here.owns(variable) ? variable : here.servers;
     return toTarget({ ...here, servers });
   }
@@ -95,7 +95,7 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
  * @throws {CliError} If the launcher on the default ports does not answer.
  */
 export async function chooseEnsemble(): Promise<string | undefined> {
-  const servers = namedServers();
+  const servers = readServersVariable();
   if (namedDataDir !== undefined && servers !== undefined) return await checkOwner(servers, namedDataDir);
   if (namedDataDir !== undefined || existsSync(defaultDataDir)) return defaultDataDir;
   const other = await findDefaultEnsemble();
@@ -123,7 +123,7 @@ export function printEnsembleNotice(dataDir: string, reason?: string): void {
 export async function findInstalledServer(localHost = "127.0.0.1"): Promise<string> {
   const zooCfg = findInstalledZooCfg();
   if (zooCfg === undefined) return `${localHost}:2181`;
-  const [{ installedAddresses }, { clientTls }] = await Promise.all([
+  const [{ readInstalledAddresses: installedAddresses }, { getClientTls: clientTls }] = await Promise.all([
     import("./installed_addresses.ts"),
     import("./client_tls.ts"),
   ]);

@@ -13,6 +13,6 @@ export function describeFileSystemError(error: unknown): string | undefined {
 }
 
 /** Like {@link describeFileSystemError}, but returns the message of any other error. */
-export function fileReason(error: unknown): string {
+export function describeFileError(error: unknown): string {
   return describeFileSystemError(error) ?? (error as Error).message;
 }

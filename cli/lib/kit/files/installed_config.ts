@@ -9,7 +9,7 @@ const serviceFiles = ["/usr/lib/systemd/system/zoon.service", "/etc/systemd/syst
  * @param installed The configuration of the installed server.
  * @returns How to start a server on this machine, as a sentence without its full stop.
  */
-export function howToStart(
+export function adviseOnStartingServer(
   installed: string = installedConfig,
   services: readonly string[] = serviceFiles,
 ): string {

@@ -5,8 +5,8 @@ import { CommandGuard } from "./command_guard.ts";
 import { CommandJob } from "./command_job.ts";
 import { TerminalControl } from "./job_control.ts";
 import { ProcessGroups } from "./process_groups.ts";
-import { selfCommand } from "../self.ts";
-import { stopSignals } from "./stop_signals.ts";
+import { getOwnCommand } from "../self.ts";
+import { listStopSignals } from "./stop_signals.ts";
 
 /** Signals that are passed on to a command. */
 const forwarded = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGTERM"] as const;
@@ -19,7 +19,7 @@ export class SignalListener implements Disposable {
   readonly #listeners: readonly (readonly [CommandSignal, () => void])[];
 
   constructor(onSignal: (name: CommandSignal) => void) {
-    const isHangupIgnored = !stopSignals().includes("SIGHUP");
+    const isHangupIgnored = !listStopSignals().includes("SIGHUP");
     this.#listeners = forwarded.filter((name) => name !== "SIGHUP" || !isHangupIgnored)
       .map((name) => [name, () => onSignal(name)]);
     for (const [name, listener] of this.#listeners) process.on(name, listener);
@@ -86,7 +86,7 @@ export class ChildCommand implements Disposable {
       this.#process = terminal === null
         // On Windows a detached process has no console.
         ? spawnCommand(words, { env, stdin: input, detached: this.#job === null })
-        : spawnCommand([...selfCommand(), "foreground", "--", ...words], { env });
+        : spawnCommand([...getOwnCommand(), "foreground", "--", ...words], { env });
     } catch (error) {
       this[Symbol.dispose]();
       throw error;

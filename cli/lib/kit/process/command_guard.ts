@@ -8,8 +8,8 @@
  * The guard learns the command's id only after its start, and misses it if zoon is killed in between. A shell
  * in front of the command would close that gap, but would drop variables with names such as `a.b`.
  */
-import { shellWord } from "../text/shell_word.ts";
-import { selfCommand } from "../self.ts";
+import { quoteForShell } from "../text/shell_word.ts";
+import { getOwnCommand } from "../self.ts";
 
 /** The name of zoon is in a variable, so that `pkill -f zoon` does not match the guard. */
 const script = `trap '' HUP INT TERM
@@ -34,7 +34,7 @@ export class CommandGuard implements Disposable {
   private constructor() {
     this.#shell = Bun.spawn(["/bin/sh", "-c", script], {
       stdio: ["pipe", "ignore", "ignore"],
-      env: { KILL_COMMAND: [...selfCommand(), "kill-command"].map(shellWord).join(" ") },
+      env: { KILL_COMMAND: [...getOwnCommand(), "kill-command"].map(quoteForShell).join(" ") },
       // The guard gets its own process session, so that it survives a signal to zoon's process group.
       detached: true,
     });

@@ -25,7 +25,7 @@ export class CommandJob implements Disposable {
   /** Ignores every signal but SIGKILL. @returns False if all processes have ended. */
   sendToAll(signal: NodeJS.Signals | 0): boolean {
     if (signal === "SIGKILL") this.#job.killOthers(killedCode);
-    return this.#job.others().length > 0;
+    return this.#job.listOtherProcesses().length > 0;
   }
 
   /** Leaves the command running. */

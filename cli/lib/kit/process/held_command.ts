@@ -21,7 +21,7 @@ import {
   SignalListener,
 } from "./child_command.ts";
 import type { ClientFlags } from "../connect/client_flags.ts";
-import { clientOptions, resolveServers } from "../connect/client_session.ts";
+import { buildClientOptions, resolveServers } from "../connect/client_session.ts";
 import { CliError, ExitCode, wrongUsage } from "../errors.ts";
 import { connectTimeoutMs, keepWaitingForSession } from "../connect/session.ts";
 import { formatTimeout } from "../text/timeouts.ts";
@@ -93,7 +93,7 @@ export class HeldRun implements AsyncDisposable {
     if (this.#client !== null && this.#client.state !== "expired") return this.#client;
     const servers = await resolveServers(this.#flags);
     try {
-      const client = this.#client = openClient(servers, clientOptions(this.#flags));
+      const client = this.#client = openClient(servers, buildClientOptions(this.#flags));
       const waiting = this.#waitForServer(client, servers, isFirst ? this.#waitMs : Infinity);
       const asked = new Promise<never>((_, reject) => {
         this.signal.addEventListener("abort", () => reject(this.signal.reason));
@@ -115,7 +115,7 @@ export class HeldRun implements AsyncDisposable {
 
   /** @throws {CliError} If this process runs under a lock at `path`, and would wait for itself. */
   async refuseSelfDeadlock(zk: ZooKeeper, path: string, isShared = false): Promise<void> {
-    for (const node of heldLocks()) {
+    for (const node of listInheritedLocks()) {
       if (parentPath(node) !== path || isShared && readLock.test(node)) continue;
       // The inherited lock may belong to another ensemble.
       if (await zk.exists(node) === null) continue;
@@ -142,9 +142,9 @@ export class HeldRun implements AsyncDisposable {
       if (words.length === 0) {
         const asked = new Promise<null>((done) => this.signal.addEventListener("abort", () => done(null)));
         const error = await Promise.race([lost.promise, this.signal.aborted ? null : asked]);
-        return error === null ? { exitCode: ExitCode.done, lost: null } : lostLockResult(error);
+        return error === null ? { exitCode: ExitCode.done, lost: null } : toLostLockResult(error);
       }
-      const held = [...heldLocks(), lock.path].join("\n");
+      const held = [...listInheritedLocks(), lock.path].join("\n");
       using child = this.#child = new ChildCommand(
         words,
         { ...env, [heldVariable]: held },
@@ -159,7 +159,7 @@ export class HeldRun implements AsyncDisposable {
       }
       // Only a disconnect allows a grace period. Otherwise another client may already have the lock.
       await child.stop(end.why === "disconnected" ? graceMs : 0);
-      return lostLockResult(end);
+      return toLostLockResult(end);
     } finally {
       this.#child = null;
       lock.signal.removeEventListener("abort", onLost);
@@ -203,11 +203,11 @@ export class HeldRun implements AsyncDisposable {
   }
 }
 
-function heldLocks(): string[] {
+function listInheritedLocks(): string[] {
   return (process.env[heldVariable] ?? "").split("\n").filter((node) => node !== "");
 }
 
-function lostLockResult({ reason }: LockLostError): HeldEnd {
+function toLostLockResult({ reason }: LockLostError): HeldEnd {
   return { exitCode: ExitCode.lost, lost: reason };
 }
 

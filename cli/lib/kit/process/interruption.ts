@@ -51,13 +51,13 @@ export class Interruption {
   }
 
   /** Defers Ctrl-C, for writes that must not be cut off. @returns The abort signals for those writes. */
-  delay(): Pick<Interruption, "signal" | "abandon"> {
+  deferInterrupt(): Pick<Interruption, "signal" | "abandon"> {
     this.isDelayed = true;
     return { signal: this.signal, abandon: this.abandon };
   }
 }
 
 /** @returns The exit code that a shell reports for a process that this signal has ended. */
-export function exitCodeAfter(signal: NodeJS.Signals): number {
+export function signalToExitCode(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }

@@ -29,7 +29,7 @@ export function findPortOwner(port: number, procDirectory = "/proc"): PortOwner 
 }
 
 /** @returns What uses the port, as part of a sentence: `port 2181 is used by <this>`. */
-export function portOwnerText(owner: PortOwner | undefined): string {
+export function describePortOwner(owner: PortOwner | undefined): string {
   if (owner === undefined) return "another process";
   const name = `process ${owner.pid} (${owner.name})`;
   return owner.outgoing === true

@@ -1,5 +1,5 @@
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { loadCall } from "../../../../src/io/libc.ts";
+import { loadLibcFunction } from "../../../../src/io/libc.ts";
 import { onParentEnd } from "../../../../src/io/process/parent_process.ts";
 import { writeErr } from "../output.ts";
 
@@ -18,7 +18,7 @@ export function onStopRequest(
   stop: (reason: string) => void,
   onReloadAsked = () => writeErr(`zoon: ${nothingToReload}\n`),
 ): void {
-  for (const signal of stopSignals()) {
+  for (const signal of listStopSignals()) {
     process.on(signal, signal === "SIGHUP" && isService() ? onReloadAsked : () => stop(signal));
   }
   if (exitWithParent) onParentEnd(() => stop("the parent process has ended"));
@@ -28,7 +28,7 @@ export function onStopRequest(
  * The signals that ask a server to stop. SIGHUP is not one of them if it was ignored at the start: `nohup`
  * does that so that a program survives its terminal, and a handler would undo it.
  */
-export function stopSignals(): readonly NodeJS.Signals[] {
+export function listStopSignals(): readonly NodeJS.Signals[] {
   return isHangupIgnored() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];
 }
 
@@ -55,7 +55,7 @@ function isHangupIgnored(): boolean {
   if (process.platform === "darwin") {
     // `struct sigaction` begins with the handler. SIGHUP and SIG_IGN are both 1.
     const action = Buffer.alloc(256);
-    return loadCall("sigaction")?.(1, 0, action) === 0 && action.readBigUInt64LE() === 1n;
+    return loadLibcFunction("sigaction")?.(1, 0, action) === 0 && action.readBigUInt64LE() === 1n;
   }
   try {
     const [, ignored] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(readFileSync("/proc/self/status", "latin1"))!;

@@ -55,7 +55,7 @@ export function parseAclEntry(entry: string, complaints: string[]): Acl | null {
 }
 
 /** @returns The letters of a sum of permissions, such as `cdrwa`. */
-export function permsText(perms: number): string {
+export function formatPerms(perms: number): string {
   return letters.filter(([, bit]) => (perms & bit) !== 0).map(([letter]) => letter).join("");
 }
 
@@ -65,13 +65,15 @@ export function permsText(perms: number): string {
  *
  * @see Apache's GetAclCommand, ToStringOutputArchive.escapeString
  */
-export function aclText(acl: readonly Acl[]): string {
-  return acl.map(({ scheme, id, perms }) => `${juteText(scheme)},${juteText(id)}\n: ${permsText(perms)}`)
+export function formatAcl(acl: readonly Acl[]): string {
+  return acl.map(({ scheme, id, perms }) =>
+    `${formatJuteString(scheme)},${formatJuteString(id)}\n: ${formatPerms(perms)}`
+  )
     .join("\n");
 }
 
 /** @returns A key that is the same for two ACLs only if they are equal. */
-export function aclKey(acl: readonly Acl[]): string {
+export function computeAclKey(acl: readonly Acl[]): string {
   return JSON.stringify(acl.map(({ perms, scheme, id }) => [perms, scheme, id]));
 }
 
@@ -85,8 +87,8 @@ export function hasHiddenHash(acl: readonly Acl[]): boolean {
   return acl.some(({ scheme, id }) => scheme === "digest" && id?.endsWith(":x") === true);
 }
 
-export function aclJson(acl: readonly Acl[]): Json {
-  return acl.map(({ scheme, id, perms }) => ({ scheme, id, perms: permsText(perms) }));
+export function aclToJson(acl: readonly Acl[]): Json {
+  return acl.map(({ scheme, id, perms }) => ({ scheme, id, perms: formatPerms(perms) }));
 }
 
 const juteEscapes: Readonly<Record<string, string>> = {
@@ -98,6 +100,6 @@ const juteEscapes: Readonly<Record<string, string>> = {
   "%": "%25",
 };
 
-function juteText(text: string | null): string {
+function formatJuteString(text: string | null): string {
   return text === null ? "" : `'${showText(text.replace(/[\0\n\r,}%]/g, (char) => juteEscapes[char]))}`;
 }

@@ -30,7 +30,7 @@ export function positionInSpan({ startMs, endMs }: TimeSpan, atMs: number): numb
 }
 
 /** @returns The value rounded up to 1, 2 or 5 times a power of ten, so that the scale seldom changes. */
-export function niceMax(value: number): number {
+export function roundUpAxisMax(value: number): number {
   if (value <= 1) return 1;
   const power = 10 ** Math.floor(Math.log10(value));
   return [1, 2, 5, 10].map((each) => each * power).find((each) => each >= value) ?? value;
@@ -42,7 +42,7 @@ const gapMs = 5_000;
 const dash = 3;
 
 /** @returns An SVG path in a box of this size. A gap in the figures is a gap in the line. */
-export function linePath(
+export function buildSvgPath(
   points: readonly Point[],
   span: TimeSpan,
   { width, height, max }: { readonly width: number; readonly height: number; readonly max: number },

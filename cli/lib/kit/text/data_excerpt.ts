@@ -12,11 +12,11 @@ const shownCharacters = 60;
  */
 export function describeData(data: Uint8Array | null | undefined, isShown: boolean): string {
   if (!data?.length) return "";
-  return isShown ? dataExcerpt(data) : `(protected: ${formatCount(data.length, "byte")})`;
+  return isShown ? formatDataExcerpt(data) : `(protected: ${formatCount(data.length, "byte")})`;
 }
 
 /** @returns Data for one line of text, cut if it is long. */
-export function dataExcerpt(data: Uint8Array): string {
+export function formatDataExcerpt(data: Uint8Array): string {
   // A character has at most four bytes, so further bytes would never be shown.
   const isLong = data.length > shownCharacters * 4;
   const text = showData(isLong ? data.subarray(0, shownCharacters * 4) : data).replaceAll("\n", "\\n")

@@ -12,12 +12,12 @@ const zoneLocales = ["en-US", "en-GB", "en-AU", "en-NZ", "en-IN", "en-ZA", "ja-J
  * @param ms Milliseconds since 1970.
  * @see Apache's StatPrinter
  */
-export function javaDate(ms: number): string {
+export function formatLikeJavaDate(ms: number): string {
   const date = new Date(ms);
   const two = (value: number) => String(value).padStart(2, "0");
   const time = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
   return `${days[date.getDay()]} ${months[date.getMonth()]} ${two(date.getDate())} ${time} ${
-    zoneName(date)
+    getZoneName(date)
   } ${date.getFullYear()}`;
 }
 
@@ -27,7 +27,7 @@ export function javaDate(ms: number): string {
  */
 const zoneNames = new Map<number, string>();
 
-function zoneName(date: Date): string {
+function getZoneName(date: Date): string {
   const minutes = -date.getTimezoneOffset();
   let name = zoneNames.get(minutes);
   if (name === undefined) {
@@ -44,14 +44,14 @@ function findZoneName(date: Date, minutes: number): string {
     if (Intl.DateTimeFormat().resolvedOptions().timeZone.endsWith("UTC")) return "UTC";
   }
   for (const locale of zoneLocales) {
-    const name = zonePart(date, locale);
+    const name = formatZoneInLocale(date, locale);
     if (/^[A-Z]{2,5}$/.test(name)) return name;
   }
   const hours = String(Math.floor(Math.abs(minutes) / 60)).padStart(2, "0");
   return `GMT${minutes < 0 ? "-" : "+"}${hours}:${String(Math.abs(minutes) % 60).padStart(2, "0")}`;
 }
 
-function zonePart(date: Date, locale: string): string {
+function formatZoneInLocale(date: Date, locale: string): string {
   const parts = new Intl.DateTimeFormat(locale, { timeZoneName: "short" }).formatToParts(date);
   return parts.find((part) => part.type === "timeZoneName")?.value ?? "";
 }

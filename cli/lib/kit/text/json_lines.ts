@@ -31,7 +31,7 @@ function countKeys(text: string): number {
  * @returns The line of the value that these keys lead to; if there is none, that of the nearest value above
  *   it.
  */
-export function lineOfKeys(text: string, keys: readonly PropertyKey[]): number {
+export function findLineOfKeyPath(text: string, keys: readonly PropertyKey[]): number {
   let found = 0;
   new Scanner(text, (path, offset) => {
     if (path.every((key, at) => key === keys[at])) found = offset;
@@ -60,22 +60,22 @@ class Scanner {
   }
 
   scan(): void {
-    this.#value();
+    this.#scanValue();
     this.#skip(blanks);
     if (this.#at < this.#text.length) this.#fail("the end");
   }
 
-  #value(): void {
+  #scanValue(): void {
     this.#skip(blanks);
     this.#onValue(this.#path, this.#at);
     if (this.#consume("{")) {
       const keys = new Set<string>();
-      this.#scanItems("}", () => this.#key(keys));
+      this.#scanItems("}", () => this.#scanKey(keys));
     } else if (this.#consume("[")) {
       let index = 0;
       this.#scanItems("]", () => index++);
     } else if (this.#consume('"')) {
-      this.#restOfString();
+      this.#scanRestOfString();
     } else if (!this.#skip(literal)) {
       this.#fail("a value");
     }
@@ -85,16 +85,16 @@ class Scanner {
     if (this.#consume(end)) return;
     do {
       this.#path.push(readKey());
-      this.#value();
+      this.#scanValue();
       this.#path.pop();
     } while (this.#consume(","));
     if (!this.#consume(end)) this.#fail(`"," or "${end}"`);
   }
 
-  #key(earlier: Set<string>): string {
+  #scanKey(earlier: Set<string>): string {
     if (!this.#consume('"')) this.#fail("a key in double quotes");
     const start = this.#at - 1;
-    this.#restOfString();
+    this.#scanRestOfString();
     const quoted = this.#text.slice(start, this.#at);
     const key: string = JSON.parse(quoted);
     if (earlier.has(key)) {
@@ -105,7 +105,7 @@ class Scanner {
     return key;
   }
 
-  #restOfString(): void {
+  #scanRestOfString(): void {
     do this.#skip(plainCharacters); while (this.#skip(escape));
     if (this.#text[this.#at] === "\\") this.#fail("an escape such as \\n or \\\\");
     if (this.#text[this.#at] !== '"') this.#fail("a closing quote");

@@ -28,16 +28,16 @@ export async function* decodeLines(
     rest = lines.pop() ?? "";
     for (const line of lines) {
       number++;
-      yield plainLine(line);
+      yield stripBomAndCarriageReturn(line);
     }
   }
-  rest = plainLine(rest + decode());
+  rest = stripBomAndCarriageReturn(rest + decode());
   // A carriage return alone ends a line only if the text has no line feed at all.
   if (rest !== "") yield* number === 1 ? rest.split("\r") : [rest];
 }
 
 /** Files that were joined by `cat` or `type` have a byte-order mark at the start of each part. */
-function plainLine(line: string): string {
+function stripBomAndCarriageReturn(line: string): string {
   return line.startsWith("\ufeff") || line.endsWith("\r") ? line.replace(/^\ufeff|\r+$/g, "") : line;
 }
 

@@ -1,5 +1,5 @@
 /** @returns `81 MB`, `1.5 GB`. */
-export function bytesText(bytes: number): string {
+export function formatBytes(bytes: number): string {
   const units = ["bytes", "KB", "MB", "GB", "TB"];
   let unit = 0;
   let value = bytes;
@@ -11,7 +11,7 @@ export function bytesText(bytes: number): string {
 }
 
 /** @returns At most two units: `3 d 4 h`, `2 min 5 s`, `12 s`. */
-export function durationText(ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   const units: readonly (readonly [string, number])[] = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]];
   const first = units.findIndex(([, size]) => seconds >= size);

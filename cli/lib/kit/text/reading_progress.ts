@@ -3,9 +3,9 @@ import type { Disk } from "../../../../src/base/disk.ts";
 import { nodeDisk } from "../../../../src/io/node_disk.ts";
 import { writeErr } from "../output.ts";
 import { Progress } from "./progress.ts";
-import { isScreen } from "./style.ts";
+import { isCursorTerminal } from "./style.ts";
 
-export function showReading(disk: Disk, line: Progress): Disk {
+export function withReadProgress(disk: Disk, line: Progress): Disk {
   return {
     ...disk,
     open(path, mode) {
@@ -30,10 +30,10 @@ export function showReading(disk: Disk, line: Progress): Disk {
 
 /** Shown only if the command's output goes to the terminal. It would disturb a pager's screen. */
 export const progressLine = new Progress(
-  isScreen() && isatty(2) ? writeErr : null,
+  isCursorTerminal() && isatty(2) ? writeErr : null,
   () => performance.now(),
   500,
 );
 
 /** The real disk, wrapped to show a progress line while a command reads large files. */
-export const readDisk: Disk = showReading(nodeDisk, progressLine);
+export const readDisk: Disk = withReadProgress(nodeDisk, progressLine);

@@ -11,7 +11,7 @@ const unsafe = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]|\r
 const unsafeOrBackslash = /[\0-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\\]/gu;
 
 /** @returns The bytes as text; null if they are not UTF-8. */
-export function utf8Text(bytes: Uint8Array): string | null {
+export function tryDecodeUtf8(bytes: Uint8Array): string | null {
   try {
     return strict.decode(bytes);
   } catch {
@@ -24,19 +24,19 @@ export function utf8Text(bytes: Uint8Array): string | null {
  * between double quotes, the result gives the same bytes again.
  */
 export function showData(bytes: Uint8Array): string {
-  const text = utf8Text(bytes);
+  const text = tryDecodeUtf8(bytes);
   return text === null ? escapeData(bytes) : showText(text);
 }
 
 /** Like {@linkcode showData}, but always on one line: it also escapes line feeds, tabs and backslashes. */
 export function escapeData(bytes: Uint8Array): string {
-  const text = utf8Text(bytes);
+  const text = tryDecodeUtf8(bytes);
   if (text !== null) return escapeText(text);
   let shown = "";
   for (let at = 0; at < bytes.length;) {
-    const length = sequenceLength(bytes, at);
+    const length = measureUtf8Sequence(bytes, at);
     if (length === 0) {
-      shown += byteEscape(bytes[at]);
+      shown += escapeByte(bytes[at]);
       at++;
     } else {
       shown += escapeText(strict.decode(bytes.subarray(at, at + length)));
@@ -95,18 +95,18 @@ function escapeText(text: string): string {
     if (char === "\n") return "\\n";
     if (char === "\r") return "\\r";
     if (char === "\t") return "\\t";
-    return Array.from(encoder.encode(char), byteEscape).join("");
+    return Array.from(encoder.encode(char), escapeByte).join("");
   });
 }
 
-function byteEscape(byte: number): string {
+function escapeByte(byte: number): string {
   return `\\x${byte.toString(16).padStart(2, "0")}`;
 }
 
 /** @returns Length of the UTF-8 sequence at this place; 0 if there is none. */
-function sequenceLength(bytes: Uint8Array, at: number): number {
+function measureUtf8Sequence(bytes: Uint8Array, at: number): number {
   const lead = bytes[at];
   const length = lead < 0x80 ? 1 : lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : lead < 0xf5 ? 4 : 0;
   if (length === 0 || at + length > bytes.length) return 0;
-  return utf8Text(bytes.subarray(at, at + length)) === null ? 0 : length;
+  return tryDecodeUtf8(bytes.subarray(at, at + length)) === null ? 0 : length;
 }

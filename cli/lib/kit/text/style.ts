@@ -12,11 +12,11 @@ export const plain: Paint = (_style, text) => text;
 export const colored: Paint = (style, text) => styleText(style, text, { validateStream: false });
 
 /** @returns True if stdout is a terminal that can move its cursor. */
-export function isScreen(): boolean {
+export function isCursorTerminal(): boolean {
   return isatty(1) && process.env.TERM !== "dumb";
 }
 
 /** @returns Colours if stdout is a terminal and NO_COLOR is not set. */
-export function choosePaint(screen: boolean): Paint {
+export function chooseStyler(screen: boolean): Paint {
   return screen && !process.env.NO_COLOR ? colored : plain;
 }

@@ -26,14 +26,14 @@ const ellipsis = "…";
  *
  * @returns A line of titles and one per row, without trailing blanks.
  */
-export function tableLines(
+export function formatTableLines(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
   { width = Infinity, paint = plain }: TableOptions = {},
 ): string[] {
   const cells = [columns.map(({ title }): Cell => ({ text: title, style: "dim" })), ...rows];
   const widths = columns.map((_, column) => Math.max(...cells.map((row) => widthOf(row[column]))));
-  const shown = fittingColumns(columns, widths, width);
+  const shown = selectFittingColumns(columns, widths, width);
   return cells.map((row) => {
     let line = "";
     let room = width;
@@ -42,7 +42,7 @@ export function tableLines(
       const cellWidth = Math.max(0, Math.min(widths[column], room - before.length));
       const text = cut(cellText(row[column]), cellWidth);
       const blanks = " ".repeat(cellWidth - Bun.stringWidth(text));
-      const styled = styledText(row[column], text, paint);
+      const styled = applyCellStyle(row[column], text, paint);
       const last = place === shown.length - 1;
       line += (cellWidth === 0 ? "" : before) +
         (columns[column].right ? blanks + styled : last ? styled : styled + blanks);
@@ -64,7 +64,11 @@ export function cut(text: string, width: number): string {
   return kept + ellipsis;
 }
 
-function fittingColumns(columns: readonly Column[], widths: readonly number[], width: number): number[] {
+function selectFittingColumns(
+  columns: readonly Column[],
+  widths: readonly number[],
+  width: number,
+): number[] {
   let shown = columns.map((_, column) => column);
   const total = () => shown.reduce((sum, column) => sum + widths[column], (shown.length - 1) * gap.length);
   while (total() > width) {
@@ -84,6 +88,6 @@ function widthOf(cell: Cell): number {
   return Bun.stringWidth(cellText(cell));
 }
 
-function styledText(cell: Cell, text: string, paint: Paint): string {
+function applyCellStyle(cell: Cell, text: string, paint: Paint): string {
   return typeof cell === "string" || text === "" ? text : paint(cell.style, text);
 }

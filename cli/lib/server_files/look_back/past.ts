@@ -75,12 +75,12 @@ export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid):
  * @returns Null if there is no complete snapshot.
  * @throws {CorruptLogError | DiskError}
  */
-export function findReach({ disk, dirs }: PastFiles, tree: DataTree): Reach | null {
+export function findRecoverableRange({ disk, dirs }: PastFiles, tree: DataTree): Reach | null {
   for (const snapshot of listCompleteSnapshots(disk, dirs.snapshots)) {
     const exactFrom = tryLoadSnapshot(disk, snapshot, tree, null);
     if (exactFrom === null) continue;
     const oldest = { zxid: exactFrom, timeMs: timeAt({ disk, dirs }, exactFrom) };
-    return { oldest, newest: newestMoment({ disk, dirs }) ?? oldest };
+    return { oldest, newest: findNewestMoment({ disk, dirs }) ?? oldest };
   }
   return null;
 }
@@ -141,7 +141,7 @@ function timeAt({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
   return reader.next() ? txnTimeOf(reader.bytes, reader.start) : null;
 }
 
-function newestMoment({ disk, dirs }: PastFiles): Moment | null {
+function findNewestMoment({ disk, dirs }: PastFiles): Moment | null {
   const logs = listByZxid(disk, dirs.logs, "log");
   let newest: Moment | null = null;
   for (let index = logs.length - 1; index >= 0; index--) {

@@ -42,11 +42,11 @@ export function outcomeOf(
 ): Outcome {
   const counters = new Counters();
   const [get, set] = [operationNames.indexOf("get"), operationNames.indexOf("set")];
-  for (let turn = 0; turn < gets; turn++) counters.done(get, ms);
-  for (let turn = 0; turn < sets; turn++) counters.done(set, setMs || ms);
-  if (failed > 0) counters.failed(set, "NOAUTH", failed);
+  for (let turn = 0; turn < gets; turn++) counters.recordSuccess(get, ms);
+  for (let turn = 0; turn < sets; turn++) counters.recordSuccess(set, setMs || ms);
+  if (failed > 0) counters.recordFailure(set, "NOAUTH", failed);
   const outcome = new Outcome({ ...load, ...plan });
-  outcome.add([JSON.parse(JSON.stringify(counters.take(1000)))]);
+  outcome.add([JSON.parse(JSON.stringify(counters.drainTick(1000)))]);
   outcome.ends = ends.map((own) => ({ ...end, ...own }));
   return outcome;
 }

@@ -10,7 +10,7 @@ function phasesOf(latenciesMs: readonly (number | null)[], ...faults: FaultSpan[
     if (ms !== null) tally.addLatency(ms);
     phases.add({ atMs: (at + 1) * 1000, tally }, faults);
   }
-  return phases.figures().map(({ phase, fromMs, maxMs }) => `${phase} ${fromMs}: ${maxMs}`);
+  return phases.summarize().map(({ phase, fromMs, maxMs }) => `${phase} ${fromMs}: ${maxMs}`);
 }
 
 test("a reply that a fault has delayed counts for the fault, however late it comes", () => {

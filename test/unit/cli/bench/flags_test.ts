@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { buildReadWriteMix, parseMix } from "../../../../cli/bench/load/operations.ts";
 import { count, fault, goal, list, percent, range, vary } from "../../../../cli/bench/flags.ts";
-import { durationMs, wholeNumberParser } from "../../../../cli/lib/kit/flags.ts";
+import { parseDurationFlag, wholeNumberParser } from "../../../../cli/lib/kit/flags.ts";
 import type { BenchFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { planRound, readQuestion } from "../../../../cli/bench/question.ts";
@@ -35,20 +35,22 @@ describe("--mix", () => {
 
 describe("values of flags", () => {
   test("durations have a unit, or are seconds", () => {
-    expect(["500ms", "10s", "1.5", "2m", "1h"].map(durationMs)).toEqual([
+    expect(["500ms", "10s", "1.5", "2m", "1h"].map(parseDurationFlag)).toEqual([
       500,
       10_000,
       1500,
       120_000,
       3_600_000,
     ]);
-    expect(["1min", "30sec", "2 minutes", "1hr"].map(durationMs)).toEqual([
+    expect(["1min", "30sec", "2 minutes", "1hr"].map(parseDurationFlag)).toEqual([
       60_000,
       30_000,
       120_000,
       3_600_000,
     ]);
-    for (const bad of ["", "x", "-1s", "25h", "1d", "1mo", "1 "]) expect(() => durationMs(bad)).toThrow();
+    for (const bad of ["", "x", "-1s", "25h", "1d", "1mo", "1 "]) {
+      expect(() => parseDurationFlag(bad)).toThrow();
+    }
   });
 
   test("sizes are fixed or a range, in bytes or by 1024", () => {

@@ -23,9 +23,9 @@ describe("a goal", () => {
 
   test("on the 99.9th percentile allows one slow request among exactly 1,000", () => {
     const counters = new Counters();
-    counters.done(0, 500);
+    counters.recordSuccess(0, 500);
     const outcome = outcomeOf({ gets: 999, ms: 1 }, { plan: { rate: 1000 } });
-    outcome.add([counters.take(1001)]);
+    outcome.add([counters.drainTick(1001)]);
     expect(judge(outcome, { conditions: goal("p99.9<2ms") }).passed).toBe(true);
   });
 
@@ -44,9 +44,9 @@ describe("a goal", () => {
         ends: [{ lostConnections: 9, lostSessions }],
       });
       const counters = new Counters();
-      counters.failed(0, "CONNECTIONLOSS", 100);
-      counters.waited(0, waitedMs, 100);
-      const { tally: { errors } } = outcome.add([counters.take(1000)]);
+      counters.recordFailure(0, "CONNECTIONLOSS", 100);
+      counters.recordWait(0, waitedMs, 100);
+      const { tally: { errors } } = outcome.add([counters.drainTick(1000)]);
       const { lines } = judge(outcome, { conditions: goal("max<500ms") }, [{
         phases: [{ phase, errors } as PhaseFigures],
       }]);

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { keyPicker } from "../../../../cli/bench/load/key_picker.ts";
+import { createKeyPicker } from "../../../../cli/bench/load/key_picker.ts";
 import { seededRandom } from "../../../../src/base/random.ts";
 
 function countsOf(distribution: "uniform" | "zipf", keys: number, picks: number): number[] {
-  const pick = keyPicker(distribution, keys, seededRandom(3));
+  const pick = createKeyPicker(distribution, keys, seededRandom(3));
   const counts = new Array<number>(keys).fill(0);
   for (let turn = 0; turn < picks; turn++) counts[pick()]++;
   return counts;

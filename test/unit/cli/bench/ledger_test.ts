@@ -16,5 +16,5 @@ test("the ledger counts acknowledged writes by their counters, and those without
   for (const isSuccess of [true, true, false, true]) ledger.onReply(one, isSuccess);
   ledger.onReply(other, true);
   ledger.onLost(other);
-  expect(ledger.toShare()).toEqual({ acknowledged: [[key, 2], [directory, 1], [otherKey, 1]], unknown: 1 });
+  expect(ledger.serialize()).toEqual({ acknowledged: [[key, 2], [directory, 1], [otherKey, 1]], unknown: 1 });
 });

@@ -25,9 +25,9 @@ function lineAfter(
   const [counters, outcome] = [new Counters(), new Outcome(load)];
   for (const { nowMs: at, done, failed = 0, waitingMs } of ticks) {
     nowMs = at;
-    for (let turn = 0; turn < done; turn++) counters.done(0, 2);
-    for (let turn = 0; turn < failed; turn++) counters.failed(0, "CONNECTIONLOSS");
-    live.onInterval(outcome.add([counters.take(at, waitingMs)]));
+    for (let turn = 0; turn < done; turn++) counters.recordSuccess(0, 2);
+    for (let turn = 0; turn < failed; turn++) counters.recordFailure(0, "CONNECTIONLOSS");
+    live.onInterval(outcome.add([counters.drainTick(at, waitingMs)]));
     live.draw();
   }
   return shown;
@@ -90,7 +90,7 @@ describe("the time left", () => {
   test("with --ops follows from the first replies", () => {
     const clock = clockAfter({ ops: 1000, warmup: 0 });
     expect(clock.estimate()).toBeUndefined();
-    clock.onInterval({ atMs: 200, tally: outcomeOf({ gets: 10 }).tally() }, 1000);
+    clock.onInterval({ atMs: 200, tally: outcomeOf({ gets: 10 }).mergeTallies() }, 1000);
     expect(clock.estimate()!.most).toBe(20_000);
   });
 });

@@ -7,7 +7,7 @@ import type { CpuUse } from "../../../../cli/bench/machine.ts";
 import { Outcome, Seconds } from "../../../../cli/bench/outcome.ts";
 import { formatCsv, formatMarkdown, formatText } from "../../../../cli/bench/report/formats.ts";
 import { formatHtml } from "../../../../cli/bench/report/html.ts";
-import { bar, histogramLines, sparkline } from "../../../../cli/bench/report/plots.ts";
+import { drawBar, drawHistogram, drawSparkline } from "../../../../cli/bench/report/plots.ts";
 import { buildResult } from "../../../../cli/bench/result.ts";
 import { end, load, outcomeOf, plainRunOf, roundOf, runOf } from "./_outcome.ts";
 
@@ -29,8 +29,8 @@ describe("a result", () => {
     const outcome = new Outcome(load);
     const counters = new Counters();
     const tick = (atMs: number, done: number) => {
-      for (let turn = 0; turn < done; turn++) counters.done(0, 2);
-      return counters.take(atMs, done === 0 ? atMs - 400 : 0);
+      for (let turn = 0; turn < done; turn++) counters.recordSuccess(0, 2);
+      return counters.drainTick(atMs, done === 0 ? atMs - 400 : 0);
     };
     for (const [at, done] of [10, 20, 0, 0, 0, 0].entries()) {
       outcome.add([tick(200 * at + 200, done), tick(200 * at + 200, done)]);
@@ -199,16 +199,16 @@ describe("the text", () => {
   });
 
   test("bars are proportional, and a small value never has an empty one", () => {
-    expect([0.5, 0.001, 0, 1].map((part) => bar(part, 4))).toEqual(["██  ", "▏   ", "    ", "████"]);
+    expect([0.5, 0.001, 0, 1].map((part) => drawBar(part, 4))).toEqual(["██  ", "▏   ", "    ", "████"]);
   });
 
   test("a sparkline puts steps together where there are too many", () => {
-    expect(sparkline([0, 4, 8], 10)).toBe("▁▅█");
-    expect(sparkline([0, 0, 8, 8], 2)).toBe("▁█");
+    expect(drawSparkline([0, 4, 8], 10)).toBe("▁▅█");
+    expect(drawSparkline([0, 0, 8, 8], 2)).toBe("▁█");
   });
 
   test("the histogram goes from the first to the last latency", () => {
-    const lines = histogramLines([{ upToMs: 0.108, count: 2 }, { upToMs: 0.128, count: 1 }, {
+    const lines = drawHistogram([{ upToMs: 0.108, count: 2 }, { upToMs: 0.128, count: 1 }, {
       upToMs: 0.609,
       count: 1,
     }], 60);
@@ -428,10 +428,10 @@ test("--ticks reports each second once, also one without a reply", () => {
   const seconds = new Seconds((second) => told.push(second));
   const [outcome, counters] = [new Outcome(load), new Counters()];
   for (let atMs = 200; atMs <= 2000; atMs += 200) {
-    if (atMs <= 1000) counters.done(0, 2);
-    seconds.add(outcome.add([counters.take(atMs, Math.max(0, atMs - 1000))]));
+    if (atMs <= 1000) counters.recordSuccess(0, 2);
+    seconds.add(outcome.add([counters.drainTick(atMs, Math.max(0, atMs - 1000))]));
   }
-  seconds.add(outcome.add([counters.take(2003)]));
+  seconds.add(outcome.add([counters.drainTick(2003)]));
   seconds.end();
   expect(told).toEqual([
     { second: 1, done: 5, errors: 0, p99Ms: 2, maxMs: 2 },

@@ -25,9 +25,9 @@ test("adding two, as JSON, is counting all in one", () => {
   const sum = new Tally();
   for (const part of [tallyOf([0.5, 7, 50]), tallyOf([7, 9000])]) {
     part.addError("NONODE", 2);
-    sum.add(JSON.parse(JSON.stringify(part.share())));
+    sum.add(JSON.parse(JSON.stringify(part.serialize())));
   }
-  expect(sum.share()).toEqual({ ...tallyOf([0.5, 7, 50, 7, 9000]).share(), errors: { NONODE: 4 } });
+  expect(sum.serialize()).toEqual({ ...tallyOf([0.5, 7, 50, 7, 9000]).serialize(), errors: { NONODE: 4 } });
   expect(sum.failed).toBe(4);
 });
 
@@ -45,7 +45,7 @@ test("without samples there are no figures, and a clock that went back counts as
 test("a latency that is added several times at once counts as if one by one", () => {
   const atOnce = new Tally();
   atOnce.addLatency(7, 3);
-  expect(atOnce.share()).toEqual(tallyOf([7, 7, 7]).share());
+  expect(atOnce.serialize()).toEqual(tallyOf([7, 7, 7]).serialize());
 });
 
 test("mean and deviation are those of the latencies", () => {
@@ -55,5 +55,9 @@ test("mean and deviation are those of the latencies", () => {
 });
 
 test("counts between edges add up to the total", () => {
-  expect(tallyOf([0.002, 0.0625, 0.07, 1000]).latenciesUs.countsBetween([0, 64, 128])).toEqual([2, 1, 1]);
+  expect(tallyOf([0.002, 0.0625, 0.07, 1000]).latenciesUs.countValuesBetween([0, 64, 128])).toEqual([
+    2,
+    1,
+    1,
+  ]);
 });

@@ -3,14 +3,14 @@ import { expect, test } from "bun:test";
 import { groupBySubtree } from "../../../../cli/console/znode_history.ts";
 import { dropNestedPaths, writeRequest } from "../../../../cli/console/write_requests.ts";
 import {
-  aclText,
+  formatAclEntry,
+  formatPermissions,
   mergeAcl,
-  permissionsText,
   readAclText,
 } from "../../../../cli/console/web/changes/acl_entries.ts";
 import {
-  counterText,
-  hexText,
+  formatCounter,
+  formatHex,
   parseCounter,
   parseHex,
 } from "../../../../cli/console/web/changes/hex_text.ts";
@@ -18,8 +18,8 @@ import { pack, unpack } from "../../../../cli/console/web/gzip.ts";
 
 test("bytes can be edited as hex, with or without blanks", () => {
   const bytes = Uint8Array.from({ length: 20 }, (_, i) => i * 13 % 256);
-  expect(hexText(bytes).split("\n")).toHaveLength(2);
-  expect(parseHex(hexText(bytes))).toEqual(bytes);
+  expect(formatHex(bytes).split("\n")).toHaveLength(2);
+  expect(parseHex(formatHex(bytes))).toEqual(bytes);
   expect(parseHex("00FF 1\n2")).toEqual(Uint8Array.of(0, 255, 0x12));
   expect(() => parseHex("0g")).toThrow("“g” is not a hexadecimal digit");
   expect(() => parseHex("012")).toThrow("one digit is missing");
@@ -27,10 +27,10 @@ test("bytes can be edited as hex, with or without blanks", () => {
 
 test("counters keep their length", () => {
   for (const [text, length] of [["42", 4], ["-1", 8]] as const) {
-    expect(counterText(parseCounter(text, length))).toBe(text);
+    expect(formatCounter(parseCounter(text, length))).toBe(text);
     expect(parseCounter(text, length)).toHaveLength(length);
   }
-  expect(counterText(Uint8Array.of(1, 2, 3))).toBe(null);
+  expect(formatCounter(Uint8Array.of(1, 2, 3))).toBe(null);
   expect(() => parseCounter("2147483648", 4)).toThrow("does not fit into 4 bytes");
   expect(() => parseCounter("1.5", 4)).toThrow("not a whole number");
 });
@@ -43,8 +43,8 @@ test("data that was unpacked for editing is packed again", async () => {
 test("an entry of an ACL may have colons in its id", () => {
   const entry = { scheme: "digest", id: "super:hash=", perms: "rw" };
   expect(readAclText("digest:super:hash=:rw")).toEqual(entry);
-  expect(aclText(entry)).toBe("digest:super:hash=:rw");
-  expect(["cdrwa", "r", "", "rw"].map(permissionsText)).toEqual([
+  expect(formatAclEntry(entry)).toBe("digest:super:hash=:rw");
+  expect(["cdrwa", "r", "", "rw"].map(formatPermissions)).toEqual([
     "everything",
     "read",
     "nothing",

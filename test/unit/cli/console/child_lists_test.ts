@@ -60,7 +60,8 @@ describe.each([["short", 3], ["long", 1500]])("a %s list of children", (_length,
     const parent = new Parent(count);
     let changes = 0;
     const lists = new ChildLists(parent.client, () => changes++);
-    const expectSame = async () => expect([...await lists.names("/p")]).toEqual(parent.children.toSorted());
+    const expectSame = async () =>
+      expect([...await lists.listChildren("/p")]).toEqual(parent.children.toSorted());
     await expectSame();
     parent.create("c0001-new");
     expect(changes).toBe(1);
@@ -75,12 +76,12 @@ describe.each([["short", 3], ["long", 1500]])("a %s list of children", (_length,
 test("a long list is read once, and again after a reconnect", async () => {
   const parent = new Parent(1500);
   const lists = new ChildLists(parent.client, () => {});
-  await lists.names("/p");
+  await lists.listChildren("/p");
   parent.create("d");
-  await lists.names("/p");
+  await lists.listChildren("/p");
   expect(parent.reads).toBe(1);
   parent.children.push("missed");
   parent.reconnect();
-  expect(await lists.names("/p")).toContain("missed");
+  expect(await lists.listChildren("/p")).toContain("missed");
   expect(parent.reads).toBe(2);
 });

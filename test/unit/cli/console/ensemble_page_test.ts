@@ -1,15 +1,20 @@
 /** What the page makes of the servers' figures. */
 import { describe, expect, test } from "bun:test";
 import type { Probe, Sample, ServerView } from "../../../../cli/console/ensemble_messages.ts";
-import { chooseTimeSpan, linePath, niceMax, valueAt } from "../../../../cli/lib/kit/text/chart_lines.ts";
+import {
+  buildSvgPath,
+  chooseTimeSpan,
+  roundUpAxisMax,
+  valueAt,
+} from "../../../../cli/lib/kit/text/chart_lines.ts";
 import { findLongestPause, findPauses } from "../../../../cli/console/web/client_pauses.ts";
 import { mergeRuns } from "../../../../cli/console/web/runs.ts";
 import {
   applyUpdate,
+  describeQuorum,
   findEpochStarts,
   listActions,
   nothingKnown,
-  quorumText,
   summarizeEnsemble,
 } from "../../../../cli/console/web/ensemble_state.ts";
 
@@ -37,13 +42,13 @@ describe("charts", () => {
   });
 
   test("have round scales", () => {
-    expect([0, 0.3, 1.2, 7, 34, 180, 999].map(niceMax)).toEqual([1, 1, 2, 10, 50, 200, 1000]);
+    expect([0, 0.3, 1.2, 7, 34, 180, 999].map(roundUpAxisMax)).toEqual([1, 1, 2, 10, 50, 200, 1000]);
   });
 
   test("leave a gap where nothing is known", () => {
     const points = [[0, 1], [1, 2], [2, null], [10, 1], [20, 2], [21, 0]]
       .map(([s, value]) => ({ atMs: s! * 1000, value }));
-    const path = linePath(points, { startMs: 0, endMs: 30_000 }, { width: 30, height: 12, max: 2 });
+    const path = buildSvgPath(points, { startMs: 0, endMs: 30_000 }, { width: 30, height: 12, max: 2 });
     expect(path).toBe("M0.0 6.0L1.0 1.0M8.5 6.0h3M20.0 1.0L21.0 11.0");
     expect(valueAt(points, 1_500)).toBe(2);
     expect(valueAt(points, 17_000)).toBe(null);
@@ -53,7 +58,7 @@ describe("charts", () => {
 
 test("the quorum is explained for each state", () => {
   const text = (states: readonly string[]) =>
-    quorumText({
+    describeQuorum({
       ...nothingKnown,
       servers: states.map((state, i) => server(i + 1, state)),
       quorum: { voters: states.length, needed: Math.floor(states.length / 2) + 1 },
@@ -78,9 +83,9 @@ test("a quorum that serves is not denied because the page does not see all of it
   } as const;
   // Apache's list of members seldom has the ports for clients, so that a server may not be found in it.
   const listed = ["leader", "follower", "follower"].map((state, i) => server(i + 1, state, { part: null }));
-  expect(quorumText({ ...ensemble, servers: listed })).toEndWith("3 take part: one more may fail.");
+  expect(describeQuorum({ ...ensemble, servers: listed })).toEndWith("3 take part: one more may fail.");
   const alone = { ...ensemble, servers: [server(1, "follower")] };
-  expect(quorumText(alone)).toContain("There is a quorum, but");
+  expect(describeQuorum(alone)).toContain("There is a quorum, but");
   expect(summarizeEnsemble(alone)).toEqual({ text: "Leader unknown · 1 of 1 serving", tone: "warn" });
   expect(summarizeEnsemble({ ...alone, probes: [] }).text).toBe("No leader · 1 of 1 serving");
 });

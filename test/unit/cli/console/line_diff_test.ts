@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { changedLines, diffAllLines, linePairs } from "../../../../cli/console/web/line_diff.ts";
+import { diffAllLines, findChangedLines, pairLines } from "../../../../cli/console/web/line_diff.ts";
 import { slowTest } from "../../../kit/quick_run.ts";
 
 const diff = (before: string, after: string) =>
-  changedLines(before, after).map(({ sign, text }) => sign + text).join("|");
+  findChangedLines(before, after).map(({ sign, text }) => sign + text).join("|");
 
 test("changed lines are shown with some that were kept", () => {
   expect(diff("a\nb\nc", "a\nx\nc")).toBe(" a|-b|+x| c");
@@ -15,11 +15,11 @@ test("changed lines are shown with some that were kept", () => {
 
 test("texts with thousands of changed lines are compared, too", () => {
   const lines = (mark: string) => Array.from({ length: 3000 }, (_, i) => `${mark}${i}`).join("\n");
-  expect(changedLines(lines("a"), lines("b"))).toHaveLength(6000);
+  expect(findChangedLines(lines("a"), lines("b"))).toHaveLength(6000);
 });
 
 test("lines that were replaced stand beside each other", () => {
-  const sides = linePairs(changedLines("a\nold\nb", "a\nnew\nmore\nb"))
+  const sides = pairLines(findChangedLines("a\nold\nb", "a\nnew\nmore\nb"))
     .map(({ before, after }) => [before?.text ?? null, after?.text ?? null]);
   expect(sides).toEqual([["a", "a"], ["old", "new"], [null, "more"], ["b", "b"]]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { ConsoleSite } from "../../../../cli/console/console_site.ts";
-import { readAccess } from "../../../../cli/console/flags.ts";
+import { checkAccessAndReadPassword } from "../../../../cli/console/flags.ts";
 import { Logins } from "../../../../cli/console/logins.ts";
 
 test("each login sees a site of its own, and is checked once for all requests of a page", async () => {
@@ -51,11 +51,19 @@ test("no more than eight logins are checked at once", async () => {
 
 test("an address that others reach needs a login or a password", () => {
   const flags = { port: 0, host: "127.0.0.1", sessionTimeout: 1 };
-  expect(readAccess(flags)).toBe(null);
-  expect(readAccess({ ...flags, host: "10.0.0.1", login: "/ops" })).toBe(null);
-  expect(() => readAccess({ ...flags, host: "10.0.0.1" })).toThrow("--login or --password-file is needed");
-  expect(() => readAccess({ ...flags, login: "/ops", passwordFile: "x" })).toThrow("cannot be combined");
-  expect(() => readAccess({ ...flags, login: "/ops", auth: ["digest:a:b"] })).toThrow("leave out --auth");
-  expect(() => readAccess({ ...flags, login: "ops" })).toThrow("did you mean /ops?");
-  expect(() => readAccess({ ...flags, logDir: "/none" })).toThrow("--log-dir /none: there is no such file");
+  expect(checkAccessAndReadPassword(flags)).toBe(null);
+  expect(checkAccessAndReadPassword({ ...flags, host: "10.0.0.1", login: "/ops" })).toBe(null);
+  expect(() => checkAccessAndReadPassword({ ...flags, host: "10.0.0.1" })).toThrow(
+    "--login or --password-file is needed",
+  );
+  expect(() => checkAccessAndReadPassword({ ...flags, login: "/ops", passwordFile: "x" })).toThrow(
+    "cannot be combined",
+  );
+  expect(() => checkAccessAndReadPassword({ ...flags, login: "/ops", auth: ["digest:a:b"] })).toThrow(
+    "leave out --auth",
+  );
+  expect(() => checkAccessAndReadPassword({ ...flags, login: "ops" })).toThrow("did you mean /ops?");
+  expect(() => checkAccessAndReadPassword({ ...flags, logDir: "/none" })).toThrow(
+    "--log-dir /none: there is no such file",
+  );
 });

@@ -4,7 +4,7 @@ import { listPathsWithPrefix } from "../../../../cli/console/path_completion.ts"
 
 const children: Record<string, readonly string[]> = { "/": ["app", "apple", "zoo"], "/app": ["config"] };
 const lists = {
-  names: (path: string) =>
+  listChildren: (path: string) =>
     path in children
       ? Promise.resolve(children[path])
       : Promise.reject(new NoNodeError(-101, { op: "getChildren", path })),

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { refusalText } from "../../../../cli/console/refusal_text.ts";
+import { describeRefusalForPage } from "../../../../cli/console/refusal_text.ts";
 import { ErrorCode, type ZooKeeper } from "../../../../mod.ts";
 import { createZkError, MultiError } from "../../../../src/client/errors.ts";
 
@@ -9,7 +9,7 @@ const client = {
   exists: (path: string) => Promise.resolve(path === "/zookeeper/quota/app/zookeeper_limits" ? {} : null),
 } as unknown as ZooKeeper;
 const textOf = (code: number, op: string, user: string | null = null) =>
-  refusalText(createZkError(code, { op, path: "/app/a" }), user, client);
+  describeRefusalForPage(createZkError(code, { op, path: "/app/a" }), user, client);
 
 test("a refusal is explained as in the shell, with remedies for the page", async () => {
   expect(await textOf(ErrorCode.quotaExceeded, "setData")).toStartWith(
@@ -27,5 +27,5 @@ test("a refusal is explained as in the shell, with remedies for the page", async
 
 test("of a transaction, the operation that failed is explained", async () => {
   const error = new MultiError(1, [0, ErrorCode.notEmpty], { op: "delete", path: "/app" });
-  expect(await refusalText(error, null, client)).toBe("Node not empty: /app");
+  expect(await describeRefusalForPage(error, null, client)).toBe("Node not empty: /app");
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { ConnectionLossError, ErrorCode, MarshallingError, NoAuthError } from "../../../../mod.ts";
 import { childPath } from "../../../../src/protocol/path.ts";
-import { walkWithin } from "../../../../cli/console/search_limits.ts";
+import { walkWithinLimits } from "../../../../cli/console/search_limits.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
 import { failure } from "../../../kit/failure.ts";
 import { slowTest } from "../../../kit/quick_run.ts";
@@ -18,7 +18,7 @@ async function walkAll(
     {},
 ) {
   const seen: string[] = [];
-  const end = await walkWithin(client, from, visitsMax, signal, (batch) => {
+  const end = await walkWithinLimits(client, from, visitsMax, signal, (batch) => {
     for (const { path, children } of batch) {
       for (const name of children?.names() ?? []) seen.push(childPath(path, name));
     }

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import {
+  countLinesBelow,
   findLineNumber,
   findSortedIndex,
   type Line,
-  linesBelow,
   listVisibleLines,
   type OpenZnode,
 } from "../../../../cli/console/visible_rows.ts";
@@ -23,7 +23,7 @@ describe("the lines of a tree", () => {
     expect(paths(lines)).toEqual(all);
     expect(lines.map(({ depth }) => depth)).toEqual([0, 1, 1, 2, 2, 3, 3, 2, 1, 1]);
     expect(lines.filter(({ isOpen }) => isOpen).map(({ path }) => path)).toEqual(["/", "/b", "/b/y", "/c"]);
-    expect(linesBelow(root)).toBe(all.length - 1);
+    expect(countLinesBelow(root)).toBe(all.length - 1);
   });
 
   test("are the same in every window", () => {

@@ -1,18 +1,18 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { tlsSettings, usedCertificates } from "../../../../cli/ensemble/ensemble_certificates.ts";
+import { readCertificateSettings, tlsSettings } from "../../../../cli/ensemble/ensemble_certificates.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 
 test("the keys of certificates follow an ensemble whose directory was moved, and others stay", () => {
   const directory = makeTempDir();
   const config = join(directory, "zoo.cfg");
-  expect(usedCertificates(directory, config)).toEqual([]);
+  expect(readCertificateSettings(directory, config)).toEqual([]);
   const own = "ssl.crl.location=/etc/revoked.pem\n";
   const lines = tlsSettings("/elsewhere").map((setting) => `${setting.join("=")}\n`);
   writeFileSync(config, own + lines.join(""));
   const paths = tlsSettings(directory).filter(([key]) => key.startsWith("ssl."));
-  expect(usedCertificates(directory, config)).toEqual(paths);
+  expect(readCertificateSettings(directory, config)).toEqual(paths);
   writeFileSync(config, own);
-  expect(usedCertificates(directory, config)).toEqual([]);
+  expect(readCertificateSettings(directory, config)).toEqual([]);
 });

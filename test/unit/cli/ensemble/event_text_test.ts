@@ -1,15 +1,15 @@
 import { describe, expect, test } from "bun:test";
 import { colored } from "../../../../cli/lib/kit/text/style.ts";
-import { eventLines } from "../../../../cli/ensemble/event_text.ts";
+import { formatEventLines } from "../../../../cli/ensemble/event_text.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { planLayout } from "../../../../cli/lib/servers/layout.ts";
-import { dataDirFlag } from "../../../../cli/lib/kit/local_ensemble.ts";
-import { nextSteps } from "../../../../cli/ensemble/next_steps.ts";
+import { formatDataDirFlag } from "../../../../cli/lib/kit/local_ensemble.ts";
+import { formatExampleCommands } from "../../../../cli/ensemble/next_steps.ts";
 import { jsonDisplay, plainDisplay } from "../../../../cli/ensemble/line_displays.ts";
 import { view } from "./_view.ts";
 
 const wallMs = new Date(2026, 0, 2, 3, 4, 5, 6).getTime();
-const lines = (event: LauncherEvent) => eventLines(event, { wallMs, hints: () => ["hint"] });
+const lines = (event: LauncherEvent) => formatEventLines(event, { wallMs, hints: () => ["hint"] });
 
 describe("events", () => {
   test("are one line each, with the time", () => {
@@ -28,7 +28,7 @@ describe("events", () => {
 
   test("show the log of a node without control characters", () => {
     const reason = "ended with code 1: \x1b[2Jboo";
-    const [line] = eventLines({ event: "node", node: view(1, "down", { reason }) }, {
+    const [line] = formatEventLines({ event: "node", node: view(1, "down", { reason }) }, {
       wallMs,
       hints: () => [],
       paint: colored,
@@ -84,25 +84,26 @@ test("JSON displays write one object per line", () => {
 describe("example commands", () => {
   test("names this program, these servers, this leader, and the directory if it is another", () => {
     const three = { zoon: "dist/zoon", hosts: "127.0.0.1:2181", leader: 3, voters: 3 };
-    const elsewhere = nextSteps({ ...three, dataDir: "/tmp/a b" });
+    const elsewhere = formatExampleCommands({ ...three, dataDir: "/tmp/a b" });
     expect(elsewhere).toContain("  dist/zoon shell -s 127.0.0.1:2181 get /hello");
     expect(elsewhere).toContain("  dist/zoon ensemble kill 3 --data-dir '/tmp/a b'");
     expect(elsewhere).toContain("  dist/zoon status -s 127.0.0.1:2181");
     expect(elsewhere).toContain("  dist/zoon console --write --data-dir '/tmp/a b'");
-    const usual = nextSteps({ ...three, dataDir: "zoon-ensemble/" });
+    const usual = formatExampleCommands({ ...three, dataDir: "zoon-ensemble/" });
     expect(usual).toContain("  dist/zoon shell get /hello");
     expect(usual).toContain("  dist/zoon ensemble kill 3");
     expect(usual).toContain("  dist/zoon status");
-    expect(nextSteps({ ...three, dataDir: "x", consoleUrl: "http://127.0.0.1:9/" })).toContain(
+    expect(formatExampleCommands({ ...three, dataDir: "x", consoleUrl: "http://127.0.0.1:9/" })).toContain(
       "  http://127.0.0.1:9/",
     );
     // Nobody would take over.
-    expect(nextSteps({ ...three, dataDir: "zoon-ensemble/", voters: 2 }).join("\n")).not.toContain("kill");
+    expect(formatExampleCommands({ ...three, dataDir: "zoon-ensemble/", voters: 2 }).join("\n")).not
+      .toContain("kill");
   });
 
   test("quotes paths that a shell would split", () => {
-    expect(dataDirFlag("./zoon-ensemble")).toBe("");
-    expect(dataDirFlag("/tmp/five")).toBe(" --data-dir /tmp/five");
-    expect(dataDirFlag("/tmp/$HOME's")).toBe(" --data-dir '/tmp/$HOME'\\''s'");
+    expect(formatDataDirFlag("./zoon-ensemble")).toBe("");
+    expect(formatDataDirFlag("/tmp/five")).toBe(" --data-dir /tmp/five");
+    expect(formatDataDirFlag("/tmp/$HOME's")).toBe(" --data-dir '/tmp/$HOME'\\''s'");
   });
 });

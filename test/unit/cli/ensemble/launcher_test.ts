@@ -14,7 +14,7 @@ import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
 import type { NodeState } from "../../../../cli/lib/servers/node_view.ts";
-import { freeBasePort, randomBasePorts } from "../../../../cli/ensemble/ports.ts";
+import { findFreeBasePort, randomBasePorts } from "../../../../cli/ensemble/ports.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { until } from "../../../kit/wait.ts";
 
@@ -25,7 +25,7 @@ let ensemble: TestEnsemble;
 
 beforeEach(async () => {
   directory = makeTempDir();
-  const basePort = await freeBasePort({ voters: 2, observers: 1 }, randomBasePorts());
+  const basePort = await findFreeBasePort({ voters: 2, observers: 1 }, randomBasePorts());
   ensemble = new TestEnsemble(planLayout({ voters: 2, observers: 1, basePort: basePort! }));
 });
 afterEach(async () => {

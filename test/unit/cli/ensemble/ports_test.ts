@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { basePortMax } from "../../../../cli/lib/servers/ensemble_limits.ts";
 import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import {
-  busyPorts,
-  busyPortsText,
-  freeBasePort,
+  describeBusyPorts,
+  findBusyPorts,
+  findFreeBasePort,
   nextBasePorts,
   type NodePort,
   randomBasePorts,
@@ -33,7 +33,7 @@ function take(port: number, host?: string): Promise<void> {
 }
 
 async function freeBase(): Promise<number> {
-  const base = await freeBasePort(size, randomBasePorts());
+  const base = await findFreeBasePort(size, randomBasePorts());
   if (base === undefined) throw new Error("No free ports");
   return base;
 }
@@ -43,7 +43,7 @@ describe("busyPorts()", () => {
     const basePort = await freeBase();
     await take(basePort + 1);
     await take(basePort + 200);
-    expect(await busyPorts(planLayout({ ...size, basePort }))).toEqual([
+    expect(await findBusyPorts(planLayout({ ...size, basePort }))).toEqual([
       { port: basePort + 1, id: 2, use: "clients" },
       { port: basePort + 200, id: 1, use: "elections" },
     ]);
@@ -52,7 +52,7 @@ describe("busyPorts()", () => {
   test("a port that could be opened is busy if somebody answers there at localhost", async () => {
     const basePort = await freeBase();
     await take(basePort, "::1");
-    expect(await busyPorts(planLayout({ ...size, basePort }))).toEqual([{
+    expect(await findBusyPorts(planLayout({ ...size, basePort }))).toEqual([{
       port: basePort,
       id: 1,
       use: "clients",
@@ -70,8 +70,8 @@ describe("freeBasePort()", () => {
   test("takes the first base at which all ports are free, and none that is too great", async () => {
     const [busy, free] = [await freeBase(), await freeBase()];
     await take(busy + 101);
-    expect(await freeBasePort(size, [basePortMax + 1, busy, free])).toBe(free);
-    expect(await freeBasePort(size, [busy])).toBeUndefined();
+    expect(await findFreeBasePort(size, [basePortMax + 1, busy, free])).toBe(free);
+    expect(await findFreeBasePort(size, [busy])).toBeUndefined();
   });
 });
 
@@ -80,7 +80,7 @@ describe("busyPortsText()", () => {
 
   test("names the process that uses a port if known, and the remedy", () => {
     const ownerOf = (port: number) => port === 2181 ? { pid: 999_999_999, name: "java" } : undefined;
-    expect(busyPortsText(busy, { zoon: "zoon", retry: "zoon ensemble --base-port 3181", ownerOf })).toBe(
+    expect(describeBusyPorts(busy, { zoon: "zoon", retry: "zoon ensemble --base-port 3181", ownerOf })).toBe(
       "port 2181 (node 1, clients) is used by process 999999999 (java)\n" +
         "port 2182 (node 2, clients) is used by another process, or this user is not allowed to open it\n" +
         "port 2183 (node 3, clients) is used by another process, or this user is not allowed to open it\n" +
@@ -103,7 +103,7 @@ describe("busyPortsText()", () => {
       );
       await child.printed("up");
       const ownerOf = () => ({ pid: child.pid, name: "zoon" });
-      expect(busyPortsText(busy.slice(0, 1), { zoon: "zoon", retry: undefined, ownerOf })).toBe(
+      expect(describeBusyPorts(busy.slice(0, 1), { zoon: "zoon", retry: undefined, ownerOf })).toBe(
         `port 2181 (node 1, clients) is used by process ${child.pid} (zoon), node 2 of the ensemble in ${directory}\n` +
           `Stop that ensemble: zoon ensemble down --data-dir ${directory}`,
       );

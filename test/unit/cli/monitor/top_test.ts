@@ -1,7 +1,7 @@
 /** What `zoon top` computes from two measurements. */
 import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../../../cli/lib/servers/server_evidence.ts";
-import { loadBetween } from "../../../../cli/monitor/top/load.ts";
+import { computeEnsembleLoad } from "../../../../cli/monitor/top/load.ts";
 
 function evidence(
   mode: "leader" | "follower",
@@ -64,7 +64,7 @@ test("rates, means and lag come from the difference of two measurements", () => 
       evidence("follower", { zxid: "0x10000001e", received: 3 }),
     ],
   };
-  const load = loadBetween(before, now);
+  const load = computeEnsembleLoad(before, now);
   expect(load).toMatchObject({ writesPerSecond: 8, requestsPerSecond: 100 });
   expect(load.servers[0]).toMatchObject({ requestsPerSecond: 100, fsyncMs: 1.5, lagTxns: 0 });
   expect(load.servers[1].requestsPerSecond).toBeUndefined();
@@ -83,8 +83,8 @@ test("rates, means and lag come from the difference of two measurements", () => 
 test("without an earlier measurement, and after a new epoch, there is no rate", () => {
   const old = { atMs: 0, servers: [evidence("leader", { zxid: "0x1000000ff", received: 1 })] };
   const next = { atMs: 1000, servers: [evidence("leader", { zxid: "0x200000001", received: 2 })] };
-  expect(loadBetween(undefined, next).requestsPerSecond).toBeUndefined();
-  expect(loadBetween(old, next).writesPerSecond).toBeUndefined();
+  expect(computeEnsembleLoad(undefined, next).requestsPerSecond).toBeUndefined();
+  expect(computeEnsembleLoad(old, next).writesPerSecond).toBeUndefined();
 });
 
 test("a server without a leader says why", () => {
@@ -94,7 +94,7 @@ test("a server without a leader says why", () => {
     waiting_next: "start it",
   };
   const servers = [{ ...evidence("follower", { zxid: "0x0", received: 0, figures }), isServing: false }];
-  expect(loadBetween({ atMs: 0, servers }, { atMs: 1000, servers }).servers[0]).toMatchObject({
+  expect(computeEnsembleLoad({ atMs: 0, servers }, { atMs: 1000, servers }).servers[0]).toMatchObject({
     state: "looking",
     problem: "it waits for server 3. It has an empty disk. Next: start it",
   });

@@ -8,8 +8,8 @@ import { Output } from "../../../../cli/shell/output.ts";
 import { checkPath } from "../../../../cli/lib/kit/path_check.ts";
 import { Progress } from "../../../../cli/lib/kit/text/progress.ts";
 import {
-  clientConfigurationProblem,
   dropUnknownFlags,
+  findClientConfigProblem,
   fromApacheFlags,
 } from "../../../../cli/shell/shell_options.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
@@ -219,6 +219,6 @@ test.each([
 });
 
 test("clientConfigurationProblem() names protection that is asked for, however the line is written", () => {
-  expect(clientConfigurationProblem("zookeeper.client.secure yes\n")).toContain("must be true or false");
-  expect(clientConfigurationProblem("zookeeper.client.secure=false\nzookeeper.x=1\n")).toBeNull();
+  expect(findClientConfigProblem("zookeeper.client.secure yes\n")).toContain("must be true or false");
+  expect(findClientConfigProblem("zookeeper.client.secure=false\nzookeeper.x=1\n")).toBeNull();
 });

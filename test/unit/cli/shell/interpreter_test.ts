@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { slowTest } from "../../../kit/quick_run.ts";
 import { AuthFailedError, ConnectionLossError, ErrorCode, NoAuthError, ZkError } from "../../../../mod.ts";
-import { zkErrorSentence } from "../../../../cli/lib/kit/error_text.ts";
+import { formatZkError } from "../../../../cli/lib/kit/error_text.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { withoutSecret } from "../../../../cli/shell/find_command.ts";
 import type { ShellHost } from "../../../../cli/shell/shell_state.ts";
@@ -368,23 +368,23 @@ describe("zkErrorSentence()", () => {
   const about = (code: number, path: string | null = "/a") => new ZkError(code, { op: "create", path });
 
   test("uses Apache's sentences, and KeeperErrorCode for the rest", () => {
-    expect(zkErrorSentence(about(ErrorCode.noNode))).toBe("Node does not exist: /a");
-    expect(zkErrorSentence(about(ErrorCode.badVersion))).toBe("version No is not valid : /a");
-    expect(zkErrorSentence(about(ErrorCode.noAuth))).toBe("Insufficient permission : /a");
-    expect(zkErrorSentence(about(ErrorCode.quotaExceeded))).toBe("Quota has exceeded : /a");
-    expect(zkErrorSentence(about(ErrorCode.noWatcher))).toBe("KeeperErrorCode = No such watcher for /a");
-    expect(zkErrorSentence(about(ErrorCode.reconfigDisabled, null))).toBe(
+    expect(formatZkError(about(ErrorCode.noNode))).toBe("Node does not exist: /a");
+    expect(formatZkError(about(ErrorCode.badVersion))).toBe("version No is not valid : /a");
+    expect(formatZkError(about(ErrorCode.noAuth))).toBe("Insufficient permission : /a");
+    expect(formatZkError(about(ErrorCode.quotaExceeded))).toBe("Quota has exceeded : /a");
+    expect(formatZkError(about(ErrorCode.noWatcher))).toBe("KeeperErrorCode = No such watcher for /a");
+    expect(formatZkError(about(ErrorCode.reconfigDisabled, null))).toBe(
       "KeeperErrorCode = Reconfig is disabled",
     );
-    expect(zkErrorSentence(about(-42))).toBe("KeeperErrorCode = Unknown error -42 for /a");
+    expect(formatZkError(about(-42))).toBe("KeeperErrorCode = Unknown error -42 for /a");
   });
 
   test("adds what the client knows about a lost connection", () => {
     const lost = new ConnectionLossError(true, { op: "setData", path: "/a", reason: "the server closed it" });
-    const [first, second] = zkErrorSentence(lost).split("\n");
+    const [first, second] = formatZkError(lost).split("\n");
     expect(first).toBe("KeeperErrorCode = ConnectionLoss for /a");
     expect(second).toContain("the server closed it");
-    expect(zkErrorSentence(new AuthFailedError(ErrorCode.authFailed, { op: "addAuth", path: null })))
+    expect(formatZkError(new AuthFailedError(ErrorCode.authFailed, { op: "addAuth", path: null })))
       .toContain("KeeperErrorCode = AuthFailed\n");
   });
 });

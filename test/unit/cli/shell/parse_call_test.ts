@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { ExitCode } from "../../../../cli/lib/kit/errors.ts";
 import { describeUnknownCommand, findCommand } from "../../../../cli/shell/find_command.ts";
-import { commandHelp } from "../../../../cli/shell/help_text.ts";
+import { formatCommandHelp } from "../../../../cli/shell/help_text.ts";
 import { findClosestWord } from "../../../../src/base/nearest.ts";
 import {
   findFlag,
@@ -147,7 +147,7 @@ describe("the table", () => {
 
   test("gives help with usage, flags and examples for each command", () => {
     for (const command of commandTable) {
-      const help = commandHelp(command);
+      const help = formatCommandHelp(command);
       expect(help.split("\n\n")[0].replace(/\n +/g, " ")).toBe(usageLine(command));
       for (const flag of flagNames(command)) expect(help).toContain(flag);
       for (const example of command.examples) expect(help).toContain(example);

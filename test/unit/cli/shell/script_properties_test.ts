@@ -5,7 +5,7 @@ import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { readLine, type Statement } from "../../../../cli/shell/script/statement.ts";
 import { Variables } from "../../../../cli/shell/script/variables.ts";
-import { splitLine, typeWord } from "../../../../cli/shell/words.ts";
+import { quoteWord, splitLine } from "../../../../cli/shell/words.ts";
 import { Chance } from "../../../kit/chance.ts";
 import { countCases, slowTest } from "../../../kit/quick_run.ts";
 
@@ -136,7 +136,7 @@ describe("whatever a line holds", () => {
   test("what Tab types is read back as it was", () => {
     forSeeds((chance) => {
       const text = `/${textOf(chance)}`;
-      for (const typed of [typeWord(text), `${typeWord(text, '"')}"`]) {
+      for (const typed of [quoteWord(text), `${quoteWord(text, '"')}"`]) {
         expect(statement(`set /a ${typed}`, { v: "x", w: "y" }).call.text(1)).toBe(text);
       }
     });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { aclText, parseAcl, permsText } from "../../../../cli/lib/kit/text/acl_text.ts";
-import { clientConfigText } from "../../../../cli/shell/config_text.ts";
-import { javaDate } from "../../../../cli/lib/kit/text/java_date.ts";
-import { statJson, statText } from "../../../../cli/shell/stat_text.ts";
-import { watchJson, watchText } from "../../../../cli/shell/watch_text.ts";
+import { formatAcl, formatPerms, parseAcl } from "../../../../cli/lib/kit/text/acl_text.ts";
+import { formatClientConfig } from "../../../../cli/shell/config_text.ts";
+import { formatLikeJavaDate } from "../../../../cli/lib/kit/text/java_date.ts";
+import { formatStat, statToJson } from "../../../../cli/shell/stat_text.ts";
+import { formatWatchEvent, watchEventToJson } from "../../../../cli/shell/watch_text.ts";
 import { groupDigits } from "../../../../cli/lib/kit/text/quantities.ts";
 import { runProcessSync } from "../../../kit/process.ts";
 
@@ -22,7 +22,7 @@ const stat = {
 };
 
 test("statText() has Apache's eleven lines, ids of 64 bits unsigned", () => {
-  const lines = statText(stat).split("\n");
+  const lines = formatStat(stat).split("\n");
   expect(lines.map((line) => line.split(" = ")[0])).toEqual([
     "cZxid",
     "ctime",
@@ -42,7 +42,7 @@ test("statText() has Apache's eleven lines, ids of 64 bits unsigned", () => {
 });
 
 test("statJson() holds nothing that JSON cannot", () => {
-  expect(JSON.parse(JSON.stringify(statJson(stat)))).toMatchObject({
+  expect(JSON.parse(JSON.stringify(statToJson(stat)))).toMatchObject({
     czxid: "0x2",
     mzxid: "0x500000001",
     ephemeralOwner: "0x9000000000000000",
@@ -51,11 +51,13 @@ test("statJson() holds nothing that JSON cannot", () => {
   });
 });
 
-describe("javaDate()", () => {
+describe("formatLikeJavaDate()", () => {
   /** Runs in a process of its own, as a time zone is fixed at the start. */
   function inZone(zone: string, ms: number): string {
     const module = new URL("../../../../cli/lib/kit/text/java_date.ts", import.meta.url).pathname;
-    const script = `import { javaDate } from ${JSON.stringify(module)}; console.log(javaDate(${ms}));`;
+    const script = `import { formatLikeJavaDate } from ${
+      JSON.stringify(module)
+    }; console.log(formatLikeJavaDate(${ms}));`;
     const { out } = runProcessSync([process.execPath, "-e", script], { env: { TZ: zone } });
     return out.trim();
   }
@@ -76,7 +78,7 @@ describe("javaDate()", () => {
   });
 
   test("agrees with itself in the zone of this process", () => {
-    expect(javaDate(0)).toMatch(/^[A-Z][a-z]{2} [A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d \S+ \d{4}$/);
+    expect(formatLikeJavaDate(0)).toMatch(/^[A-Z][a-z]{2} [A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d \S+ \d{4}$/);
   });
 });
 
@@ -109,12 +111,12 @@ describe("ACLs", () => {
   });
 
   test("show permissions in the order c d r w a", () => {
-    expect(permsText(31)).toBe("cdrwa");
-    expect(permsText(0)).toBe("");
+    expect(formatPerms(31)).toBe("cdrwa");
+    expect(formatPerms(0)).toBe("");
   });
 
   test("show two lines per entry, with jute's escapes", () => {
-    expect(aclText([{ scheme: "world", id: "anyone", perms: 31 }, { scheme: "x,y", id: "50%}", perms: 1 }]))
+    expect(formatAcl([{ scheme: "world", id: "anyone", perms: 31 }, { scheme: "x,y", id: "50%}", perms: 1 }]))
       .toBe("'world,'anyone\n: cdrwa\n'x%2Cy,'50%25%7D\n: r");
   });
 });
@@ -124,8 +126,8 @@ describe("config", () => {
     "server.3=zk3:2888:3888\nversion=100000000";
 
   test("-c shows version and client addresses", () => {
-    expect(clientConfigText(text)).toBe("100000000 0.0.0.0:2181,0.0.0.0:2182");
-    expect(clientConfigText("")).toBe(" ");
+    expect(formatClientConfig(text)).toBe("100000000 0.0.0.0:2181,0.0.0.0:2182");
+    expect(formatClientConfig("")).toBe(" ");
   });
 });
 
@@ -133,13 +135,13 @@ describe("watch events", () => {
   const event = { type: "NodeDataChanged", path: "/a", state: "connected", zxid: 0x12 } as const;
 
   test("are printed as Apache's shell prints them", () => {
-    expect(watchText(event)).toBe(
+    expect(formatWatchEvent(event)).toBe(
       "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/a zxid: 18\n",
     );
   });
 
   test("have a JSON form whose unknown zxid is null", () => {
-    expect(watchJson({ ...event, zxid: -1 })).toEqual({
+    expect(watchEventToJson({ ...event, zxid: -1 })).toEqual({
       event: { type: "NodeDataChanged", state: "SyncConnected", path: "/a", zxid: null },
     });
   });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { splitLine, typeWord } from "../../../../cli/shell/words.ts";
+import { quoteWord, splitLine } from "../../../../cli/shell/words.ts";
 
 const texts = (line: string) => splitLine(line).words.map((word) => word.text);
 
@@ -74,8 +74,8 @@ describe("splitLine()", () => {
 
 test("typeWord() gives what splitLine() reads back, bare and in either quote", () => {
   for (const text of ["/a", "/a b", `"x`, `/it's`, String.raw`/a\b`, "/tab\tin"]) {
-    expect(splitLine(typeWord(text)).words[0].text).toBe(text);
-    expect(splitLine(typeWord(text, '"') + '"').words[0].text).toBe(text);
+    expect(splitLine(quoteWord(text)).words[0].text).toBe(text);
+    expect(splitLine(quoteWord(text, '"') + '"').words[0].text).toBe(text);
   }
-  expect(splitLine(typeWord("/a b", "'") + "'").words[0].text).toBe("/a b");
+  expect(splitLine(quoteWord("/a b", "'") + "'").words[0].text).toBe("/a b");
 });

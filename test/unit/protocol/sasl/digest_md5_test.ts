@@ -60,8 +60,8 @@ describe("client and server of ours", () => {
     for (const realm of [clientRealm, quorumRealm]) {
       const { client, outcome } = login(user, password, realm);
       expect(outcome).toMatchObject({ user });
-      expect(client.isProof((outcome as { token: Uint8Array }).token)).toBe(true);
-      expect(client.isProof(bytes("rspauth=bc3f568ba706b237531f18bf4e11b50d"))).toBe(false);
+      expect(client.isValidServerProof((outcome as { token: Uint8Array }).token)).toBe(true);
+      expect(client.isValidServerProof(bytes("rspauth=bc3f568ba706b237531f18bf4e11b50d"))).toBe(false);
     }
   });
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { mirrorConfig } from "../../../../../cli/data/mirror/mirror_config.ts";
+import { buildMirrorConfig } from "../../../../../cli/data/mirror/mirror_config.ts";
 import { promoteMirror } from "../../../../../cli/data/mirror/promote.ts";
 import { parseMembershipText } from "../../../../../src/quorum/membership_text.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
@@ -13,7 +13,7 @@ const told = parseMembershipText("server.1=zk1:2888:3888:participant;0.0.0.0:218
 function configWith(lines: readonly string[], membership?: typeof told) {
   const file = join(directory, "zoo.cfg");
   writeFileSync(file, lines.join("\n"));
-  return mirrorConfig({ directory, membership, file, client: undefined });
+  return buildMirrorConfig({ directory, membership, file, client: undefined });
 }
 
 test("a member's zoo.cfg gives only what connections between servers need", () => {

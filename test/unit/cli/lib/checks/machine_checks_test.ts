@@ -1,17 +1,18 @@
 import { expect, test } from "bun:test";
 import {
   checkMemory,
-  heapBytes,
   judgeDisk,
-  swappedBytes,
+  parseMaxHeapBytes,
+  parseSwappedBytes,
 } from "../../../../../cli/lib/checks/machine_checks.ts";
 
 test("the last -Xmx of a command line counts", () => {
-  expect(heapBytes("java\0-Xmx1000m\0-Xmx2g\0org.apache.zookeeper.server.quorum.QuorumPeerMain")).toBe(
-    2 * 2 ** 30,
-  );
-  expect(heapBytes("java\0-Xmx512\0")).toBe(512);
-  expect(heapBytes("zoon\0server")).toBe(0);
+  expect(parseMaxHeapBytes("java\0-Xmx1000m\0-Xmx2g\0org.apache.zookeeper.server.quorum.QuorumPeerMain"))
+    .toBe(
+      2 * 2 ** 30,
+    );
+  expect(parseMaxHeapBytes("java\0-Xmx512\0")).toBe(512);
+  expect(parseMaxHeapBytes("zoon\0server")).toBe(0);
 });
 
 test("data that exceed the machine's memory are a warning", () => {
@@ -35,6 +36,6 @@ test("a slow disk is judged by its median, and the advice depends on what shares
 });
 
 test("swapped memory is read from the system's status", () => {
-  expect(swappedBytes("VmRSS:\t  100 kB\nVmSwap:\t   20480 kB\n")).toBe(20_480 * 1024);
-  expect(swappedBytes("")).toBe(0);
+  expect(parseSwappedBytes("VmRSS:\t  100 kB\nVmSwap:\t   20480 kB\n")).toBe(20_480 * 1024);
+  expect(parseSwappedBytes("")).toBe(0);
 });

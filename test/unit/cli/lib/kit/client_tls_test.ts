@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { tlsOptions } from "../../../../../cli/lib/kit/connect/client_tls.ts";
+import { loadTlsOptions } from "../../../../../cli/lib/kit/connect/client_tls.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
@@ -10,18 +10,18 @@ const store = (name: string) => new URL(`../../../tls/stores/${name}`, import.me
 
 describe("TLS of commands", () => {
   test("is off unless something asks for it", () => {
-    expect(tlsOptions({})).toBeUndefined();
-    expect(tlsOptions({ ZOON_TLS: "false" })).toBeUndefined();
-    expect(tlsOptions({ ZOON_TLS: "true" })).toEqual({});
+    expect(loadTlsOptions({})).toBeUndefined();
+    expect(loadTlsOptions({ ZOON_TLS: "false" })).toBeUndefined();
+    expect(loadTlsOptions({ ZOON_TLS: "true" })).toEqual({});
   });
 
   test("takes authority, certificate and key from files of any format", () => {
     for (const ca of ["ca.pem", "openssl_trust.p12", "trust.jks"]) {
-      const options = tlsOptions({ ZOON_CA: store(ca), ZOON_KEY_PASSWORD: "changeit" });
+      const options = loadTlsOptions({ ZOON_CA: store(ca), ZOON_KEY_PASSWORD: "changeit" });
       expect(options?.ca).toHaveLength(1);
     }
     for (const cert of ["client.pem", "keytool.p12"]) {
-      const options = tlsOptions({ ZOON_CERT: store(cert), ZOON_KEY_PASSWORD: "changeit" });
+      const options = loadTlsOptions({ ZOON_CERT: store(cert), ZOON_KEY_PASSWORD: "changeit" });
       expect([options?.cert, options?.key]).toEqual([
         expect.stringContaining("BEGIN CERTIFICATE"),
         expect.stringContaining("PRIVATE KEY"),
@@ -36,24 +36,24 @@ describe("TLS of commands", () => {
       store("trust.jks")
     }\nzookeeper.ssl.trustStore.password=changeit\n`;
     writeFileSync(file, `zookeeper.client.secure: true\n${stores}`);
-    expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
+    expect(loadTlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
     writeFileSync(file, stores);
-    expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })).toBeUndefined();
+    expect(loadTlsOptions({ ZOON_CLIENT_CONFIGURATION: file })).toBeUndefined();
   });
 
   test("comes from the flags of zkCli.sh, and from Kafka's file, too", () => {
     const stores = [`trustStore.location=${store("trust.jks")}`, "trustStore.password=changeit"];
     const flags = ["client.secure=true", ...stores.map((line) => `ssl.${line}`)];
     const variable = flags.map((flag) => `-Dzookeeper.${flag}`).join(" ");
-    expect(tlsOptions({ CLIENT_JVMFLAGS: variable })?.ca).toHaveLength(1);
-    expect(() => tlsOptions({ CLIENT_JVMFLAGS: '-Xmx1g "-Dzookeeper.client.secure=yes"' })).toThrow(
+    expect(loadTlsOptions({ CLIENT_JVMFLAGS: variable })?.ca).toHaveLength(1);
+    expect(() => loadTlsOptions({ CLIENT_JVMFLAGS: '-Xmx1g "-Dzookeeper.client.secure=yes"' })).toThrow(
       "CLIENT_JVMFLAGS: client.secure=yes must be true or false",
     );
     const directory = makeTempDir();
     const file = join(directory, "zookeeper-tls.properties");
     const kafka = stores.map((line) => `zookeeper.ssl.${line.replace("trustStore", "truststore")}\n`);
     writeFileSync(file, `zookeeper.ssl.client.enable=true\n${kafka.join("")}`);
-    expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
+    expect(loadTlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
   });
 
   test("prefers the key store for clients in Apache's settings", () => {
@@ -63,36 +63,36 @@ describe("TLS of commands", () => {
       `ssl.client.keyStore.location=${store("client.p12")}`,
       "ssl.client.keyStore.password=changeit",
     ].map((setting) => `-Dzookeeper.${setting}`).join(" ");
-    expect(new X509Certificate(tlsOptions({ CLIENT_JVMFLAGS })!.cert!).subject).toContain("CN=cli");
+    expect(new X509Certificate(loadTlsOptions({ CLIENT_JVMFLAGS })!.cert!).subject).toContain("CN=cli");
   });
 
   test("is refused if Apache's settings ask for a check that is missing here", () => {
     const flags = (setting: string) => `-Dzookeeper.client.secure=true -Dzookeeper.${setting}`;
-    expect(tlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
+    expect(loadTlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
     const JVMFLAGS = "-Dcom.sun.net.ssl.checkRevocation=true";
-    expect(tlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
-    expect(() => tlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.ocsp=false") })).toThrow(
+    expect(loadTlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
+    expect(() => loadTlsOptions({ JVMFLAGS, CLIENT_JVMFLAGS: flags("ssl.ocsp=false") })).toThrow(
       "JVMFLAGS: com.sun.net.ssl.checkRevocation=true asks for certificate revocation lists",
     );
-    expect(() => tlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=true") })).toThrow(
+    expect(() => loadTlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=true") })).toThrow(
       "CLIENT_JVMFLAGS: ssl.crl=true asks for certificate revocation lists",
     );
   });
 
   test("uses the key that is valid and for clients, if a store has several", () => {
-    const options = tlsOptions({ ZOON_CERT: store("three_keys.p12"), ZOON_KEY_PASSWORD: "changeit" });
+    const options = loadTlsOptions({ ZOON_CERT: store("three_keys.p12"), ZOON_KEY_PASSWORD: "changeit" });
     expect(new X509Certificate(options!.cert!).subject).toBe("CN=client");
   });
 
   test("is refused with the file's name if that cannot be used", () => {
-    expect(() => tlsOptions({ ZOON_CA: "/none.pem" })).toThrow(CliError);
-    expect(() => tlsOptions({ ZOON_CERT: store("ca.pem") })).toThrow(
+    expect(() => loadTlsOptions({ ZOON_CA: "/none.pem" })).toThrow(CliError);
+    expect(() => loadTlsOptions({ ZOON_CERT: store("ca.pem") })).toThrow(
       "ca.pem has no private key: name it with --key",
     );
-    expect(() => tlsOptions({ ZOON_CERT: store("encrypted.pem"), ZOON_KEY_PASSWORD: "wrong" })).toThrow(
+    expect(() => loadTlsOptions({ ZOON_CERT: store("encrypted.pem"), ZOON_KEY_PASSWORD: "wrong" })).toThrow(
       "encrypted.pem cannot be used: the password of its key is wrong or missing",
     );
-    expect(() => tlsOptions({ ZOON_CERT: store("ca.pem"), ZOON_KEY: store("server.pem") })).toThrow(
+    expect(() => loadTlsOptions({ ZOON_CERT: store("ca.pem"), ZOON_KEY: store("server.pem") })).toThrow(
       "server.pem has no private key",
     );
   });
@@ -101,13 +101,13 @@ describe("TLS of commands", () => {
 test("a damaged certificate of an authority is named, in plain words", () => {
   const ca = join(makeTempDir(), "ca.pem");
   writeFileSync(ca, "-----BEGIN CERTIFICATE-----\nAAAAAAAA\n-----END CERTIFICATE-----\n");
-  expect(() => tlsOptions({ ZOON_CA: ca })).toThrow(`cannot read ${ca}: a key or certificate is damaged`);
+  expect(() => loadTlsOptions({ ZOON_CA: ca })).toThrow(`cannot read ${ca}: a key or certificate is damaged`);
 });
 
 test("a variable may hold PEM itself, and no message repeats it", () => {
   const inVariable = (name: string) => readFileSync(store(name), "utf8").replaceAll("\n", "\\n");
-  expect(tlsOptions({ ZOON_CA: inVariable("ca.pem"), ZOON_CERT: btoa(inVariable("plain.pem")) }))
-    .toEqual(tlsOptions({ ZOON_CA: store("ca.pem"), ZOON_CERT: store("plain.pem") }));
-  expect(() => tlsOptions({ ZOON_CERT: inVariable("encrypted.pem") }))
+  expect(loadTlsOptions({ ZOON_CA: inVariable("ca.pem"), ZOON_CERT: btoa(inVariable("plain.pem")) }))
+    .toEqual(loadTlsOptions({ ZOON_CA: store("ca.pem"), ZOON_CERT: store("plain.pem") }));
+  expect(() => loadTlsOptions({ ZOON_CERT: inVariable("encrypted.pem") }))
     .toThrow(/^the PEM text in the variable cannot be used: the password of its key is wrong or missing$/);
 });

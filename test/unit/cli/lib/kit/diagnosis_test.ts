@@ -2,7 +2,7 @@ import { afterEach, expect, test } from "bun:test";
 import { slowTest } from "../../../../kit/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { diagnose } from "../../../../../cli/lib/kit/connect/diagnosis.ts";
-import { noSessionText } from "../../../../../cli/lib/kit/connect/session.ts";
+import { formatConnectFailure } from "../../../../../cli/lib/kit/connect/session.ts";
 
 const pem = (name: string) => readFileSync(new URL(`../../../tls/stores/${name}`, import.meta.url), "utf8");
 const listeners: Bun.TCPSocketListener<undefined>[] = [];
@@ -27,7 +27,7 @@ slowTest("a client without TLS is told that the port needs it", async () => {
 
 test("if no server runs at the default address, the text says how to start one", () => {
   const textFor = (server: string) =>
-    noSessionText([{ server, problem: "connection refused", isLasting: true, nothingListens: true }]);
+    formatConnectFailure([{ server, problem: "connection refused", isLasting: true, nothingListens: true }]);
   expect(textFor("localhost:2181")).toMatch(
     /: connection refused\n".+" starts .+ (on this machine|installed here)$/,
   );

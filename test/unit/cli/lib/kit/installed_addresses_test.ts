@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { installedAddresses } from "../../../../../cli/lib/kit/connect/installed_addresses.ts";
+import { readInstalledAddresses } from "../../../../../cli/lib/kit/connect/installed_addresses.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const directory = makeTempDir();
@@ -30,5 +30,5 @@ test.each([
   const file = join(directory, "zoo.cfg");
   writeFileSync(file, `dataDir=${directory}\ninitLimit=10\nsyncLimit=5\n${lines}\n`);
   writeFileSync(join(directory, "myid"), "1\n");
-  expect(installedAddresses(file, false)?.all).toBe(hosts);
+  expect(readInstalledAddresses(file, false)?.all).toBe(hosts);
 });

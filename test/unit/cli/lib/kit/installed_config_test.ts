@@ -1,16 +1,16 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { howToStart } from "../../../../../cli/lib/kit/files/installed_config.ts";
+import { adviseOnStartingServer } from "../../../../../cli/lib/kit/files/installed_config.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 test("an installed server is started by its service, and others by zoon", () => {
   const directory = makeTempDir();
   const installed = join(directory, "zoo.cfg");
   const service = join(directory, "zoon.service");
-  expect(howToStart(installed, [service])).toContain('"zoon ensemble"');
+  expect(adviseOnStartingServer(installed, [service])).toContain('"zoon ensemble"');
   writeFileSync(installed, "dataDir=/var/lib/zookeeper\n");
-  expect(howToStart(installed, [service])).toContain(`"zoon server ${installed}"`);
+  expect(adviseOnStartingServer(installed, [service])).toContain(`"zoon server ${installed}"`);
   writeFileSync(service, "");
-  expect(howToStart(installed, [service])).toContain('"systemctl start zoon"');
+  expect(adviseOnStartingServer(installed, [service])).toContain('"systemctl start zoon"');
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { findPortOwner, portOwnerText } from "../../../../../cli/lib/kit/process/port_owner.ts";
+import { describePortOwner, findPortOwner } from "../../../../../cli/lib/kit/process/port_owner.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const header =
@@ -39,9 +39,9 @@ describe("findPortOwner()", () => {
     const proc = fakeProc();
     const owner = findPortOwner(40_000, proc);
     expect(owner).toEqual({ pid: 76, name: "java", outgoing: true });
-    expect(portOwnerText(owner)).toStartWith("an outgoing connection of process 76 (java), ");
-    expect(portOwnerText(findPortOwner(2181, proc))).toBe("process 77 (java)");
-    expect(portOwnerText(findPortOwner(2183, proc))).toBe("another process");
+    expect(describePortOwner(owner)).toStartWith("an outgoing connection of process 76 (java), ");
+    expect(describePortOwner(findPortOwner(2181, proc))).toBe("process 77 (java)");
+    expect(describePortOwner(findPortOwner(2183, proc))).toBe("another process");
   });
 
   test("finds nothing for a free port or without /proc", () => {

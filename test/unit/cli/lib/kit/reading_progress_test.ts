@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Progress } from "../../../../../cli/lib/kit/text/progress.ts";
-import { showReading } from "../../../../../cli/lib/kit/text/reading_progress.ts";
+import { withReadProgress } from "../../../../../cli/lib/kit/text/reading_progress.ts";
 import { MemoryDisk } from "../../../../kit/memory_disk.ts";
 
 test("a long read shows how much of the file was read, and its line goes with the file", () => {
@@ -8,7 +8,7 @@ test("a long read shows how much of the file was read, and its line goes with th
   memory.put("/data/log.1", new Uint8Array(1000));
   let nowMs = 0;
   const shown: string[] = [];
-  const disk = showReading(memory, new Progress((text) => shown.push(text), () => nowMs));
+  const disk = withReadProgress(memory, new Progress((text) => shown.push(text), () => nowMs));
   const read = (stepMs: number) => {
     const file = disk.open("/data/log.1", "read");
     for (let at = 0; at < 1000; at += 250) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { Style } from "../../../../../cli/lib/kit/text/style.ts";
-import { cut, tableLines } from "../../../../../cli/lib/kit/text/table.ts";
+import { cut, formatTableLines } from "../../../../../cli/lib/kit/text/table.ts";
 
 const columns = [
   { title: "name" },
@@ -12,7 +12,7 @@ const rows = [["a", "10", "7", ""], ["longer", "9", "1234", "it broke"]];
 
 describe("tableLines()", () => {
   test("sets words to the left, numbers to the right, and leaves no blanks at the ends", () => {
-    expect(tableLines(columns, rows)).toEqual([
+    expect(formatTableLines(columns, rows)).toEqual([
       "name    size   pid  why",
       "a         10     7",
       "longer     9  1234  it broke",
@@ -20,19 +20,19 @@ describe("tableLines()", () => {
   });
 
   test("leaves out expendable columns before it cuts cells", () => {
-    expect(tableLines(columns, rows, { width: 25 })).toEqual([
+    expect(formatTableLines(columns, rows, { width: 25 })).toEqual([
       "name     pid  why",
       "a          7",
       "longer  1234  it broke",
     ]);
-    expect(tableLines(columns, rows, { width: 16 })).toEqual(["name    why", "a", "longer  it broke"]);
-    expect(tableLines(columns, rows, { width: 12 })).toEqual(["name    why", "a", "longer  it …"]);
+    expect(formatTableLines(columns, rows, { width: 16 })).toEqual(["name    why", "a", "longer  it broke"]);
+    expect(formatTableLines(columns, rows, { width: 12 })).toEqual(["name    why", "a", "longer  it …"]);
   });
 
   test("a cut cell in the middle makes no line wider than allowed", () => {
     const three = [{ title: "a" }, { title: "b" }, { title: "c" }];
     for (let width = 1; width < 30; width++) {
-      for (const line of tableLines(three, [["12345678", "abcdefghij", "xyz"]], { width })) {
+      for (const line of formatTableLines(three, [["12345678", "abcdefghij", "xyz"]], { width })) {
         expect(Bun.stringWidth(line)).toBeLessThanOrEqual(width);
       }
     }
@@ -40,17 +40,21 @@ describe("tableLines()", () => {
 
   test("styles apply to the text, not to the padding", () => {
     const paint = (style: Style, text: string) => `<${style}>${text}</>`;
-    expect(tableLines([{ title: "a", right: true }, { title: "b" }], [["1", { text: "x", style: "red" }], [
-      "22",
-      "yy",
-    ]], { paint })).toEqual([" <dim>a</>  <dim>b</>", " 1  <red>x</>", "22  yy"]);
+    expect(
+      formatTableLines([{ title: "a", right: true }, { title: "b" }], [["1", { text: "x", style: "red" }], [
+        "22",
+        "yy",
+      ]], { paint }),
+    ).toEqual([" <dim>a</>  <dim>b</>", " 1  <red>x</>", "22  yy"]);
   });
 
   test("counts columns of the terminal, not characters", () => {
-    expect(tableLines([{ title: "" }, { title: "" }], [["漢字", "x"], ["abcd", "y"]]).slice(1)).toEqual([
-      "漢字  x",
-      "abcd  y",
-    ]);
+    expect(formatTableLines([{ title: "" }, { title: "" }], [["漢字", "x"], ["abcd", "y"]]).slice(1)).toEqual(
+      [
+        "漢字  x",
+        "abcd  y",
+      ],
+    );
   });
 });
 

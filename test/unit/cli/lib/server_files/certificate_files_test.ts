@@ -30,8 +30,8 @@ const modeOf = (name: string) => statSync(join(directory, name)).mode & 0o777;
 describe("the certificates of a directory", () => {
   test("are signed by its authority for the names of their owners, and only their keys are secret", async () => {
     const files = await CertificateFiles.open(directory, terms);
-    await files.ensure(parseServerNames("ZK1.example,10.0.0.1,2001:db8::0001"), terms);
-    await files.ensure({ name: "client" }, terms);
+    await files.ensureCertificate(parseServerNames("ZK1.example,10.0.0.1,2001:db8::0001"), terms);
+    await files.ensureCertificate({ name: "client" }, terms);
     const { publicKey } = certificateIn("ca.pem");
     const server = certificateIn("zk1.example.pem");
     expect([server.verify(publicKey), certificateIn("client.pem").verify(publicKey)]).toEqual([true, true]);
@@ -55,13 +55,16 @@ describe("the certificates of a directory", () => {
 
   test("stay until they are renewed, and then keep their names", async () => {
     const first = await CertificateFiles.open(directory, terms);
-    await first.ensure(parseServerNames("zk1.example"), terms);
+    await first.ensureCertificate(parseServerNames("zk1.example"), terms);
     const { serialNumber } = certificateIn("zk1.example.pem");
     const again = await CertificateFiles.open(directory, terms);
-    expect((await again.ensure(parseServerNames("zk1.example"), terms)).state).toBe("kept");
-    await expectFailure(again.ensure(parseServerNames("zk1.example,zk1"), terms), "lacks the name zk1");
+    expect((await again.ensureCertificate(parseServerNames("zk1.example"), terms)).state).toBe("kept");
+    await expectFailure(
+      again.ensureCertificate(parseServerNames("zk1.example,zk1"), terms),
+      "lacks the name zk1",
+    );
     expect(certificateIn("zk1.example.pem").serialNumber).toBe(serialNumber);
-    expect(await again.ensure(parseServerNames("zk1.example,zk1"), renewal)).toMatchObject({
+    expect(await again.ensureCertificate(parseServerNames("zk1.example,zk1"), renewal)).toMatchObject({
       state: "renewed",
       owner: { name: "zk1.example", hosts: ["zk1.example", "localhost", "127.0.0.1", "::1", "zk1"] },
     });
@@ -72,21 +75,21 @@ describe("the certificates of a directory", () => {
     const files = await CertificateFiles.open(directory, terms);
     const serials: string[] = [];
     for (const name of ["ada", "bob"]) {
-      await files.ensure({ name }, terms);
+      await files.ensureCertificate({ name }, terms);
       serials.push(certificateIn(`${name}.pem`).serialNumber.toLowerCase());
       await files.revoke(name);
     }
     const list = new X509Crl(readFileSync(join(directory, "revoked.pem"), "utf8"));
     expect(list.entries.map(({ serialNumber }) => serialNumber.replace(/^00/, ""))).toEqual(serials);
     expect(readdirSync(join(directory, "revoked"))).toHaveLength(2);
-    expect((await files.ensure({ name: "ada" }, terms)).state).toBe("new");
+    expect((await files.ensureCertificate({ name: "ada" }, terms)).state).toBe("new");
   });
 });
 
 describe("the authority", () => {
   test("is renewed before it ends, and what it signed stays valid", async () => {
     const files = await CertificateFiles.open(directory, terms);
-    await files.ensure({ name: "client" }, terms);
+    await files.ensureCertificate({ name: "client" }, terms);
     const { serialNumber } = certificateIn("ca.pem");
     const { authority } = await CertificateFiles.open(directory, { days: 4000, renew: true });
     expect(authority.state).toBe("renewed");
@@ -119,7 +122,7 @@ describe("the authority", () => {
     await expectFailure(CertificateFiles.open(directory, terms), passwordVariable);
     process.env[passwordVariable] = "secret";
     const files = await CertificateFiles.open(directory, terms);
-    await files.ensure({ name: "client" }, terms);
+    await files.ensureCertificate({ name: "client" }, terms);
     expect(certificateIn("client.pem").verify(certificateIn("ca.pem").publicKey)).toBe(true);
   });
 

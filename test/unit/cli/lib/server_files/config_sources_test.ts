@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { configSources } from "../../../../../cli/lib/server_files/config_sources.ts";
+import { collectConfigSources } from "../../../../../cli/lib/server_files/config_sources.ts";
 import { CliError, ExitCode } from "../../../../../cli/lib/kit/errors.ts";
 import { defineServerCommand } from "../../../../../cli/server/command.ts";
 import { configFlags } from "../../../../../cli/lib/server_files/server_flags.ts";
@@ -17,7 +17,7 @@ describe("the flags of zoon server", () => {
   });
 
   test("override --set, which overrides the file", () => {
-    const { overrides } = configSources(undefined, {
+    const { overrides } = collectConfigSources(undefined, {
       ...defaults,
       set: ["tickTime=1", "jute.maxbuffer = 2 "],
       tickTime: "3",
@@ -33,7 +33,7 @@ describe("the flags of zoon server", () => {
 
   test("make a configuration", () => {
     const { config } = loadServerConfig(
-      configSources(undefined, {
+      collectConfigSources(undefined, {
         ...defaults,
         clientPort: "0",
         dataDir: "/d",
@@ -48,7 +48,9 @@ describe("the flags of zoon server", () => {
 
   test("name directories from where the command is given: only in a file a relative one is worth a warning", () => {
     const storageOf = (flags: object) => {
-      const { config, notices } = loadServerConfig(configSources(undefined, { ...defaults, ...flags }));
+      const { config, notices } = loadServerConfig(
+        collectConfigSources(undefined, { ...defaults, ...flags }),
+      );
       return [config.storage.dataDir, config.storage.dataLogDir, notices.length];
     };
     const [data, logs] = [resolve("data"), resolve("../logs")];
@@ -61,7 +63,7 @@ describe("the flags of zoon server", () => {
 
   test("recognize a command of zkServer.sh", () => {
     for (const word of ["start", "status"]) {
-      expect(() => configSources(word, defaults)).toThrow(
+      expect(() => collectConfigSources(word, defaults)).toThrow(
         `"${word}" is a command of zkServer.sh: here "zoon server`,
       );
     }
@@ -73,7 +75,7 @@ describe("the flags of zoon server", () => {
     ) {
       const error = (() => {
         try {
-          configSources(undefined, { ...defaults, ...flags });
+          collectConfigSources(undefined, { ...defaults, ...flags });
         } catch (caught) {
           return caught;
         }
@@ -89,15 +91,15 @@ describe("the file", () => {
     const directory = makeTempDir();
     const path = join(directory, "zoo.cfg");
     writeFileSync(path, "dataDir=/data\ntickTime=17\n");
-    expect(loadServerConfig(configSources(path, defaults)).config.tickMs).toBe(17);
+    expect(loadServerConfig(collectConfigSources(path, defaults)).config.tickMs).toBe(17);
 
     const missing = join(directory, "none.cfg");
-    expect(() => loadServerConfig(configSources(missing, defaults))).toThrow(
+    expect(() => loadServerConfig(collectConfigSources(missing, defaults))).toThrow(
       new ConfigError([{ where: missing, rule: "there is no such file" }]),
     );
     const nested = join(directory, "dir.cfg");
     mkdirSync(nested);
-    expect(() => loadServerConfig(configSources(nested, defaults))).toThrow(
+    expect(() => loadServerConfig(collectConfigSources(nested, defaults))).toThrow(
       `${nested}: this is a directory: name the file in it, such as zoo.cfg`,
     );
   });

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findDataUser } from "../../../../../cli/lib/server_files/data_user.ts";
+import { findProcessUsingData } from "../../../../../cli/lib/server_files/data_user.ts";
 import { findStorage } from "../../../../../cli/lib/server_files/server_storage.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
@@ -25,8 +25,11 @@ function procWith(name: string, files: { readonly open?: string; readonly cmdlin
 
 test("a process that has a file of the directory open uses it", () => {
   const log = join(dataDir, "version-2", "log.1");
-  expect(findDataUser(storage, procWith("open", { open: log }))).toBe(`process 4711 (java) has ${log} open`);
-  expect(findDataUser(storage, procWith("other", { open: `${dataDir}-2/version-2/log.1` }))).toBeUndefined();
+  expect(findProcessUsingData(storage, procWith("open", { open: log }))).toBe(
+    `process 4711 (java) has ${log} open`,
+  );
+  expect(findProcessUsingData(storage, procWith("other", { open: `${dataDir}-2/version-2/log.1` })))
+    .toBeUndefined();
 });
 
 test.each([
@@ -36,6 +39,8 @@ test.each([
   writeFileSync(join(scratch, "zoo.cfg"), `dataDir=${dataDir}\nclientPort=2181\n`);
   const proc = procWith(words[0], { cmdline: `java\0${words.join("\0")}\0` });
   symlinkSync(dataDir, join(proc, "4711", "cwd"));
-  expect(findDataUser(storage, proc)).toBe("process 4711 is an Apache ZooKeeper server of this directory");
-  expect(findDataUser(findStorage(scratch + "-2"), proc)).toBeUndefined();
+  expect(findProcessUsingData(storage, proc)).toBe(
+    "process 4711 is an Apache ZooKeeper server of this directory",
+  );
+  expect(findProcessUsingData(findStorage(scratch + "-2"), proc)).toBeUndefined();
 });

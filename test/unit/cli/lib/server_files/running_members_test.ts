@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { type AddressInfo, createServer } from "node:net";
-import { runningMembers } from "../../../../../cli/lib/server_files/running_members.ts";
+import { findRunningMembers } from "../../../../../cli/lib/server_files/running_members.ts";
 import { load } from "../../../../kit/load_config.ts";
 
 test("other members that listen for elections count as running, and this server does not", async () => {
@@ -13,7 +13,9 @@ test("other members that listen for elections count as running, and this server 
     ...["dataDir=/data", "clientPort=2181", "initLimit=5", "syncLimit=2"],
     ...[`server.1=127.0.0.1:2:${own}`, `server.2=127.0.0.1:3:${other}`, "server.3=127.0.0.1:4:1"],
   ].join("\n");
-  expect(await runningMembers(load({ cfg, serverId: 1 }).config)).toEqual([`server.2 (127.0.0.1:${other})`]);
+  expect(await findRunningMembers(load({ cfg, serverId: 1 }).config)).toEqual([
+    `server.2 (127.0.0.1:${other})`,
+  ]);
   for (const listener of listeners) listener.close();
-  expect(await runningMembers(load({ cfg: "dataDir=/data\nclientPort=2181" }).config)).toEqual([]);
+  expect(await findRunningMembers(load({ cfg: "dataDir=/data\nclientPort=2181" }).config)).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { statusOf } from "../../../../kit/status.ts";
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
 import { readReplies } from "../../../../../cli/lib/servers/server_evidence.ts";
-import { statusText } from "../../../../../cli/lib/servers/status_text.ts";
+import { formatStatus } from "../../../../../cli/lib/servers/status_text.ts";
 import { formatPrometheus } from "../../../../../src/admin/http/prometheus.ts";
 import { mntr } from "../../../../../src/admin/words/mntr.ts";
 import { srvr } from "../../../../../src/admin/words/stat.ts";
@@ -14,7 +14,7 @@ test("a certificate that ends within 30 days is in mntr, for Prometheus, and nam
       certificateDaysLeft !== undefined,
     );
     const status = readReplies("a:1", { srvr: srvr(view), mntr: mntr(view) });
-    return statusText([status], plain, Infinity);
+    return formatStatus([status], plain, Infinity);
   };
   for (const days of [undefined, 30]) expect(textOf(days)).toEndWith("serves, standalone.\n");
   expect(textOf(1)).toContain("\na:1: a certificate for TLS expires in 1 day.");
@@ -25,9 +25,9 @@ test("a certificate that ends within 30 days is in mntr, for Prometheus, and nam
 test("zoon status asks for the others if it knows only followers", () => {
   const view = statusOf({ mode: "follower" });
   const status = readReplies("a:1", { srvr: srvr(view), mntr: mntr(view) });
-  expect(statusText([status], plain, Infinity)).toEndWith(
+  expect(formatStatus([status], plain, Infinity)).toEndWith(
     "\na:1 is a follower: name the others with -s to see the leader.\n",
   );
-  expect(statusText([status, { ...status, server: "b:1" }], plain, Infinity))
+  expect(formatStatus([status, { ...status, server: "b:1" }], plain, Infinity))
     .toContain("These servers all follow a leader");
 });

@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { join } from "node:path";
 import {
   nodePaths,
-  plannedConfig,
+  previewNodeConfig,
   readLayout,
   wipeEnsemble,
   writeEnsemble,
 } from "../../../../../cli/lib/servers/ensemble_directory.ts";
 import { readPid } from "../../../../../cli/lib/kit/running_ensemble.ts";
-import { movedLayout, planLayout } from "../../../../../cli/lib/servers/layout.ts";
+import { planLayout, withBasePort } from "../../../../../cli/lib/servers/layout.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const two = planLayout({ voters: 2, observers: 0, basePort: 2181 });
@@ -81,7 +81,7 @@ describe("writeEnsemble()", () => {
 
   test("changes keys in existing files, to the text that plannedConfig() gives", () => {
     write();
-    const planned = plannedConfig(directory, two, two.nodes[0], [["tickTime", "100"]], two);
+    const planned = previewNodeConfig(directory, two, two.nodes[0], [["tickTime", "100"]], two);
     writeEnsemble(directory, two, [["tickTime", "100"]]);
     expect(textOf(nodePaths(directory, 1).config)).toBe(planned);
     expect(planned).toMatch(/^tickTime=100$/m);
@@ -92,7 +92,7 @@ describe("writeEnsemble()", () => {
     const { home, config } = nodePaths(directory, 1);
     const dynamic = join(home, "zoo.cfg.dynamic.100000000");
     writeFileSync(dynamic, "server.1=127.0.0.1:2281:2381:participant;127.0.0.1:2181\n");
-    const moved = movedLayout(two, 4000);
+    const moved = withBasePort(two, 4000);
     writeEnsemble(directory, moved, [], two);
     expect(textOf(dynamic)).toBe("server.1=127.0.0.1:4100:4200:participant;127.0.0.1:4000\n");
     expect(textOf(config)).toContain("server.2=127.0.0.1:4101:4201:participant;127.0.0.1:4001\n");

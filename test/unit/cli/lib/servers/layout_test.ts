@@ -2,11 +2,11 @@ import { describe, expect, test } from "bun:test";
 import { basePortMax } from "../../../../../cli/lib/servers/ensemble_limits.ts";
 import {
   connectionString,
+  describeEnsembleSize,
   layoutSchema,
-  movedLayout,
   planLayout,
-  sizeText,
   votersOf,
+  withBasePort,
 } from "../../../../../cli/lib/servers/layout.ts";
 import { listNodePorts } from "../../../../../cli/ensemble/ports.ts";
 
@@ -20,7 +20,7 @@ describe("planLayout()", () => {
     ]);
     expect(votersOf(layout)).toBe(2);
     expect(connectionString(layout)).toBe("127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183");
-    expect(sizeText(layout)).toBe("2 servers and 1 observer");
+    expect(describeEnsembleSize(layout)).toBe("2 servers and 1 observer");
   });
 
   test("gives each port once, and none above 65535, even to the largest ensemble", () => {
@@ -34,5 +34,5 @@ describe("planLayout()", () => {
 
 test("movedLayout() keeps the nodes and moves their ports", () => {
   const layout = planLayout({ voters: 1, observers: 1, basePort: 2181 });
-  expect(movedLayout(layout, 3000)).toEqual(planLayout({ voters: 1, observers: 1, basePort: 3000 }));
+  expect(withBasePort(layout, 3000)).toEqual(planLayout({ voters: 1, observers: 1, basePort: 3000 }));
 });

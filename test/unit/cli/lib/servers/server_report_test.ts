@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { createServer, type Socket } from "node:net";
-import { askWord } from "../../../../../cli/lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord } from "../../../../../cli/lib/kit/connect/four_letter_word.ts";
 import { parseMntrFigures, readMntr, readSrvr } from "../../../../../cli/lib/servers/server_report.ts";
 
 const apache =
@@ -119,7 +119,7 @@ describe("askWord()", () => {
         setImmediate(() => socket.end("two"));
       })
     );
-    expect(await askWord(there, "srvr", 5_000)).toEqual({ kind: "text", text: "one two" });
+    expect(await sendFourLetterWord(there, "srvr", 5_000)).toEqual({ kind: "text", text: "one two" });
     expect(asked).toEqual(["srvr"]);
     there.close();
   });
@@ -130,7 +130,7 @@ describe("askWord()", () => {
       gone.close();
       setImmediate(done);
     });
-    expect(await askWord(gone, "srvr", 5_000)).toEqual({
+    expect(await sendFourLetterWord(gone, "srvr", 5_000)).toEqual({
       kind: "problem",
       problem: "connection refused, nothing listens there",
       nothingListens: true,
@@ -141,10 +141,10 @@ describe("askWord()", () => {
 
   test("gives up if a server accepts the connection but does not reply", async () => {
     const silent = await server((socket) => socket.resume());
-    expect(await askWord(silent, "srvr", 3)).toMatchObject({
+    expect(await sendFourLetterWord(silent, "srvr", 3)).toMatchObject({
       problem: "gave no answer within 3 ms; for seconds write 3s",
     });
-    expect(await askWord(silent, "srvr", 100)).toMatchObject({
+    expect(await sendFourLetterWord(silent, "srvr", 100)).toMatchObject({
       problem:
         "accepts connections but does not answer within 100 ms: its process is frozen, or this is not its client port",
       nothingListens: false,

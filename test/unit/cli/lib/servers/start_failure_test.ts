@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { listenFailure } from "../../../../../cli/lib/servers/start_failure.ts";
+import { explainListenError } from "../../../../../cli/lib/servers/start_failure.ts";
 import { ListenError } from "../../../../../src/base/network.ts";
 import { load } from "../../../../kit/load_config.ts";
 
@@ -8,10 +8,10 @@ const busy = new ListenError("EADDRINUSE", "busy", { host: "::", port: 40000 });
 
 test("the error for a busy port names the process that uses it, and for how long", () => {
   const owner = { pid: 7, name: "java" };
-  expect(listenFailure(busy, config, () => owner)).toBe(
+  expect(explainListenError(busy, config, () => owner)).toBe(
     "cannot listen on 0.0.0.0:40000: process 7 (java) uses it; stop that process, or choose another with --client-port",
   );
-  expect(listenFailure(busy, config, () => ({ ...owner, outgoing: true }))).toBe(
+  expect(explainListenError(busy, config, () => ({ ...owner, outgoing: true }))).toBe(
     "cannot listen on 0.0.0.0:40000: an outgoing connection of process 7 (java), until that connection closes; the system " +
       "assigns ports above 32768 to outgoing connections. Try again, or choose another with --client-port",
   );
@@ -19,7 +19,7 @@ test("the error for a busy port names the process that uses it, and for how long
 
 test("the error for a port that the configuration names twice blames no process", () => {
   const twice = (lines: string) =>
-    listenFailure(
+    explainListenError(
       busy,
       load({ cfg: `dataDir=/data\nclientPort=40000\n${lines}`, serverId: 1 }).config,
       () => undefined,

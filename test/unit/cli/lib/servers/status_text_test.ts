@@ -2,8 +2,8 @@ import { describe, expect, test } from "bun:test";
 import type { ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
 import type { ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
-import { durationText } from "../../../../../cli/lib/kit/text/quantities.ts";
-import { statusText } from "../../../../../cli/lib/servers/status_text.ts";
+import { formatDuration } from "../../../../../cli/lib/kit/text/quantities.ts";
+import { formatStatus } from "../../../../../cli/lib/servers/status_text.ts";
 
 const report: ServerReport = {
   mode: "follower",
@@ -34,7 +34,7 @@ function gone(server: string, problem = "connection refused"): ServerEvidence {
   return { server, isServing: false, refused: [], problem };
 }
 
-const text = (servers: readonly ServerEvidence[], width = Infinity) => statusText(servers, plain, width);
+const text = (servers: readonly ServerEvidence[], width = Infinity) => formatStatus(servers, plain, width);
 
 describe("statusText()", () => {
   test("is one table with the leader named below", () => {
@@ -108,7 +108,7 @@ describe("statusText()", () => {
     expect(text([member(true), ...down])).toEndWith("\nNo leader: 1 of 3 servers runs, and 2 are needed.\n");
     const ofVoters = "\nNo leader: 1 of 3 voters runs, and 2 are needed.\n";
     expect(text([member(true), member(false), ...down])).toEndWith(ofVoters);
-    expect(statusText([looking, ...down, gone("d:1")], plain, Infinity, ["a:1", "b:1", "c:1"])).toEndWith(
+    expect(formatStatus([looking, ...down, gone("d:1")], plain, Infinity, ["a:1", "b:1", "c:1"])).toEndWith(
       ofVoters,
     );
     expect(text([member(true), member(true), ...down])).toContain("2 of 3 voters run, which is enough");
@@ -204,7 +204,7 @@ describe("statusText()", () => {
 
 test("durationText() has two units at most", () => {
   const units = [0, 999, 1_000, 61_000, 3_600_000, 3_661_000, 90_000_000, 86_400_000 * 400];
-  expect(units.map(durationText)).toEqual([
+  expect(units.map(formatDuration)).toEqual([
     "0 s",
     "0 s",
     "1 s",

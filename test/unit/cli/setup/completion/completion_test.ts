@@ -5,7 +5,7 @@ import { loadCommands } from "../../../../../cli/command_table.ts";
 import { buildProgram } from "../../../../../cli/lib/kit/program.ts";
 import { readBashLine } from "../../../../../cli/setup/completion/bash_line.ts";
 import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
-import { expectInShell } from "../../../../../cli/shell/command.ts";
+import { findExpectedShellWord } from "../../../../../cli/shell/command.ts";
 import { runProcessSync } from "../../../../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
 import { isQuickRun, slowTest } from "../../../../kit/quick_run.ts";
@@ -74,7 +74,7 @@ describe("zoon completion", () => {
 
 const { groups, hidden } = await loadCommands("complete");
 const program = buildProgram(groups, hidden);
-const read = (line: string) => readWords(program, line.split(" "), false, expectInShell);
+const read = (line: string) => readWords(program, line.split(" "), false, findExpectedShellWord);
 
 test.each([
   ["shell -s h:1", "getAcl"],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { readContainerCommand } from "../../../../../cli/setup/container/container_command.ts";
-import { chooseConfig, chooseData } from "../../../../../cli/setup/container/layout.ts";
+import { chooseConfig, chooseDataDirs } from "../../../../../cli/setup/container/layout.ts";
 import { Variables } from "../../../../../cli/setup/container/variable_reader.ts";
 
 const image = {
@@ -86,7 +86,7 @@ test.each([
   [`ZOOKEEPER_SECURE_CLIENT_PORT= ${confluent}`, `${confluent}/data`, undefined],
   [`ZOOKEEPER_CLIENT_PORT=2181 ${confluent}/data/version-2 ${ownDatabase}`, "/data", "/datalog"],
 ])("a container with %p has its data in %s, and its txn log in %p", (words, dataDir, dataLogDir) => {
-  expect(chooseData(...describeContainer(words))).toEqual({ dataDir, dataLogDir });
+  expect(chooseDataDirs(...describeContainer(words))).toEqual({ dataDir, dataLogDir });
 });
 
 test.each([
