@@ -3,6 +3,7 @@ import { closeSync, cpSync, existsSync, mkdirSync, openSync, rmSync, writeSync }
 import { join } from "node:path";
 import { onCleanUp } from "../kit/clean_up.ts";
 import { runProcessSync, startProcess } from "../kit/process.ts";
+import { unshare } from "../kit/namespaces.ts";
 
 /** Size of the disk: room for a dozen snapshots and preallocated logs. */
 const sizeMb = 512;
@@ -13,9 +14,10 @@ const insideVariable = "ZOON_CHAOS_NAMESPACE";
  * code. Returns at once inside the namespace, and where none is permitted.
  */
 export async function enterMountNamespace(): Promise<void> {
-  const flags = process.getuid?.() === 0 ? ["--mount"] : ["--mount", "--map-root-user"];
-  if (process.env[insideVariable] === "1" || runProcessSync(["unshare", ...flags, "true"]).code !== 0) return;
-  const child = startProcess(["unshare", ...flags, process.execPath, ...process.argv.slice(1)], {
+  if (process.env[insideVariable] === "1" || runProcessSync([...unshare("--mount"), "true"]).code !== 0) {
+    return;
+  }
+  const child = startProcess([...unshare("--mount"), process.execPath, ...process.argv.slice(1)], {
     output: "inherit",
     env: { [insideVariable]: "1" },
   });

@@ -7,6 +7,7 @@ import { runProcess, runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { TerminalRun } from "../kit/terminal.ts";
 import { startZoon } from "../kit/zoon.ts";
+import { unshare } from "../kit/namespaces.ts";
 
 function makeDirectory(): string {
   const directory = makeTempDir();
@@ -55,7 +56,7 @@ test.each([[[]], [["shell", "help"]]])("zoon %j fits the screen", async (words) 
 });
 
 /** The default ports are free only in a network of the test's own. */
-const ownNetwork = ["unshare", "--user", "--map-root-user", "--net", "sh", "-ec"];
+const ownNetwork = [...unshare("--net"), "sh", "-ec"];
 const hasOwnNetwork = Bun.which("unshare") !== null &&
   runProcessSync([...ownNetwork, "ip link set lo up"]).code === 0;
 

@@ -9,8 +9,9 @@ import { type Finished, type RunningProcess, runProcessSync, startProcess } from
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { zoonBinary } from "../kit/zoon.ts";
+import { enterNetwork, unshare } from "../kit/namespaces.ts";
 
-const ownNetwork = ["unshare", "--user", "--map-root-user", "--net", "sh", "-ec"];
+const ownNetwork = [...unshare("--net"), "sh", "-ec"];
 const hasOwnNetwork = runProcessSync([...ownNetwork, "ip link set lo up"]).code === 0;
 
 const home = makeTempDir();
@@ -30,8 +31,7 @@ interface Way {
 }
 
 function start(command: string[], { cwd = third, env }: Way = {}): RunningProcess {
-  const enter = ["nsenter", `--target=${launcherA.pid}`, "--user", "--net", "--preserve-credentials"];
-  return startProcess([...enter, ...command], { cwd, env });
+  return startProcess([...enterNetwork(launcherA.pid), ...command], { cwd, env });
 }
 
 /** @param line Its word `FLAGS` becomes the flags of the way. */

@@ -12,6 +12,7 @@ import { WireSession } from "../../wire/session.ts";
 import { flavors } from "../target.ts";
 import { crowds } from "./crowds.ts";
 import type { Crowd, CrowdStage } from "./stage.ts";
+import { unshare } from "../../kit/namespaces.ts";
 
 const insideVariable = "ZOON_INSIDE_ETHERNET";
 const memoryMib = 256;
@@ -89,7 +90,7 @@ if (!flavors.includes(flavor) || !chosen.every((name) => name in crowds)) {
 }
 if (process.env[insideVariable] === undefined) {
   const script = 'ip link set lo mtu 1500 up && exec "$@"';
-  const command = ["unshare", "--map-root-user", "--net", "sh", "-c", script, "sh", ...process.argv];
+  const command = [...unshare("--net"), "sh", "-c", script, "sh", ...process.argv];
   process.exit(runProcessSync(command, { env: { [insideVariable]: "1" }, output: "inherit" }).code);
 }
 let areAllServed = true;
