@@ -387,8 +387,8 @@ describe("beside Apache's own shell", () => {
         line.replace(/^(.Zxid|.time|ephemeralOwner) = .+/, "$1")
           // One blank of config -c on a standalone server.
           .trimEnd()
-          // The option text of 3.10 has grown.
-          .replace("get [-s] [-w] [-b] [-x] path [--raw]", "get [-s] [-w] path")
+          // Debian 12 has Apache 3.8. The shell of 3.9 has more flags for get, and describes them.
+          .replace(/^get \[-s\] \[-w\] .*/, "get [-s] [-w] path").replace(/^ -[bswx] {3}.*/, "")
       )
       .filter((line) => line !== "")
       .sort();
