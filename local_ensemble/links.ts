@@ -3,7 +3,7 @@
 /** One end of a link: a server's id, or 0 for all clients together. */
 export type Place = number;
 
-/** The end of a link that stands for all clients. */
+/** All clients together count as one endpoint of a link. */
 export const clients: Place = 0;
 
 /** The traffic from one place to another, in this direction alone: `from>to`. */

@@ -123,14 +123,14 @@ export class Launcher {
     const state = undoneStates[action];
     if (words.length > 0 || state === undefined) return chooseNodes(words, this.#monitor.views);
     const ids = this.#ensemble.ids.filter((id) =>
-      findRefusal(action, this.#ensemble.member(id), this.#viewOf(id)) === undefined
+      explainWhyNotPossible(action, this.#ensemble.member(id), this.#viewOf(id)) === undefined
     );
     return ids.length > 0 ? ids : `no node is ${state}`;
   }
 
   async #runAction(action: NodeAction, id: number, delayMs = fsyncDelayMs.default): Promise<NodeResult> {
     const node = this.#ensemble.member(id);
-    const refusal = findRefusal(action, node, this.#viewOf(id));
+    const refusal = explainWhyNotPossible(action, node, this.#viewOf(id));
     if (refusal !== undefined) return { node: id, done: false, message: refusal };
     this.#ordered = true;
     switch (action) {
@@ -184,7 +184,7 @@ export class Launcher {
           return { node: id, done: false, message: `node ${id} cannot start: ${describeBusyPort(busy)}` };
         }
         const late = this.#stopping === undefined
-          ? findRefusal(action, node, this.#viewOf(id))
+          ? explainWhyNotPossible(action, node, this.#viewOf(id))
           : "the ensemble is being stopped";
         if (late !== undefined) return { node: id, done: false, message: late };
         const isEmpty = !existsSync(nodePaths(this.#options.dataDir, id).data);
@@ -296,7 +296,7 @@ export class Launcher {
 }
 
 /** @returns Why a command cannot be carried out now; undefined if it can. */
-function findRefusal(
+function explainWhyNotPossible(
   action: NodeAction,
   node: Node,
   { state }: NodeView,

@@ -372,7 +372,7 @@ function helpWithOperandsError({ name, operands }: ShellCommand, words: readonly
   const hasValue = words.slice(0, -1).some(({ text }) => text === "-h");
   const asHost = hasValue ? `\nTo name a server: zoon shell -s HOST ${name} …` : "";
   return wrongUsage(
-    `Nothing was done, since -h asks for help. For the help: help ${name}${asData}${asHost}`,
+    `Nothing was done, since -h asks for help. To read it, run: help ${name}${asData}${asHost}`,
   );
 }
 

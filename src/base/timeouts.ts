@@ -178,7 +178,7 @@ assertOrder(
   health.slowDiskMs,
 );
 assertOrder(
-  "a successor that keeps up has time for each step",
+  "a designated leader without a backlog has time for each step of a hand-over",
   handOver.lagMs,
   handOver.stepMs,
   handOver.probeMs,

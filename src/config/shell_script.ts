@@ -87,7 +87,7 @@ export class ShellScript {
     } catch (error) {
       if (!(error instanceof LineError)) throw error;
       this.#where = `${path}:${error.line}`;
-      this.unread.push(this.#makePiece(`a script with ${error.message}`, "unknown"));
+      this.unread.push(this.#makeValuePiece(`a script with ${error.message}`, "unknown"));
     }
     return true;
   }
@@ -97,13 +97,15 @@ export class ShellScript {
     if (!this.#values.has(name)) {
       const text = this.#host.getEnvironmentVariable(name);
       if (text !== undefined) this.#values.set(name, [{ text, where: name }]);
-      else if (presetVariable.test(name)) return [this.#makePiece(`$${name}`, "unknown")];
+      else if (presetVariable.test(name)) return [this.#makeValuePiece(`$${name}`, "unknown")];
     }
     return this.#values.get(name);
   }
 
   #runFileOrFunction(body: Statement, path: string, isCertain: boolean): void {
-    if (this.#calls++ >= callsMax) return void this.unread.push(this.#makePiece("a recursion", "unknown"));
+    if (this.#calls++ >= callsMax) {
+      return void this.unread.push(this.#makeValuePiece("a recursion", "unknown"));
+    }
     const caller = this.#call;
     this.#call = { path, continues: true };
     this.#read(body, isCertain || undefined);
@@ -164,13 +166,13 @@ export class ShellScript {
     else if (name === "exit" && !this.#isCertain) return undefined;
     else if (name === "cd" || name === "pushd") {
       this.#hasChangedDirectory = true;
-      this.#assign("PWD", [this.#makePiece("$PWD", "unknown")]);
+      this.#assign("PWD", [this.#makeValuePiece("$PWD", "unknown")]);
     } else if (setsNamed.test(line)) {
       for (const [each] of line.matchAll(/(?<![\w${-])[A-Za-z_]\w*/g)) {
-        this.#assign(each, [this.#makePiece(`$${each}`, "unknown")]);
+        this.#assign(each, [this.#makeValuePiece(`$${each}`, "unknown")]);
       }
     } else if (setsAny.test(line) || (name !== words[0] && !(name ?? words[0]).includes("/"))) {
-      this.unread.push(this.#makePiece(words[0], "unknown"));
+      this.unread.push(this.#makeValuePiece(words[0], "unknown"));
     }
     return undefined;
   }
@@ -179,7 +181,9 @@ export class ShellScript {
   #declare([command, ...words]: readonly string[]): Truth {
     const steps = words.filter((word) => !/^-[xrgva-]+$/.test(word)).map((word) => {
       const [name] = /^[A-Za-z_]\w*(?=\+?=|$)/.exec(word) ?? [];
-      if (name === undefined) return () => this.unread.push(this.#makePiece(`this "${command}"`, "unknown"));
+      if (name === undefined) {
+        return () => this.unread.push(this.#makeValuePiece(`this "${command}"`, "unknown"));
+      }
       const assign = name === word ? undefined : this.#expandAssignment(word);
       return () => {
         assign?.();
@@ -216,22 +220,22 @@ export class ShellScript {
    */
   #mergeAlternatives(first: Value, second: Value): Value {
     const conditional = (piece: Piece) =>
-      piece.uncertainty ? piece : this.#makePiece(piece.text, "conditional");
+      piece.uncertainty ? piece : this.#makeValuePiece(piece.text, "conditional");
     // Even if both values are empty, it is uncertain whether the variable is set.
-    const mark = this.#makePiece("", "conditional");
+    const mark = this.#makeValuePiece("", "conditional");
     if (first.every((piece) => second.includes(piece))) {
       return [...second.map((piece) => first.includes(piece) ? piece : conditional(piece)), mark];
     }
     // Separate alternative flags by a space, but keep two sizes for `-Xmx$SIZE` in one word.
     const hasFlags = [...first, ...second].some(({ text }) => /^\s*[-@]/.test(text));
-    return [...first, hasFlags ? this.#makePiece(" ") : mark, ...second].map(conditional);
+    return [...first, hasFlags ? this.#makeValuePiece(" ") : mark, ...second].map(conditional);
   }
 
   #include(value: Value, written: string): void {
     const path = this.#resolvePath(resolveText(value));
-    if (path === undefined) this.unread.push(this.#makePiece(written, "unknown"));
+    if (path === undefined) this.unread.push(this.#makeValuePiece(written, "unknown"));
     else if (!this.source(path, this.#isCertain)) {
-      this.unread.push(this.#makePiece(`${written} (no such file)`, "missing"));
+      this.unread.push(this.#makeValuePiece(`${written} (no such file)`, "missing"));
     }
   }
 
@@ -269,7 +273,7 @@ export class ShellScript {
   /** Removes the quotes of a word, and replaces its variables. */
   #expand(word: string, isQuoted = false): Value {
     if (!isQuoted && /^[~(]/.test(word)) {
-      return [this.#makePiece(word[0] === "~" ? word : "an array", "unknown")];
+      return [this.#makeValuePiece(word[0] === "~" ? word : "an array", "unknown")];
     }
     const value: Piece[] = [];
     for (let rest = word, part; rest !== ""; rest = rest.slice(part.length)) {
@@ -277,11 +281,13 @@ export class ShellScript {
       part = opening === undefined
         ? /^(?:\\.|\$[A-Za-z_]\w*|\$[\d@*#?$![-]|.[^\\$"'`]*)/s.exec(rest)![0]
         : rest.slice(0, skipEnclosed(rest, opening.length - 1));
-      if (opening === "'") value.push(this.#makePiece(part.slice(1, -1)));
+      if (opening === "'") value.push(this.#makeValuePiece(part.slice(1, -1)));
       else if (opening === '"') value.push(...this.#expand(part.slice(1, -1), true));
       else if (opening !== undefined || /^\$[\w@*#?$![-]/.test(part)) {
         value.push(...this.#substitute(part, isQuoted));
-      } else value.push(this.#makePiece(part.replace(isQuoted ? /^\\(?:\n|(?=["\\$`]))/ : /^\\\n?/, "")));
+      } else {value.push(
+          this.#makeValuePiece(part.replace(isQuoted ? /^\\(?:\n|(?=["\\$`]))/ : /^\\\n?/, "")),
+        );}
     }
     return value;
   }
@@ -289,9 +295,9 @@ export class ShellScript {
   #substitute(written: string, isQuoted: boolean): Value {
     const [, name, colon, operator, word] = /^\$([A-Za-z_]\w*)$/.exec(written) ??
       /^\$\{([A-Za-z_]\w*)(?:(:?)([-=+])(.*))?\}$/s.exec(written) ?? [];
-    if (name === undefined) return [this.#makePiece(written, "unknown")];
+    if (name === undefined) return [this.#makeValuePiece(written, "unknown")];
     const value = this.valueOf(name);
-    if (operator === undefined) return value ?? [this.#makePiece(written, "missing")];
+    if (operator === undefined) return value ?? [this.#makeValuePiece(written, "missing")];
     const hasText = value?.some(({ text, uncertainty }) => text !== "" && !uncertainty);
     const isKnown = hasText || resolveText(value ?? []) !== undefined;
     const isSet = !isKnown ? undefined : colon === "" ? value !== undefined : hasText === true;
@@ -303,7 +309,7 @@ export class ShellScript {
     return result;
   }
 
-  #makePiece(text: string, uncertainty?: Piece["uncertainty"]): Piece {
+  #makeValuePiece(text: string, uncertainty?: Piece["uncertainty"]): Piece {
     return { text, where: this.#where, uncertainty };
   }
 }

@@ -107,12 +107,12 @@ export class ReceivedVotes {
   }
 
   onLinkDown(server: ServerId): void {
-    this.#updateHeard(server, { isLinked: false, isCurrent: false });
+    this.#updateLastVote(server, { isLinked: false, isCurrent: false });
   }
 
   /** Stops counting the last vote of `server`. */
   markOutdated(server: ServerId): void {
-    this.#updateHeard(server, { isCurrent: false });
+    this.#updateLastVote(server, { isCurrent: false });
   }
 
   /**
@@ -128,7 +128,7 @@ export class ReceivedVotes {
     return Math.max(0, ...epochs.filter((epoch) => epoch < epochMax));
   }
 
-  #updateHeard(server: ServerId, changes: Partial<Heard>): void {
+  #updateLastVote(server: ServerId, changes: Partial<Heard>): void {
     const heard = this.heard.get(server);
     if (heard !== undefined) this.heard.set(server, { ...heard, ...changes });
   }

@@ -73,7 +73,7 @@ export function parseMemberLines<Line extends MemberLine>(
     } else {
       const weight = parseId(value);
       if (weight === undefined) {
-        problems.push({ line, rule: "must be a whole number, the votes of the server" });
+        problems.push({ line, rule: "must be a whole number of votes" });
       } else if (weights.has(number)) problems.push({ line, rule: `gives server ${number} a second weight` });
       else weights.set(number, weight);
     }

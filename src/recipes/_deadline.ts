@@ -17,7 +17,7 @@ export interface WaitOptions extends SignalOption {
 }
 
 /** @throws {BadArgumentsError} If an option has a wrong name or type. */
-function checkWait(options: WaitOptions): void {
+function validateWaitOptions(options: WaitOptions): void {
   const problem = findWaitOptionsProblem(options);
   if (problem !== null) throw badArguments("wait", null, problem);
 }
@@ -28,7 +28,7 @@ function checkWait(options: WaitOptions): void {
  * @returns A function that gives the limits for the next wait: the signal, and the time that is left.
  */
 export function trackRemainingWait(clock: Clock, options: WaitOptions): () => WaitOptions {
-  checkWait(options);
+  validateWaitOptions(options);
   const { signal, timeoutMs = Infinity } = options;
   const endMs = clock.monotonicMs() + timeoutMs;
   return () => ({ signal, timeoutMs: Math.max(0, Math.ceil(endMs - clock.monotonicMs())) });
@@ -73,7 +73,7 @@ export class Deadline implements Disposable {
    * @throws {BadArgumentsError} An option has a wrong name or type.
    */
   constructor(clock: Clock, options: WaitOptions, op: string, path: string) {
-    checkWait(options);
+    validateWaitOptions(options);
     this.op = op;
     this.path = path;
     const { signal, timeoutMs } = options;

@@ -91,7 +91,7 @@ export class StandaloneServer implements RunningServer {
     hub.clients.load();
     const preparation = core.makePreparation(recovered.lastZxid);
     if (config.reconfigEnabled) preparation.reconfigRefusal = ErrorCode.unimplemented;
-    hub.becomeServing(
+    hub.startServing(
       new LeaderRole({
         serverId,
         tree,

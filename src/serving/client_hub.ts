@@ -171,7 +171,7 @@ export class ClientHub implements DatabaseEffects {
   }
 
   /** Begins to serve clients in a role. @param servesClients False on a leader with `leaderServes=no`. */
-  becomeServing(role: Role, servesClients = true): void {
+  startServing(role: Role, servesClients = true): void {
     this.#role = this.clients.role = role;
     this.#servesClients = servesClients;
     this.flow.bulk.onBacklog(false, this.queues.bulk.size > 0);

@@ -260,7 +260,7 @@ export class ConnectionRequests {
     this.#answerPending();
   }
 
-  /** Gives a new role all writes and syncs without a reply, in their order. @returns The number of writes. */
+  /** Resubmits the unanswered writes and syncs to a new role, in order. @returns The number of writes. */
   submitAgain(): number {
     const connection = this.#connection;
     const { authIds } = connection;

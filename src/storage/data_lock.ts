@@ -5,7 +5,7 @@ import { joinPath } from "./file_names.ts";
 import { overwriteFile, readText } from "./small_files.ts";
 import { runNow } from "./disk_work.ts";
 
-/** The process that locks a data directory, with the means to check on the holder of an existing lock. */
+/** What a lock of a data directory needs to know about this process and others. */
 export interface LockHolder {
   /** One line that identifies this process: its id, and a value that differs if the id is reused. */
   readonly identity: string;

@@ -139,7 +139,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   onUpToDate(role: LearnerRole): void {
     this.#role = role;
     this.#core.hub.clients.clear();
-    this.#core.hub.becomeServing(role);
+    this.#core.hub.startServing(role);
   }
 
   onFollowingEnded(reason: string): void {

@@ -197,7 +197,7 @@ export class HubBench {
       zxidCounterMax: Infinity,
       localSessions: config.ensemble?.localSessions === true,
     });
-    this.hub.becomeServing(role);
+    this.hub.startServing(role);
     this.hub.words.status = () => {
       const disk = emptyDisk();
       const world = { ...environmentWithDisk(disk), clock: this.clock };

@@ -59,7 +59,7 @@ export function becomeLearner(
     ...options,
   });
   hub.clients.clear();
-  hub.becomeServing(role);
+  hub.startServing(role);
   return role;
 }
 

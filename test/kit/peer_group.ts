@@ -260,13 +260,13 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
   onEstablished(role: LeaderRole, epoch: number): void {
     this.lines.push(`established in epoch ${epoch}`);
     this.core.hub.clients.load();
-    this.core.hub.becomeServing(this.role = role);
+    this.core.hub.startServing(this.role = role);
   }
 
   onUpToDate(role: LearnerRole, epoch: number): void {
     this.lines.push(`up to date in epoch ${epoch}`);
     this.core.hub.clients.clear();
-    this.core.hub.becomeServing(this.role = role);
+    this.core.hub.startServing(this.role = role);
   }
 
   onLeadershipEnded(reason: string): void {

@@ -110,7 +110,7 @@ function presentComparison(
   { list, figure }: Sources,
   report?: Report,
 ): Body {
-  // For a list of values, prefer the report's total of each variant: it also says whether the goal was met.
+  // If the report has a total for a variant, use that one: it also says whether the goal was met.
   const totals = sides.map(({ total }, at) => report?.results.find(({ variant }) => variant === at) ?? total);
   const runs = sides.flatMap(({ name, label, results }, at) =>
     list ? { name, result: totals[at] } : results.map((result, round) => (

@@ -61,7 +61,7 @@ export class DryRunShell extends ShellState implements DryRun {
 
   protected override async withFile(call: Call, file: string): Promise<Call> {
     const bytes = await this.peekInput(file);
-    // A transaction stores its calls, so only validate the data, and do not attach it to the call.
+    // This only validates the data. The call is returned without it, since a transaction keeps its calls.
     if (bytes !== null) withFileData(call, bytes);
     return call;
   }

@@ -11,7 +11,7 @@ export interface LeaderConnectorOptions extends PeerOptions {
   readonly network: Network;
   /** Time for all attempts to connect, in ticks (`connectToLearnerMasterLimit`). */
   readonly connectLimitTicks: number;
-  /** A shorter limit for all attempts, and for a leader's silence until this server is up to date, ms. */
+  /** Shortens two limits: the time to connect, and the longest silence of the leader during the sync. */
   readonly joinTimeoutMs?: number;
   /** True if the leader may be an Apache server. */
   readonly opensPortLate: boolean;

@@ -443,7 +443,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const nowMs = clock.monotonicMs();
     database.beginServing();
     this.#waiting.onServing(this.#election.leader);
-    hub.becomeServing(role, servesClients);
+    hub.startServing(role, servesClients);
     onServing(role.mode);
     this.#availability.onServing(role.mode === "leader", nowMs);
     this.#handle({ kind: "serving" });

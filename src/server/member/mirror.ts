@@ -155,7 +155,7 @@ export class Mirror extends Replica<FollowerPeer> {
     this.#followingSinceMs = core.world.clock.monotonicMs();
     core.database.beginServing();
     core.hub.clients.clear();
-    core.hub.becomeServing(new MirrorRole(core.hub, role));
+    core.hub.startServing(new MirrorRole(core.hub, role));
     onServing("read-only");
     this.#watchLeaderSilence(this.peer!);
     core.world.logger.info("Now following", { leader: formatMember(this.#voter!), epoch });

@@ -28,7 +28,7 @@ export class ReadOnlyFallback {
     const { hub, tree, database, world } = this.#core;
     // Serve only intact data. Even an empty disk may have lost its data.
     if (database.summary.state !== "whole") return;
-    hub.becomeServing(new ReadOnlyRole(hub));
+    hub.startServing(new ReadOnlyRole(hub));
     world.trace?.({ kind: "readOnly", zxid: tree.lastProcessedZxid });
     world.logger.info("Now read-only: there is still no leader");
   }

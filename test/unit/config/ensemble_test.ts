@@ -69,7 +69,7 @@ describe("the server list", () => {
       ["server.1=a:1:2;b,c:3", "must have hosts without blanks, commas, brackets or backslashes"],
       ["server.1=a:1:2:leader", "must end in :participant or :observer, or in neither"],
       ["group.1=1:x", "must be server ids separated by colons, such as 1:2:3"],
-      ["weight.1=x", "must be a whole number, the votes of the server"],
+      ["weight.1=x", "must be a whole number of votes"],
     ]
   ) {
     test(`refuses ${line}`, () => {

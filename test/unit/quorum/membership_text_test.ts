@@ -84,7 +84,7 @@ describe("parseMembershipText()", () => {
       ["server.1=a:1:2\ngroup.1=", "group.1= must be server ids separated by colons, such as 1:2:3"],
       [
         "server.1=a:1:2\ngroup.1=1\nweight.1=-1",
-        "weight.1=-1 must be a whole number, the votes of the server",
+        "weight.1=-1 must be a whole number of votes",
       ],
       [
         "server.1=a:1:2\ngroup.1=1\nweight.1=0",

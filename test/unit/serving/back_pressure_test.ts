@@ -162,7 +162,7 @@ describe("large writes that wait", () => {
     const server = new SmallServer();
     const client = server.session();
     blockLargeWrites(server, [client]);
-    server.hub.becomeServing(server.role);
+    server.hub.startServing(server.role);
     server.pass(500);
     server.settle();
     expect(xidsOf(client)).toEqual([1]);

@@ -91,7 +91,7 @@ describe("a local session of the leader", () => {
     expect(client.ended).toBe(true);
     bench.clock.nowMs += 60_000;
     bench.hub.tick();
-    bench.hub.becomeServing(bench.role);
+    bench.hub.startServing(bench.role);
     bench.hub.tick();
     const again = bench.open();
     again.connect({ sessionId: id, password: sessionPassword(id) });

@@ -31,7 +31,7 @@ describe("a client that connects during an election", () => {
     const client = connect(bench);
     pass(bench, 199);
     expect([client.ended, client.takeFrames()]).toEqual([false, []]);
-    bench.hub.becomeServing(bench.role);
+    bench.hub.startServing(bench.role);
     bench.settle();
     expect(decodeConnectResponse(new JuteReader(client.takeFrames()[0])).timeoutMs).toBe(10_000);
     pass(bench, 1000);
@@ -57,7 +57,7 @@ describe("a client that connects during an election", () => {
   test("is refused if the server becomes read-only, which it does not accept", () => {
     const bench = electing();
     const client = connect(bench);
-    bench.hub.becomeServing(new ReadOnlyRole(bench.hub));
+    bench.hub.startServing(new ReadOnlyRole(bench.hub));
     bench.settle();
     expect([client.ended, client.takeFrames()]).toEqual([true, []]);
   });
@@ -68,7 +68,7 @@ describe("a client that connects during an election", () => {
     ) {
       const bench = electing();
       const client = connect(bench);
-      bench.hub.becomeServing(bench.role);
+      bench.hub.startServing(bench.role);
       end(bench, client);
       bench.settle();
       expect([client.ended, bench.tree.sessions.size]).toEqual([true, 0]);

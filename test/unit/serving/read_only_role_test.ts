@@ -16,7 +16,7 @@ function partitioned(settings: readonly string[] = []): { bench: HubBench; globa
   bench.settle();
   const [global] = bench.tree.sessions.keys();
   bench.hub.becomeIdle();
-  bench.hub.becomeServing(new ReadOnlyRole(bench.hub));
+  bench.hub.startServing(new ReadOnlyRole(bench.hub));
   return { bench, global };
 }
 
@@ -103,7 +103,7 @@ describe("a read-only server", () => {
     const { client, answer } = connect(bench);
     bench.hub.becomeIdle();
     expect(client.ended).toBe(true);
-    bench.hub.becomeServing(bench.role);
+    bench.hub.startServing(bench.role);
     expect(bench.hub.clients.local.size).toBe(0);
     const { sessionId } = answer!;
     const again = connect(bench, { readOnly: true, sessionId, password: sessionPassword(sessionId) });
