@@ -1,6 +1,7 @@
 /** `zoon container`: what a start with wrong variables leaves for the next one. */
 import {
   chmodSync,
+  copyFileSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -10,10 +11,10 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
-import { runProcessSync } from "../kit/process.ts";
+import { runProcessSync, startProcess } from "../kit/process.ts";
 import { readyPattern } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
-import { startZoon, zoonBinary } from "../kit/zoon.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { reserve } from "../kit/reserve.ts";
 
 reserve("port 2181");
@@ -68,7 +69,9 @@ test.skipIf(process.getuid?.() !== 0).each(hasImageUser ? ["nobody", ""] : ["nob
     mkdirSync(join(root, "data", "version-2"), { recursive: true });
     // The test's own directory is closed to other users.
     chmodSync(dirname(root), 0o755);
-    const run = startZoon(["container"], {
+    // So is the repository, if it is in a home directory.
+    copyFileSync(zoonBinary, join(root, "zoon"));
+    const run = startProcess([join(root, "zoon"), "container"], {
       env: {
         ZOO_USER: name,
         ZOO_CONF_DIR: join(root, "conf"),
