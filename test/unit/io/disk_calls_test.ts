@@ -42,7 +42,7 @@ function watchCalls(failing = ""): string[] {
   for (const name of ["fsync", "fdatasync", "close"]) {
     for (const method of [name, `${name}Sync`]) watch(fs, method, name);
   }
-  for (const method of ["now", "later"]) watch(DriveFlush.prototype, method, "flush", false);
+  for (const method of ["flushSync", "flushAsync"]) watch(DriveFlush.prototype, method, "flush", false);
   return calls;
 }
 
