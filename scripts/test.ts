@@ -38,8 +38,11 @@ const quickE2e = [
   "smoke",
   "top",
 ].map((name) => `test/e2e/${name}_test.ts`);
+const quickConformance = ["acl", "multi", "session", "watch"].map((name) =>
+  `test/conformance/${name}_test.ts`
+);
 /** The simulator's own tests in a quick run. */
-const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts", "recipes/mutex_test.ts"]
+const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts", "recipes/parents_test.ts"]
   .map((name) => `test/simulation/${name}`);
 
 const { values, positionals } = readArguments();
@@ -83,7 +86,7 @@ function choose<T>(group: string, ...items: T[]): T[] {
 function listServerSuites(): Suite[] {
   const paths = [
     ...choose("e2e", ...isQuick ? quickE2e : ["test/e2e"]),
-    ...choose("conformance", "test/conformance"),
+    ...choose("conformance", ...isQuick ? quickConformance : ["test/conformance"]),
     ...interop?.tests.paths ?? [],
   ];
   const files: Suite = {
@@ -121,7 +124,8 @@ function listComputingSuites(jobs: number): Suite[] {
   const sim = `test/simulation/main.ts --jobs ${jobs}`;
   const operator = "test/simulation/operator/main.ts --steps 3 --no-small --markers --every 127 --seeds 60";
   return [
-    ...choose("check", ...listChecks()),
+    // Deno's type check has no cache, and repeats most of tsc's.
+    ...choose("check", ...listChecks().filter(({ name }) => !isQuick || name !== "deno")),
     ...choose("unit", {
       name: "unit",
       paths: ["test/unit", "test/differential", "scripts/tests"],

@@ -16,6 +16,7 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { ExactSnapshotCursor } from "../../../src/tree/exact_snapshot.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
+import { countCases } from "../../kit/quick_run.ts";
 import { create, dump, entryOf, makeTree, pick, remove, utf8 } from "../../kit/txns.ts";
 
 const logHeadBytes = 16;
@@ -196,7 +197,7 @@ class CommitTracker {
 }
 
 describe("a fuzzy snapshot and the txns behind it give back the tree", () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= countCases(40); seed++) {
     test(`seed ${seed}`, () => {
       const random = seededRandom(seed);
       const leader = new CommitTracker(makeTree(), random);
@@ -227,7 +228,7 @@ describe("a fuzzy snapshot and the txns behind it give back the tree", () => {
 });
 
 describe("an exact snapshot is the tree at its zxid, whatever happens while it is written", () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= countCases(40); seed++) {
     test(`seed ${seed}`, () => {
       const random = seededRandom(seed);
       const leader = new CommitTracker(makeTree(), random);
