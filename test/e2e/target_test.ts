@@ -218,6 +218,10 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     ]);
   });
 
+  test("a mistyped directory is named as missing", async () => {
+    expect((await zoon("undelete /gone FLAGS", { dataDir: "typo" })).err).toContain("typo does not exist");
+  });
+
   test("a directory that overrides ZOON_SERVER says so", async () => {
     const { err } = await zoon("undelete /gone --dry-run FLAGS", { dataDir: dirB, env: { ZOON_SERVER: A } });
     expect(err).toContain(`--data-dir overrides ZOON_SERVER; using ${B}`);

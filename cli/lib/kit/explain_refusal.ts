@@ -106,7 +106,7 @@ function explainLocally(error: ZkError): string | null {
       const what = forbidden[op ?? ""]?.(path ?? "");
       return what === undefined
         ? null
-        : `No permission to ${what}; logging in may grant it: --auth digest:user:password, or addauth at the prompt`;
+        : `No permission to ${what}; logging in may grant it: --auth digest:user:password, or addauth in the shell`;
     }
     case ErrorCode.badArguments:
       if (op === "delete" && path !== null && (path === "/" || isReservedPath(path))) {

@@ -26,7 +26,7 @@ import { writeErr } from "../kit/output.ts";
 import { findPortOwner } from "../kit/process/port_owner.ts";
 import { layoutName } from "../kit/running_ensemble.ts";
 import { findProcessUsingData, findRunningServerPid } from "./data_user.ts";
-import { findStorage, isMember } from "./server_storage.ts";
+import { findStorage, isMember, noDataError } from "./server_storage.ts";
 
 const singleDataDir = "zoon-data";
 
@@ -73,7 +73,9 @@ export async function chooseTargetData({ server, dataDir }: TargetFlags): Promis
 
 /** Chooses the servers for data that the user has named. @param server The value of `-s`. */
 async function chooseServers(dataDir: string, server: string | undefined): Promise<TargetData> {
-  const { configFile, storage } = findStorage(dataDir).config;
+  const { config } = findStorage(dataDir);
+  if (!existsSync(dataDir)) throw noDataError(dataDir, config);
+  const { configFile, storage } = config;
   const ensemble = existsSync(storage.dataDir) ? dirname(dirname(realpathSync(storage.dataDir))) : undefined;
   if (ensemble !== undefined && existsSync(join(ensemble, layoutName))) {
     const { servers, findEnsemble } = await chooseTarget({ server, dataDir: ensemble });
