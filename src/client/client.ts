@@ -1,5 +1,5 @@
 import type { JuteWriter } from "../jute/writer.ts";
-import { type Acl, encodeAcl, findIdProblem } from "../protocol/acl.ts";
+import { type Acl, encodeAcl, findIdProblem, formatIdWarning } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { writeMultiEnd, writeMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
@@ -129,7 +129,7 @@ export class Client extends ClientSession implements ZooKeeper {
       // Warn once per problem: a restored tree may have thousands of such entries.
       if (problem === undefined || this.#idWarnings.has(problem)) continue;
       this.#idWarnings.add(problem);
-      this[environmentKey].warn?.(`An ACL entry lets nobody in: ${problem}`);
+      this[environmentKey].warn?.(formatIdWarning(problem));
     }
   }
 

@@ -49,3 +49,8 @@ export function encodeAcl(writer: JuteWriter, acl: Acl): void {
   writer.string(acl.scheme);
   writer.string(acl.id);
 }
+
+/** The client and the shell both warn. The shell prints a warning once only if their texts are equal. */
+export function formatIdWarning(problem: string): string {
+  return `An ACL entry lets nobody in: ${problem}`;
+}

@@ -55,7 +55,7 @@ export class TxnApplier {
   #events: TreeEvents | null = null;
   /** The znode of the txn, or of the latest part of a multi, for the reply. */
   #resultRef: ZnodeRef = noZnode;
-  /** True if the latest `check` replaces a create-if-missing whose znode existed: see {@link createdVersion}. */
+  /** True if the latest `check` replaces a create whose znode existed already: see {@link createdVersion}. */
   #standsForCreate = false;
 
   constructor(

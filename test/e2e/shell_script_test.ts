@@ -124,6 +124,11 @@ test("exists, expect and wait end with 1 for no, and with 3 if they could not as
   expect((await runShell(["-s", dead, "--timeout", "300ms", "--wait-for-connection", "quit"])).code).toBe(1);
 });
 
+test("a digest with a password in place of its hash gets one warning", async () => {
+  const { err } = await run(["create", "/plain-digest", "x", "digest:bob:secret:cdrwa"]);
+  expect(err.match(/An ACL entry/g)).toHaveLength(1);
+});
+
 test("a server that is silent does not keep a command from the others", async () => {
   const silent = createServer((socket) => socket.on("error", () => {}).resume());
   await new Promise<void>((done) => silent.listen(0, "127.0.0.1", done));

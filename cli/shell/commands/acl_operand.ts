@@ -1,4 +1,4 @@
-import { findIdProblem } from "../../../src/protocol/acl.ts";
+import { findIdProblem, formatIdWarning } from "../../../src/protocol/acl.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
@@ -26,6 +26,6 @@ export const aclOperand: OperandSpec = {
   },
   warning({ text }) {
     const problem = parseAcl(text).acl.map(findIdProblem).find((each) => each !== undefined);
-    return problem && `An ACL entry matches nobody: ${problem}`;
+    return problem && formatIdWarning(problem);
   },
 };

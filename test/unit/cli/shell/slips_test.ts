@@ -81,7 +81,7 @@ describe("a warning", () => {
     ["t = echo /etc\ncd /tenants\ndeleteall $t", "is not relative to the znode set by cd"],
     ["ls /a /b", "/b was not read"],
     ["ls /a true", "deprecated"],
-    ["create /a x digest:bob:secret:r", "matches nobody"],
+    ["create /a x digest:bob:secret:r", "lets nobody in"],
     ["wait /ready\ncreate /a -f DIR/later", "Cannot read"],
   ])("is given for %j", async (script, warning) => {
     const [finding, ...others] = await findingsOf(`echo $v\n${script}`, { v: "a/b" });
