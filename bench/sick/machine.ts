@@ -6,6 +6,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readlinkSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Ensemble, Member } from "../../test/kit/ensemble.ts";
+import { unshare } from "../../test/kit/namespaces.ts";
 
 /** Names the network namespace in which the benchmark was started. */
 const outerVariable = "ZOON_BENCH_OUTER_NETWORK";
@@ -27,8 +28,8 @@ export function enterOwnNamespaces(): void {
   }
   if (isInOwnNamespaces()) return void execFileSync("ip", ["link", "set", "lo", "up"]);
   const env = { ...process.env, [outerVariable]: namespace() };
-  const flags = [...process.getuid!() === 0 ? [] : ["--map-root-user"], "--net", "--mount"];
-  process.exit(spawnSync("unshare", [...flags, ...process.argv], { stdio: "inherit", env }).status ?? 1);
+  const [program, ...flags] = unshare("--net", "--mount");
+  process.exit(spawnSync(program, [...flags, ...process.argv], { stdio: "inherit", env }).status ?? 1);
 }
 
 /** Drops packets until it is disposed. @param matches In the words of nftables, such as `tcp dport 2888`. */
