@@ -59,7 +59,8 @@ export async function chooseData(named: string | undefined): Promise<string> {
 export async function chooseTargetData({ server, dataDir }: TargetFlags): Promise<TargetData> {
   if (dataDir !== undefined) {
     const chosen = await chooseServers(chooseNode(dataDir), server);
-    if (server === undefined && chosen.servers !== (readServersVariable() ?? chosen.servers)) {
+    const variable = readServersVariable();
+    if (server === undefined && variable !== undefined && variable !== chosen.servers) {
       writeErr(`zoon: --data-dir overrides ZOON_SERVER; using ${chosen.servers}. -s names other servers\n`);
     }
     return chosen;

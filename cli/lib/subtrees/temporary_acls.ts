@@ -187,7 +187,10 @@ function listAclChanges(batch: readonly Change[]): AclChange[] {
   return batch.filter((change): change is AclChange => change.action === "setAcl");
 }
 
-/** True if a refusal shows that the temporary ACL is gone: that ACL would have allowed the request. */
+/**
+ * True if this error of a repeated `setAcl` means that the znode no longer has the temporary ACL. With that
+ * ACL still in place, the request would have succeeded.
+ */
 function isReplaced(error: unknown): boolean {
   return error instanceof BadVersionError || error instanceof NoAuthError || error instanceof NoNodeError;
 }

@@ -15,12 +15,12 @@ export function recordDrafts(paths: readonly string[]): void {
 }
 
 export function removeDrafts(): void {
-  const drafts = [...(process.env[draftsVariable] ?? "").matchAll(/^(\w+) (.+)$/gm)];
-  // A zoo.cfg and its JAAS file are kept or removed together.
-  const keptDirs = drafts.filter(([, hash, path]) => !isUnchanged(path, hash)).map(([, , path]) =>
-    dirname(path)
-  );
-  for (const [, , path] of drafts) {
+  const lines = (process.env[draftsVariable] ?? "").matchAll(/^(\w+) (.+)$/gm);
+  const drafts = Array.from(lines, ([, hash, path]) => ({ hash, path }));
+  const changed = drafts.filter(({ hash, path }) => !isUnchanged(path, hash));
+  // A changed file keeps the other drafts in its directory, because a zoo.cfg needs its JAAS file.
+  const keptDirs = changed.map(({ path }) => dirname(path));
+  for (const { path } of drafts) {
     try {
       if (!keptDirs.includes(dirname(path))) unlinkSync(path);
     } catch {

@@ -4,8 +4,8 @@ import { SystemClock } from "../system_clock.ts";
 import { listFullNames, readResolverSettings, type ResolverSettings } from "./resolver_settings.ts";
 
 /**
- * After this time, in ms, a query is sent again, and also to the next name server. The default timeout is 5
- * s, and so is a command's wait for its session: a lost packet or a dead name server must not use that up.
+ * After this time, in ms, a query is sent again, and also to the next name server. It is shorter than the
+ * default timeout of 5 s, because a command waits only 5 s for its session.
  */
 const resendMs = 2000;
 

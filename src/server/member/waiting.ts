@@ -84,7 +84,7 @@ export class Waiting {
         next: `make room on that disk${remove}`,
       };
     }
-    // A leader's data is refused only when synchronization starts, so a longer one has passed that check.
+    // An earlier refusal is outdated once the sync has run for a while: a refusal comes at its start.
     const isSyncing = clock.monotonicMs() - this.#electedMs >= timeouts.report.waitingMs;
     if (cause === "election" && this.#refused !== null && !isSyncing) {
       return { ...common, ...this.#explain(this.#refused) };
