@@ -16,7 +16,7 @@ export function checkBalance(servers: readonly ServerEvidence[]): Finding[] {
   const mean = counts.reduce((sum, count) => sum + count, 0) / counts.length;
   const fewest = Math.min(...counts);
   if (!(mean >= clientsPerServerMin && fewest < mean / 3)) return [];
-  // A shed client picks any of the other servers, so the emptiest server gets only some of them.
+  // A client whose connection is shed reconnects to any other server, not always to the emptiest.
   const percentage = Math.min(
     100,
     Math.round(100 * (1 - fewest / mean) * (voters.length - 1) / voters.length),

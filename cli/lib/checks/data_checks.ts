@@ -20,7 +20,7 @@ import { collectLimitFindings } from "../servers/limit_findings.ts";
  * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
  */
 const largePart = 0.8;
-/** Child lists shorter than this are not measured: their names fit into any limit. */
+/** A znode with fewer children than this is assumed to have a child list that fits in a reply. */
 const manyChildren = 1000;
 
 /**

@@ -2,11 +2,11 @@ import { formatDuration } from "../kit/text/quantities.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
-/** The time that `zk_recent_elections` covers. */
+/** The time window in which `zk_recent_elections` counts elections. */
 const recentMs = 5 * 60_000;
-/** A rolling restart takes fewer elections than this. */
+/** Report this many recent elections, or more. A rolling restart causes fewer. */
 const recentElectionsMin = 6;
-/** The threshold for an election counter that has run since the server started. */
+/** Threshold for servers that report only their total number of elections since startup. */
 const countedElectionsMin = 10;
 
 /** Finds an ensemble that elects a leader again and again. */

@@ -57,7 +57,7 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   }
   const pid = findRunningServerPid(config.storage.dataDir);
   checkUser(config, configFiles, add);
-  // A running server has proved that it can start, perhaps as another user and from another directory.
+  // Skip the start checks for a running server: it did start, perhaps as another user or elsewhere.
   if (pid === undefined) checkStart(config, add);
   const nearby = findDataNearConfig(config);
   if (nearby !== undefined) add("warning", nearby.seen, nearby.advice);
@@ -107,7 +107,7 @@ export function checkConfig(
   ): Finding => ({
     where: zooCfg,
     seen: `${message}: ${Object.values(fields).join(", ")}`,
-    // The JVM flags matter only to Apache's servers. The lines of zoo.cfg themselves are correct.
+    // A notice about JVM flags is only a note: the flags affect only Apache's servers, and zoo.cfg is valid.
     ...fields.flags === undefined
       ? {
         severity: message === noClients && config.ensemble === undefined ? "error" : "warning",

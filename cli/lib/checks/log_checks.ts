@@ -10,7 +10,7 @@ import { nounFor } from "../kit/text/quantities.ts";
 /** At most this many bytes are read from the end of a log. */
 const logBytesMax = 64 * 1024 * 1024;
 
-/** For each reason why a server calls itself sick: the words in the log, and what they mean. */
+/** For each cause of sickness: the text that identifies it in the log, and the finding to report. */
 const sicknesses = {
   disk: { sign: "an fsync in", seen: "an fsync took more than 1 s" },
   standstill: { sign: "stood still", seen: "the process stood still" },

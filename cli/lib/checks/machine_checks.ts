@@ -30,7 +30,12 @@ export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfi
   }
 }
 
-/** @param times Durations of small writes, in ms. @param isShared Snapshots are on the same device. */
+/**
+ * Warns if the median fsync is slow.
+ *
+ * @param times Durations of small fsynced writes, in ms.
+ * @param isShared True if the snapshots are on the same device as the txn log.
+ */
 export function judgeDisk(
   times: readonly number[],
   isShared: boolean,
@@ -135,7 +140,10 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
   }
 }
 
-/** @param status Text of /proc/PID/status. @returns How much of the process is swapped out. */
+/**
+ * @param status The text of /proc/PID/status.
+ * @returns The number of bytes of the process that are swapped out.
+ */
 export function parseSwappedBytes(status: string): number {
   return Number(/^VmSwap:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024;
 }

@@ -94,7 +94,10 @@ function checkOwnName(name: string, host: string, address: string, add: AddFindi
   );
 }
 
-/** All members listen on their election port. Apache's listen on the quorum port only while they lead. */
+/**
+ * Probes a member's ports. All members listen on their election port, but Apache's servers listen on the
+ * quorum port only while they lead.
+ */
 async function checkMemberPorts(
   { id, observer }: EnsembleMember,
   address: EnsembleAddress,

@@ -52,7 +52,7 @@ export async function checkListedPorts(
   const ports = deduplicatePorts(listMemberPorts(ensemble.membership, "127.0.0.1")).filter(({ kind }) =>
     kind !== "client"
   );
-  // checkNetwork() names the members that cannot be reached.
+  // Drop the notes about unreachable ports: checkNetwork() already reports those members.
   const measured = (await probePorts(ports, timeoutMs)).filter(({ severity }) => severity !== "note");
   const { takesPlain = true, clientAuth } = ensemble.tls ?? {};
   if (measured.length > 0 || ensemble.sasl?.demandsLogin || (!takesPlain && clientAuth === "need")) {
@@ -86,7 +86,7 @@ async function probePorts(ports: readonly ServerPort[], timeoutMs: number): Prom
   return findings.flat();
 }
 
-/** True for a client port that needs no certificate, but serves nobody who has not logged in. */
+/** True if this is a client port that rejects requests from clients without a SASL login. */
 async function demandsLogin(port: TriedPort, timeoutMs: number): Promise<boolean> {
   if (port.kind !== "client") return false;
   const tls = port.open === "without TLS" ? undefined : { ca: getClientTls()?.ca };

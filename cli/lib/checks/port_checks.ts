@@ -57,7 +57,7 @@ export async function checkPorts(
     const code = await findListenProblem(address);
     if (code === "EADDRINUSE") {
       const owner = findPortOwner(port);
-      // The owner is probably this server: an Apache server leaves no lock for `runningServer` to find.
+      // A Java process is probably this server, run by Apache ZooKeeper, which writes no lock file.
       if (owner?.name === "java") continue;
       add(
         severity,
@@ -71,7 +71,7 @@ export async function checkPorts(
         `choose a port above 1023 with ${key}`,
       );
     } else if (key.startsWith("server.") ? code === "EADDRNOTAVAIL" : code !== undefined) {
-      // `checkNetwork` reports a member's name that has no address.
+      // A member's host name that does not resolve is left to `checkNetwork` to report.
       add(
         severity,
         `the server cannot listen on ${hostAndPort(host, port)} (${code})`,

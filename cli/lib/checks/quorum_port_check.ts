@@ -10,7 +10,7 @@ import { findConnectionProblem, nothingListensThere } from "../kit/connect/conne
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
-/** Long enough for TCP to repeat a lost first packet, which it does after 1 s. */
+/** Probe timeout. It allows for one TCP retransmission of a lost SYN, which happens after 1 s. */
 const probeMaxMs = 1_500;
 
 /** Tries the quorum ports of the voters that running servers list in `conf`. */

@@ -5,7 +5,7 @@ import { findFollowerFaults, findNearLimits, findServerFaults } from "../servers
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
 
-/** Compares the servers with each other. */
+/** A check that compares the servers of an ensemble with each other. */
 type EnsembleCheck = (servers: readonly ServerEvidence[]) => Finding[];
 
 /** @returns All findings about the running servers. */

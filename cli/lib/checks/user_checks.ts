@@ -98,7 +98,7 @@ export function isWritable(directory: string): boolean {
   }
 }
 
-/** The runtime has this function, but its type declarations lack it. */
+/** Declares `process.initgroups`, which the runtime has but its type declarations lack. */
 interface GroupsOfUser {
   initgroups(user: string, group: number): void;
 }

@@ -39,7 +39,7 @@ const signing = () => import("./authority.ts");
 
 const dayMs = 86_400_000;
 const authorityDays = 3650;
-/** Names that no server or client may have, since the authority has files of these names. */
+/** File names that the certificate authority uses. No server or client may have one of them. */
 const ownNames: readonly string[] = ["ca", "revoked"];
 
 /** @throws {CliError} If two owners, or an owner and the authority, would have the same file. */
@@ -61,7 +61,7 @@ export interface CertificateFile {
   readonly state: "new" | "renewed" | "kept";
 }
 
-/** How certificates are made. */
+/** Options for issuing certificates. */
 export interface Terms {
   /** Days from now until a new certificate expires. */
   readonly days: number;
@@ -196,12 +196,12 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
   throw failure(`${keyPath} is not the key of ${path}`);
 }
 
-/** Not every file system allows the `:` of an address or the `*` of a wildcard. */
+/** Replaces the `:` of an IPv6 address and the `*` of a wildcard, which some file systems forbid. */
 export function toSafeFileName(name: string): string {
   return name.replaceAll(":", "-").replaceAll("*", "_");
 }
 
-/** A random name distinguishes authorities where several are trusted. */
+/** @returns A random suffix for a CA's name, so that several CAs in one trust store can be told apart. */
 function randomName(): string {
   return crypto.randomUUID().slice(0, 4);
 }
@@ -234,7 +234,7 @@ function daysFromNow(days: number): Date {
   return new Date(Date.now() + days * dayMs);
 }
 
-/** Parses a certificate. @throws {CliError} If the text has none, or a damaged one. */
+/** Parses a certificate. @throws {CliError} If the text contains no valid certificate. */
 function parseCertificate(text: string, path: string): X509Certificate {
   try {
     return new X509Certificate(text);

@@ -62,7 +62,7 @@ export function findProcessUsingData(
     : `${describePortOwner(owner)} is using its client port ${port}`;
 }
 
-/** @throws {CliError} If a server uses some of this data. */
+/** @throws {CliError} If a running server is using any of these data directories. */
 export function refuseDataInUse(storages: readonly ServerStorage[]): void {
   for (const storage of storages) {
     const user = findProcessUsingData(storage);
@@ -71,14 +71,17 @@ export function refuseDataInUse(storages: readonly ServerStorage[]): void {
   }
 }
 
-/** @param process The directory in /proc. @returns The data directories, if it is an Apache server. */
+/**
+ * @param process The directory of a process in /proc.
+ * @returns The data directories of the process if it is an Apache server; otherwise an empty list.
+ */
 function findApacheDataDirectories(process: string): string[] {
   const [, server] = apacheMain.exec(readSystemFile(join(process, "cmdline"))) ?? [];
   if (server === undefined) return [];
   try {
     return resolveDirectories(findStorage(resolve(readProcLink(join(process, "cwd")), server)).dirs);
   } catch (error) {
-    // That server's zoo.cfg cannot be read, or has changed since the server started.
+    // The Apache server's zoo.cfg cannot be read, or has changed since the server started.
     if (error instanceof CliError) return [];
     throw error;
   }

@@ -4,14 +4,14 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 
 /** Directories that the system clears of old files, or empties at boot. The last is macOS's `TMPDIR`. */
 const emptiedPlaces = ["/tmp", "/var/tmp", "/run", "/dev/shm", "/var/folders"];
-/** File systems in memory, by the number that Linux gives them: tmpfs and ramfs. */
+/** Linux's statfs type numbers for in-memory file systems: tmpfs and ramfs. */
 const memoryTypes: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
 
-/** A directory of a server that loses its files when the machine boots, if not before. */
+/** A data directory whose files the system deletes at the next boot, or earlier. */
 export interface EmptiedDirectory {
   readonly key: "dataDir" | "dataLogDir";
   readonly path: string;
-  /** The reason, worded to follow the path. */
+  /** Why the files will be lost, as a clause for use in messages. */
   readonly reason: string;
 }
 

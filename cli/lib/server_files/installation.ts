@@ -14,7 +14,7 @@ import { writeErr } from "../kit/output.ts";
 const logging = { logLevel: "info", logFormat: "text" } as const;
 const bitnami = "/opt/bitnami/zookeeper/conf";
 
-/** @returns The directory above `bin`. */
+/** @returns The root of the installation: the parent of its `bin` directory. */
 export function findInstallationRoot(): string {
   return toAbsolutePath(`${process.env.ZOOBINDIR || dirname(process.argv0)}/..`);
 }
@@ -30,7 +30,7 @@ export function hasOwnConf(): boolean {
   return existsSync(join(conf, sampleName)) ? readdirSync(conf).length > 1 : existsSync(conf);
 }
 
-/** Chooses the configuration directory as `script.sh` does, if that has not run. */
+/** Chooses the configuration directory by the rules of `script.sh`, which may not have run. */
 export function configDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string {
   const { ZOOCFGDIR } = process.env;
   if (ZOOCFGDIR === "/conf" && !existsSync("/conf/zoo.cfg") && existsSync(bitnami)) return bitnami;
@@ -86,7 +86,7 @@ function readConfig<T>(zooCfg: string, read: (sources: ConfigSources) => T): T {
   }
 }
 
-/** @throws {CliError} If the file is wrong. */
+/** @throws {CliError} If the zoo.cfg is invalid or cannot be read. */
 export function loadZooCfg(zooCfg: string): ServerConfig {
   return readConfig(zooCfg, loadServerConfig).config;
 }

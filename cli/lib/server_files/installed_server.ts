@@ -1,4 +1,4 @@
-/** How commands that only send four-letter words reach the server that is installed on this machine. */
+/** Finds the addresses of the server installed on this machine, for commands that send four-letter words. */
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { getClientTls, useServerTlsStores } from "../kit/connect/client_tls.ts";
 import { type InstalledAddresses, readInstalledAddresses } from "../kit/connect/installed_addresses.ts";

@@ -67,7 +67,7 @@ export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): D
   });
 }
 
-/** Turns errors of the storage into messages. */
+/** Runs `work`, and converts storage errors into errors with a message for the user. */
 export function explainStorageErrors<T>(files: PastFiles, work: () => T): T {
   try {
     return work();

@@ -26,7 +26,7 @@ export function readBackup(path: string, tree: DataTree = newTree()): Backup {
   return { ...explainReadErrors(path, () => loadBackup(readDisk, path, tree)), tree };
 }
 
-/** Loads an exact backup. @throws {CliError} If it is not a complete snapshot, or needs a txn log. */
+/** Loads a backup that needs no log replay. @throws {CliError} If the snapshot is incomplete or fuzzy. */
 export function readExactBackup(path: string): Backup {
   const backup = readBackup(path);
   if (backup.isExact === false) throw failure(`${path} is not exact: ${fuzzyRemedy}`);

@@ -60,7 +60,10 @@ export function findDiscardedTxns(kept: Zxid, old: readonly OldData[]): GivenUp 
   return had > kept ? formatZxidRange(kept, had) : undefined;
 }
 
-/** Maps the first zxid of a decision, which is not a txn, to the last txn of the data that it kept. */
+/**
+ * @returns The zxid of the last real txn up to `zxid`. The first zxid of an operator's decision, such as a
+ *   restore, is not a txn, so it maps to the last txn that the decision kept.
+ */
 function newestTxnBefore(zxid: Zxid, history: History): Zxid {
   const decision = history.find((entry) => entry.decision?.begins === zxid)?.decision;
   return decision === undefined || decision.from >= zxid ? zxid : newestTxnBefore(decision.from, history);
@@ -74,7 +77,7 @@ export function formatDiscardedTxns(txns: GivenUp | undefined): string[] {
   return txns === undefined ? [] : [`Discarded: the old data's txns after ${txns.after} up to ${txns.upTo}`];
 }
 
-/** @returns Directories with the old data. */
+/** @returns The directories that the old data was moved to. */
 function restoreTo({ config, dirs, old }: Target, tree: DataTree, history: History, aside: string): string[] {
   const { dataDir, dataLogDir } = config.storage;
   for (const directory of [dataDir, dataLogDir]) nodeDisk.makeDirectory(directory);

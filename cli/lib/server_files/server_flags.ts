@@ -1,4 +1,4 @@
-/** Flags that stand for a key of zoo.cfg, by the name Commander gives them. */
+/** Maps command-line flags, by their Commander names, to the zoo.cfg keys that they set. */
 export const configFlags = {
   clientPort: "clientPort",
   clientAddress: "clientPortAddress",
@@ -25,6 +25,6 @@ export type ServerFlags =
     readonly workers?: string;
     readonly console?: number;
     readonly consoleWrite?: true;
-    /** For local ensembles: commands on stdin cut the server off from the others, or slow its disk. */
+    /** Accept commands on stdin that isolate the server or slow its disk. Local ensembles use this. */
     readonly faultsByStdin?: true;
   };

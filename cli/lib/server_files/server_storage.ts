@@ -88,7 +88,7 @@ function detectFileFormat(path: string): string | undefined {
   }
 }
 
-/** @returns The error if a command about earlier states finds no usable data directory. */
+/** @returns The usage error for a data directory that does not exist. */
 export function noDataError(directory: string, config: ServerConfig): CliError {
   return wrongUsage(
     `${directory} does not exist: name the data directory of a server, or its zoo.cfg, with --data-dir. ${adviseOnStartingServer()}${

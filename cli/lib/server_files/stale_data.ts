@@ -1,4 +1,4 @@
-/** The files of a server that does not serve are intact, but may lack the newest txns of its ensemble. */
+/** Warns that the files of a server that is not serving may lack the ensemble's newest txns. */
 import { DiskError } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";

@@ -30,7 +30,7 @@ import { findStorage, isMember, noDataError } from "./server_storage.ts";
 
 const singleDataDir = "zoon-data";
 
-/** Servers, and the data of one of them: a data directory or a zoo.cfg. */
+/** A connection string, and the data directory or zoo.cfg of one of its servers. */
 export interface TargetData {
   readonly servers: string;
   readonly dataDir: string;
@@ -72,7 +72,7 @@ export async function chooseTargetData({ server, dataDir }: TargetFlags): Promis
   return { servers, dataDir: chooseNode(ensemble) };
 }
 
-/** Chooses the servers for data that the user has named. @param server The value of `-s`. */
+/** Chooses the servers that belong to the given data directory. @param server The value of `-s`. */
 async function chooseServers(dataDir: string, server: string | undefined): Promise<TargetData> {
   const { config } = findStorage(dataDir);
   if (!existsSync(dataDir)) throw noDataError(dataDir, config);
@@ -125,7 +125,7 @@ async function isServedFrom(servers: string, path: string): Promise<boolean | un
   const { configFile, storage } = files.config;
   const pid = findRunningServerPid(storage.dataDir);
   const isInUse = (pid ?? findProcessUsingData({ ...files, isConfigured: false })) !== undefined;
-  // If a standalone server is stopped, another one may have its port.
+  // Do not trust the zoo.cfg of a stopped standalone server: another server may now be using its port.
   if (configFile !== undefined && (isInUse || isMember(files))) {
     const lists = [false, true].flatMap((isTls) => readInstalledAddresses(configFile, isTls)?.all ?? []);
     const listed = (await Promise.all(lists.map(resolveAll))).flat();

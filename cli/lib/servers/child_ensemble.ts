@@ -42,7 +42,7 @@ type Event =
 
 export class ChildEnsemble implements AsyncDisposable {
   readonly dataDir: string;
-  /** The connection string, once it is {@link ready}. */
+  /** The connection string. It is set by the time {@link ready} resolves. */
   hosts = "";
   readonly #isTemporary: boolean;
   readonly #launcher: ChildProcessWithoutNullStreams;

@@ -40,7 +40,7 @@ export async function askLauncher(
   }
 }
 
-/** Sends one line of JSON, and reads one. The line is null if the launcher ends before it answers. */
+/** Sends one line of JSON and reads the reply line, which is null if the launcher exits first. */
 async function exchange(
   dataDir: string,
   request: object,

@@ -9,7 +9,7 @@ import { nodeView } from "./node_view.ts";
 
 export const controlRequest = z.discriminatedUnion("command", [
   z.object({ command: z.literal("status") }),
-  /** Ids of nodes, or `leader`, as the user typed them: only the launcher checks them. */
+  /** `nodes` holds node ids or `leader`, as the user typed them. The launcher validates them. */
   z.object({
     command: z.enum(nodeActionNames),
     nodes: z.array(z.string()).max(1000),

@@ -85,7 +85,7 @@ export function readLayout(directory: string): Layout | undefined {
 
 function listDirectory(directory: string): string[] | undefined {
   try {
-    // A file manager writes these into any directory that it shows.
+    // Ignore the metadata files that file managers create in any directory they display.
     return readdirSync(directory).filter((name) => !/^(?:\.DS_Store|desktop\.ini|Thumbs\.db)$/.test(name));
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
@@ -214,7 +214,7 @@ function readConfigText(path: string): string {
   return decodeLatin1(normalizeToUtf8(readFileSync(path)));
 }
 
-/** Writes a file atomically: a reader never sees half of it, and a full disk keeps the old one. */
+/** Writes a file atomically: readers never see a partial file, and a failed write leaves the old file. */
 function writeAtomically(path: string, text: string): void {
   const partial = `${path}.part`;
   writeFileSync(partial, text, "latin1");

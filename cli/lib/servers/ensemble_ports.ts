@@ -24,7 +24,7 @@ interface Told {
   readonly conf: string;
 }
 
-/** The usual ports, for Apache's servers that are not allowed to report theirs. */
+/** Default ports, assumed for an Apache server that does not report its own. */
 const usualPorts = { client: 2181, HTTP: 8080 } as const;
 
 /** @param tls How to connect to `servers`; null without TLS. Never rejects. */
@@ -79,7 +79,7 @@ export function listMemberPorts({ servers }: Membership, ownHost: string): Serve
   );
 }
 
-/** @returns Each port once. Port 0 stands for one that the system chooses, and is left out. */
+/** Removes duplicate ports, and also port 0, which means that the system chooses the port. */
 export function deduplicatePorts(ports: readonly ServerPort[]): ServerPort[] {
   return [
     ...new Map(ports.filter(({ port }) => port > 0).map((each) => [formatServer(each), each])).values(),

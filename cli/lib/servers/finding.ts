@@ -5,9 +5,9 @@ export interface Finding {
    * fault.
    */
   readonly severity: "error" | "warning" | "note";
-  /** The server or file that it is about. */
+  /** The server or file that the finding is about. */
   readonly where: string;
-  /** The observation, with its figures. */
+  /** What was observed, including any measured values. */
   readonly seen: string;
   /** What to do, with the line to change if there is one. */
   readonly advice: string;

@@ -1,4 +1,4 @@
-/** Writes and edits the zoo.cfg of a node. Apache's server could run with it, too. */
+/** Writes and edits the zoo.cfg of a node. The file is also valid for Apache ZooKeeper. */
 import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
 import { nodeHost } from "../kit/running_ensemble.ts";
 import { type Layout, type NodePlan, votersOf } from "./layout.ts";
@@ -74,7 +74,7 @@ function formatServerLine({ role, clientPort, quorumPort, electionPort }: NodePl
   return `${nodeHost}:${quorumPort}:${electionPort}:${role};${nodeHost}:${clientPort}`;
 }
 
-/** @returns A properties file in which keys have these values. A changed key moves to the end. */
+/** @returns The properties text with the settings applied. A changed key moves to the end. */
 export function withSettings(text: string, settings: readonly Setting[]): string {
   let edited = text;
   for (const [key, value] of settings) {

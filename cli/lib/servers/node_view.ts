@@ -44,7 +44,7 @@ export const nodeView = z.object({
   log: z.string(),
 });
 
-/** State and figures of a node. */
+/** The state and statistics of a node. */
 export type NodeView = Readonly<z.infer<typeof nodeView>>;
 
 /** States in which a node serves clients. */

@@ -3,7 +3,10 @@ import { filesReserved } from "../../../src/io/network/bun_network.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import { failure } from "../kit/errors.ts";
 
-/** Minimum number of client connections. With fewer, health checks and commands could use them all. */
+/**
+ * The file limit must leave room for this many clients, or health checks and commands could use up all
+ * connections.
+ */
 const clientsMin = 8;
 
 /** @returns A finding if the limit on open files is too low for a server; otherwise undefined. */

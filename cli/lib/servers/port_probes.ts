@@ -46,7 +46,7 @@ export function tryPorts(
   return Promise.all(ports.map(async (port): Promise<TriedPort> => {
     const send = (probe: PortProbe, byTls: boolean) => tryConnection(port, probe, byTls, timeoutMs);
     const plain = await send(portProbes[port.kind], false);
-    // A server without TLS at its client port would log the handshake as a client's mistake.
+    // Skip the TLS probe here: a plaintext client port would log the handshake as a client error.
     if (plain.isAnswered && port.kind === "client") return { ...port, open: "without TLS" };
     if (plain.problem !== undefined && !plain.nothingListens) return { ...port, problem: plain.problem };
     const secure = await send(portProbes[port.kind], true);

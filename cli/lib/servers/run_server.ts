@@ -42,7 +42,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   logger.info("Memory for this server", { MiB: Math.floor(memory.bytes / 2 ** 20), source: memory.source });
   for (const { level, message, fields } of notices) logger[level](message, fields);
   warnOfManyWorkers(workers, logger);
-  // A server without a config file is only a trial, so it gets no warning.
+  // Warn of volatile directories only if there is a config file: without one, the server is just a trial.
   for (const { key, path, reason } of file === undefined ? [] : findVolatileDirectories(config)) {
     logger.warn(`The data will be lost: set ${key} to another directory, and move the data there`, {
       path,
@@ -107,7 +107,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
 /** Listen addresses that a client of localhost can reach. "" means all addresses. */
 const ofLocalhost: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "localhost", "127.0.0.1", "::1"]);
 
-/** @returns The ports for clients on which another program answers before this server listens. */
+/** @returns The client ports on which another program is already listening before this server starts. */
 async function findSharedPorts({ client, tls }: ServerConfig): Promise<{ port: number; program: string }[]> {
   const shared = [];
   for (const { host, port } of [client, tls?.port].filter((address) => address !== undefined)) {
@@ -144,7 +144,10 @@ class ServiceStatus {
   /** Null until the server has started, and again once it begins to stop. */
   #running: { readonly server: RunningServer; readonly notify: Notify } | null = null;
 
-  /** Reports readiness even without a leader, or the first of three servers would block the others. */
+  /**
+   * Reports readiness even without a leader. Otherwise, when servers are started one by one, the first would
+   * wait forever for a quorum.
+   */
   async onStarted(server: RunningServer, logger: Logger): Promise<void> {
     const socketPath = process.env.NOTIFY_SOCKET;
     if (socketPath === undefined) return;

@@ -37,7 +37,7 @@ export interface ServerEvidence {
   readonly environment?: ReadonlyMap<string, string>;
   /** The server.N lines of `conf`, sorted. */
   readonly members?: readonly string[];
-  /** Values of `mntr`, without `zk_`. */
+  /** The values from `mntr`, by name without the `zk_` prefix. */
   readonly figures?: ReadonlyMap<string, string>;
   /** Lines of `cons`. */
   readonly connections?: readonly string[];

@@ -1,4 +1,4 @@
-/** The faults that a single server can have. Each row has the test, severity, cause and remedy of one. */
+/** The table of faults that a single server can have: each row gives a test, severity, cause and remedy. */
 import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.ts";
 import { describeSickness, hasFallenBehind, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { describeDiskError } from "../kit/connect/diagnosis.ts";
@@ -271,7 +271,10 @@ export function findServerFaults(servers: readonly ServerEvidence[], rows = tabl
   );
 }
 
-/** @returns What `status` prints below its table, which already shows the servers that do not serve. */
+/**
+ * @returns The faults that `status` prints below its table. The table itself shows servers that are not
+ *   serving.
+ */
 export function findUrgentFaults(servers: readonly ServerEvidence[]): Finding[] {
   const urgentRows = table.filter(({ isUrgent }) => isUrgent);
   return [
@@ -321,7 +324,9 @@ function describeFollowerFault(fault: FollowerFault): Fault {
   };
 }
 
-/** @returns One finding for all failed lookups, as a DNS outage fails them all; undefined without any. */
+/**
+ * @returns A single fault for all failed DNS lookups, which usually share a cause; undefined if none failed.
+ */
 function describeFailedLookups(lookups: readonly FailedLookup[] = []): Fault | undefined {
   if (lookups.length === 0) return undefined;
   const hostsOf = (some: readonly FailedLookup[]) => some.map(({ host }) => host).join(", ");

@@ -1,7 +1,7 @@
-/** What a server did between two readings of its replies. */
+/** Computes a server's request rate and latencies from two samples of its statistics. */
 import type { ServerEvidence } from "./server_evidence.ts";
 
-/** A rate is undefined if the server does not report it, or if nothing happened. */
+/** Rates over an interval. A field is undefined if the server does not report it, or had no such activity. */
 export interface ServerRates {
   readonly requestsPerSecond?: number;
   /** Mean latencies over the interval. */
@@ -12,7 +12,7 @@ export interface ServerRates {
   readonly fsyncMs?: number;
 }
 
-/** @returns Nothing if the server was restarted meanwhile, or its statistics were reset. */
+/** @returns An empty object if the server restarted between the samples, or its statistics were reset. */
 export function ratesBetween(
   before: ServerEvidence | undefined,
   now: ServerEvidence,
@@ -28,7 +28,7 @@ export function ratesBetween(
   };
 }
 
-/** @returns Undefined if a count is unknown or fell. */
+/** @returns A counter's increase per second; undefined if a value is unknown or the counter decreased. */
 export function computePerSecond(
   before: number | undefined,
   now: number | undefined,

@@ -11,16 +11,16 @@ const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "obser
 
 export interface ServerReport {
   readonly mode: ServerMode;
-  /** Without the build date, such as `3.9.5-zoon-0.1.0`. */
+  /** The version without the build date, such as `3.9.5-zoon-0.1.0`. */
   readonly version: string;
-  /** When that version was built, as the server writes it; undefined if it does not say. */
+  /** The build date, as the server prints it; undefined if the server does not report one. */
   readonly built?: string;
   /** The zxid in hexadecimal, with the prefix `0x`. */
   readonly zxid: string;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number };
   readonly received: number;
   readonly sent: number;
-  /** Client connections, without the one that asked. */
+  /** Number of client connections, excluding the connection that sent `srvr`. */
   readonly connections: number;
   /** Pending requests. */
   readonly outstanding: number;
@@ -37,7 +37,7 @@ export type ServerFinding =
   | { readonly kind: "forbidden" }
   | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
 
-/** @param zxid As `srvr` prints it. */
+/** @param zxid A zxid in hexadecimal, as `srvr` prints it. */
 export function parseEpoch(zxid: string): number {
   return Number(BigInt(zxid) >> 32n);
 }
@@ -47,7 +47,7 @@ export async function askServer(server: ServerAddress, timeoutMs: number): Promi
   return parseSrvrAnswer(await askOrExplain(server, "srvr", timeoutMs));
 }
 
-/** @returns The meaning of the reply to `srvr`. */
+/** @returns The server's state according to its reply to `srvr`. */
 export function parseSrvrAnswer(answer: WordAnswer): ServerFinding {
   if (answer.kind === "text") return readSrvr(answer.text);
   return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };

@@ -19,7 +19,7 @@ export function readMonitorReport({ report, figures }: ServerEvidence): MonitorR
   return report === undefined || figures === undefined ? null : readMntr(figures);
 }
 
-/** @returns The cause and the remedy. */
+/** @returns A message with the cause of a server's sickness and the remedy. */
 export function explainSickness(sickness: SicknessStatus): string {
   return `${describeSickness(sickness)}. Next: ${sicknessRemedy(sickness)}`;
 }

@@ -122,7 +122,7 @@ function describeLeadership(
       : { text: `${leader.server} is standalone: it forms no ensemble with the others.`, style: "yellow" };
   }
   const learners = describeLearners(readMonitorReport(leader));
-  // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
+  // The leader counts a learner as synced if it applies txns, even if its disk has fallen behind.
   const isOneBehind = servers.some((each) => hasFallenBehind(each.sickness)) ||
     readMonitorReport(leader)?.followerFaults?.some((fault) => "lateAckMs" in fault);
   const inStep = isOneBehind || countsDisconnectedLearner(leader, servers) ? "" : " in step";
@@ -132,7 +132,10 @@ function describeLeadership(
   };
 }
 
-/** A leader notices only after `syncLimit` that a learner is cut off. The learner knows it sooner. */
+/**
+ * True if the leader still counts a learner that has lost its connection. The leader notices only after
+ * `syncLimit`; the learner notices sooner.
+ */
 function countsDisconnectedLearner(leader: ServerEvidence, servers: readonly ServerEvidence[]): boolean {
   const monitor = readMonitorReport(leader);
   const states = servers.map(stateOf);
@@ -175,7 +178,10 @@ function explainNoLeader(servers: readonly ServerEvidence[], listed?: readonly s
     : `${count}, which is enough; they may still be electing one.`;
 }
 
-/** @returns Undefined if neither the running servers nor the zoo.cfg tell which of the servers vote. */
+/**
+ * Counts the running voters and all voters.
+ * @returns Undefined if neither the running servers nor the zoo.cfg show which servers are voters.
+ */
 function countVoters(
   servers: readonly ServerEvidence[],
   running: readonly ServerEvidence[],
@@ -194,7 +200,7 @@ function countVoters(
     : undefined;
 }
 
-/** `2 followers (1 of them without a vote) and 1 observer`; null if the leader does not report it. */
+/** @returns Text such as `2 followers and 1 observer`; null if the leader does not report its learners. */
 function describeLearners(monitor: MonitorReport | null): string | null {
   if (monitor?.syncedFollowers === undefined) return null;
   const { syncedFollowers, syncedNonVotingFollowers = 0, syncedObservers = 0 } = monitor;

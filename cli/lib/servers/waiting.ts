@@ -1,4 +1,4 @@
-/** Why a server serves no clients: its own reason in `mntr`, corrected by the other servers' replies. */
+/** Explains why a server serves no clients, from its own `mntr` and the replies of the other servers. */
 import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 

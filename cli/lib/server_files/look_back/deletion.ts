@@ -14,7 +14,7 @@ export interface Deletion {
   readonly isEnd: boolean;
 }
 
-/** Two deletes that are further apart than this belong to different deletions, in ms. */
+/** Deletes that are more than this many ms apart count as separate deletions. */
 const pauseMaxMs = 10_000;
 
 /**
@@ -35,7 +35,8 @@ export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion
       lastOtherZxid = zxid;
       continue;
     }
-    // A transaction that also writes does not begin a deletion: the state before it would lack its writes.
+    // A multi that also writes cannot be the start of a deletion: restoring the state before it would lose
+    // those writes.
     if (zxid === lastOtherZxid && path !== search.path) continue;
     // The end of a session deletes ephemerals, and counts as a deletion of its own.
     const isEnd = "paths" in txn;

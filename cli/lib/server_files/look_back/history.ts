@@ -25,7 +25,7 @@ export interface ZnodeChange {
   readonly txn: TxnBody;
 }
 
-/** What {@link readChanges} needs. */
+/** The parameters of {@link readChanges}. */
 export interface HistorySearch {
   readonly disk: Disk;
   /** The version-2 directory of the logs. It may belong to a running server. */
@@ -35,11 +35,14 @@ export interface HistorySearch {
   readonly below: boolean;
   /** Leave out changes before this time, in ms since 1970. */
   readonly sinceMs?: number;
-  /** Called at the start of the search (`before` is -1), and at each gap in the txns after `before`. */
+  /**
+   * Called where an unbroken run of txns begins: at the start of the search (`before` is -1), and after each
+   * gap (`before` is the last zxid before the gap).
+   */
   onBegin?(before: Zxid, next: { readonly zxid: Zxid; readonly timeMs: number }): void;
 }
 
-/** Largest difference between the clocks of two leaders that a search by time allows for, ms. */
+/** A search by time tolerates this much clock skew between leaders, in ms. */
 const clockSkewMs = 600_000;
 
 /**

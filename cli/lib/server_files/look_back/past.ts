@@ -26,7 +26,7 @@ import {
   loadSnapshot,
 } from "../../../../src/storage/snapshots/snapshot_reader.ts";
 
-/** The files of a server. */
+/** The location of a server's snapshots and txn logs. */
 export interface PastFiles {
   readonly disk: Disk;
   readonly dirs: DataDirs;
@@ -39,7 +39,7 @@ export interface Moment {
   readonly timeMs: number | null;
 }
 
-/** The first and the last moment that the files of a server can show. */
+/** The oldest and newest states that can be rebuilt from a server's files. */
 export interface Reach {
   readonly oldest: Moment;
   readonly newest: Moment;
@@ -135,7 +135,7 @@ function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boo
   }
 }
 
-/** @returns The time of a txn, or of the next one that the logs have. */
+/** @returns The timestamp of a txn in ms, or that of the next logged txn if this one is missing. */
 function timeAt({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
   using reader = new LogReader({ disk, directory: dirs.logs, fromZxid: zxid, logger: silentLogger });
   return reader.next() ? txnTimeOf(reader.bytes, reader.start) : null;
