@@ -139,7 +139,7 @@ groups:
         expr: min without (instance, pod) (zoon_sequence_numbers_left)
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.path }} has {{ $value | humanize }} sequence numbers left; then sequential creates below it fail"
+          summary: "{{ $labels.path }} has {{ $value | humanize }} sequence numbers left; once they run out, sequential creates below it will fail"
           description: "Delete the znode while it has no children and create it again, or let its clients use another path."
 
       # A hand-over needs no election, so only unavailable_time counts it.

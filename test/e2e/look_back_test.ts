@@ -38,7 +38,7 @@ test("at shows znodes as they were", () => {
   expect(at("1", "hour", "ago", "ls", "/")).toMatchObject({
     code: 1,
     err: expect.stringMatching(
-      /do not have the state at 1 hour ago\. They go from 20.*\(zxid 0x0\) to 20.*\(zxid 0x6\)/,
+      /do not contain the state at 1 hour ago\. They cover 20.*\(zxid 0x0\) to 20.*\(zxid 0x6\)/,
     ),
   });
   expect(at("soon", "ls", "/").code).toBe(2);

@@ -215,5 +215,5 @@ test("if Kerberos fails, the client and the server's start give the reason", asy
   );
   const { code, err } = await runZoon(["server", config], { env });
   expect(code).toBe(1);
-  expect(err).toContain("cannot offer logins by Kerberos: principal zookeeper/other in ");
+  expect(err).toContain("cannot enable Kerberos authentication: principal zookeeper/other in ");
 });

@@ -143,6 +143,6 @@ function checkSizes({ store }: DataTree, bytesMax: number, add: AddFinding): voi
   add(
     bytes > bytesMax ? "error" : "warning",
     `${path} is near the message size limit: ${formatBytes(bytes)} of ${formatBytes(bytesMax)} for ${what}`,
-    `split it, or raise jute.maxbuffer=${bytesMax} on all servers and clients`,
+    `split it, or raise jute.maxbuffer (now ${bytesMax}) on all servers and clients`,
   );
 }

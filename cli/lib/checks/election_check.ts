@@ -33,7 +33,7 @@ export function checkElections(servers: readonly ServerEvidence[]): Finding[] {
     severity: "warning",
     where: troubled.map(({ server }) => server).join(", "),
     seen: `elections are frequent: ${count} ${when}`,
-    advice: "the logs say why each leadership ended. Look for a machine that is paused, or loses packets " +
-      "(Zoon: raise silentLeaderMs; Apache: syncLimit), and a blocked quorum port",
+    advice: "the logs say why each leadership ended. Look for a machine that pauses or drops packets " +
+      "(Zoon: raise silentLeaderMs; Apache: syncLimit), or for a blocked quorum port",
   }];
 }

@@ -30,7 +30,7 @@ interface FileCount {
 }
 
 const unknownGuardAdvice =
-  "correct a misspelt key. A key of a later ZooKeeper may refuse clients that Zoon lets in: " +
+  "if the key is misspelt, correct it. If it is from a newer ZooKeeper, it may restrict clients that Zoon would accept: " +
   "look up what it does, and remove it only if you do not need it";
 
 const snapshotsMany = 10;
@@ -96,7 +96,7 @@ export function checkConfig(
       seen: key === undefined
         ? rule
         : `${key}${value === undefined ? "" : `=${maskIfSecret(key, value)}`} ${rule}`,
-      advice: "correct that; otherwise the server will not start",
+      advice: "correct the configuration; otherwise the server will not start",
     }));
     return { findings };
   }

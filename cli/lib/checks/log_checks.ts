@@ -34,14 +34,14 @@ const signs: readonly {
       return protocol && `clients speak ${protocol} to a port for ZooKeeper's own protocol`;
     },
     advice:
-      "find the client by its address in that line: HTTP is for admin.serverPort, TLS for secureClientPort",
+      "find the client by the address in that log line: HTTP must go to admin.serverPort, and TLS to secureClientPort",
   },
   {
     pattern: /it speaks (HTTP|TLS), and this port is/,
     severity: "warning",
     seen: ([, protocol]) => `clients speak ${protocol} to a port for ZooKeeper's own protocol`,
     advice:
-      "find the client by its address in that line: HTTP is for admin.serverPort, TLS for secureClientPort",
+      "find the client by the address in that log line: HTTP must go to admin.serverPort, and TLS to secureClientPort",
   },
   {
     pattern: /fsync-ing the write ahead log .* took \d+ ?ms|Slow fsync of the txn log/,

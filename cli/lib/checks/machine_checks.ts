@@ -126,7 +126,9 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
   if (swapped > swapBytesMin) {
     add(
       "warning",
-      `${formatBytes(swapped)} of the server (process ${pid}) are swapped out: it stalls when it needs them`,
+      `the server (process ${pid}) has ${
+        formatBytes(swapped)
+      } swapped out, and stalls when it accesses that memory`,
       "run swapoff -a, or add memory",
     );
   }

@@ -77,7 +77,7 @@ function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[]
   add(
     "error",
     `this is server ${serverId}, but the address of ${names} is this machine's: two servers may share one id`,
-    `write ${here[0]} into ${storage.dataDir}/myid, if the data there is not server ${serverId}'s own`,
+    `write ${here[0]} into ${storage.dataDir}/myid, unless the data there belongs to server ${serverId}`,
   );
 }
 

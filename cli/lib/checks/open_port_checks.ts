@@ -34,7 +34,7 @@ export async function checkOpenPorts(
   const { ports, problem } = await findPorts(servers, tls, timeoutMs);
   const findings = await probePorts(ports, timeoutMs);
   if (problem === undefined) return findings;
-  const seen = "the ports between the servers were not tried without a certificate";
+  const seen = "could not check whether the quorum and election ports require a certificate";
   return [...findings, { severity: "note", where: "ensemble", seen, advice: problem }];
 }
 
@@ -77,8 +77,13 @@ async function probePorts(ports: readonly ServerPort[], timeoutMs: number): Prom
   const findings = await Promise.all(tried.map(async (port): Promise<Finding[]> => {
     const where = port.host;
     if (port.problem !== undefined) {
-      const seen = `${describePort(port)} cannot be tried without a certificate: ${port.problem}`;
-      return [{ severity: "note", where, seen, advice: "if a firewall is in between, run this on a server" }];
+      const seen = `cannot check whether ${describePort(port)} requires a certificate: ${port.problem}`;
+      return [{
+        severity: "note",
+        where,
+        seen,
+        advice: "if a firewall blocks the port, run this on a server",
+      }];
     }
     if (port.open === undefined || await demandsLogin(port, timeoutMs)) return [];
     return [{ severity: "warning", where, seen: describeOpenPort(port), advice: adviseOnOpenPort(port) }];

@@ -118,7 +118,7 @@ export function checkMembers(members: readonly string[], where: string): Finding
       severity: "warning",
       where,
       seen: `${voters.length} servers vote: they tolerate no more failures than ${voters.length - 1} would`,
-      advice: voters.length === 2 ? "add a third server" : "add one, or make one an observer",
+      advice: voters.length === 2 ? "add a third server" : "add a voter, or turn one voter into an observer",
     });
   }
   const hosts = Map.groupBy(voters, (line) => parseMemberHost(line));
@@ -128,7 +128,7 @@ export function checkMembers(members: readonly string[], where: string): Finding
       severity: "warning",
       where,
       seen: `${lines.length} voters are on ${host}: if it fails, the quorum may be lost`,
-      advice: "spread them over machines",
+      advice: "run each voter on a separate machine",
     });
   }
   return findings;

@@ -50,7 +50,7 @@ export function checkNames(names: readonly string[]): void {
   }
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice !== undefined) {
-    throw wrongUsage(`${twice} is named twice: each needs its own file`);
+    throw wrongUsage(`${twice} is named twice: each certificate needs a unique name`);
   }
 }
 
@@ -239,7 +239,7 @@ function parseCertificate(text: string, path: string): X509Certificate {
   try {
     return new X509Certificate(text);
   } catch {
-    throw failure(`${path} has no certificate, or a damaged one: move it away`);
+    throw failure(`${path} does not contain a valid certificate: move the file elsewhere`);
   }
 }
 

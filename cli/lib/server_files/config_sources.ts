@@ -27,7 +27,7 @@ export function collectConfigSources(file: string | undefined, flags: ServerFlag
   if (file !== undefined && serverScriptWords.has(file) && !existsSync(file)) {
     throw wrongUsage(
       `"${file}" is a command of zkServer.sh: here "zoon server [zoo.cfg]" runs a server in the foreground until ` +
-        'SIGTERM or Ctrl-C, and "zoon status" shows it',
+        'SIGTERM or Ctrl-C, and "zoon status" shows its state',
     );
   }
   const overrides: ConfigEntry[] = (flags.set ?? []).map(readSetting);
@@ -83,7 +83,7 @@ function flagName(name: string): string {
 function readServerId(id: string | undefined): number | undefined {
   if (id === undefined) return undefined;
   if (!/^[0-9]{1,15}$/.test(id)) {
-    throw wrongUsage(`--id ${id} must be a whole number, this server's id`);
+    throw wrongUsage(`--id ${id} must be a whole number (this server's id)`);
   }
   return Number(id);
 }

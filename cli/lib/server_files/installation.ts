@@ -72,7 +72,7 @@ export function readEnvFileVariable(name: string, zooCfg?: string): string | und
     }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    writeErr(`${error.message}. If it sets ${name}, that is ignored\n`);
+    writeErr(`${error.message}. Any value of ${name} set there is ignored\n`);
   }
   return process.env[name] || undefined;
 }

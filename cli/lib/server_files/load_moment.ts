@@ -61,7 +61,7 @@ export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): D
         ? `There is no complete snapshot in ${files.dirs.snapshots}`
         : `The snapshots and logs in ${
           formatDataDirs(files)
-        } do not have the state at ${moment}. They go from ` +
+        } do not contain the state at ${moment}. They cover ` +
           `${formatMoment(reach.oldest)} to ${formatMoment(reach.newest)}`,
     );
   });
@@ -76,8 +76,8 @@ export function explainStorageErrors<T>(files: PastFiles, work: () => T): T {
       throw failure(
         `The logs in ${files.dirs.logs} lack the txns after 0x${
           zxidToHex(error.before)
-        }: this server got a snapshot ` +
-          "from its leader then. Another member may have them",
+        }: this server received a snapshot ` +
+          "from its leader at that point. Another member may have them",
       );
     }
     const isKnown = error instanceof CorruptLogError || error instanceof DiskError ||

@@ -61,7 +61,9 @@ export async function chooseTargetData({ server, dataDir }: TargetFlags): Promis
     const chosen = await chooseServers(chooseNode(dataDir), server);
     const variable = readServersVariable();
     if (server === undefined && variable !== undefined && variable !== chosen.servers) {
-      writeErr(`zoon: --data-dir overrides ZOON_SERVER; using ${chosen.servers}. -s names other servers\n`);
+      writeErr(
+        `zoon: --data-dir overrides ZOON_SERVER; using ${chosen.servers}. Use -s to choose other servers\n`,
+      );
     }
     return chosen;
   }

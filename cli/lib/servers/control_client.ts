@@ -36,7 +36,9 @@ export async function askLauncher(
   try {
     return controlReply.parse(JSON.parse(answer.line));
   } catch {
-    throw failure("the ensemble runs under another version of zoon, whose answer is not understood");
+    throw failure(
+      "the ensemble runs under another version of zoon, and this version cannot parse its answer",
+    );
   }
 }
 

@@ -51,7 +51,7 @@ export async function findPorts(
     return { membership, ports: deduplicatePorts([...told.flatMap(parseReportedPorts), ...listed]) };
   } catch (error) {
     const problem =
-      `the members cannot be read at ${formatServer(member.address)}: ${(error as Error).message}. ` +
+      `cannot read the list of members from ${formatServer(member.address)}: ${(error as Error).message}. ` +
       "Add conf to its 4lw.commands.whitelist";
     return { ports: deduplicatePorts(named.flatMap(parseReportedPorts)), problem };
   }

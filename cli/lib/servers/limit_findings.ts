@@ -10,7 +10,7 @@ function describeSequenceLimit({ path, numbersLeft }: HighCounter): Omit<Finding
     severity: numbersLeft === 0 ? "error" : "warning",
     seen: numbersLeft === 0
       ? `${path} has no sequence numbers left: sequential creates below it fail, and so do locks`
-      : `${path} has ${numbersLeft} of 2147483647 sequence numbers left; then sequential creates below it fail`,
+      : `${path} has ${numbersLeft} of 2147483647 sequence numbers left; once they run out, sequential creates below it will fail`,
     advice: sequenceRemedy,
   };
 }

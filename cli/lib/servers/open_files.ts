@@ -19,7 +19,7 @@ export function findOpenFileLimitProblem(
   if (limit < 0 || limit >= needed) return undefined;
   return {
     seen: `the limit of open files is ${limit}, and this server needs at least ${needed} to accept clients`,
-    advice: "raise it with ulimit -n, LimitNOFILE of systemd, or --ulimit nofile of Docker",
+    advice: "raise it with ulimit -n, systemd's LimitNOFILE, or Docker's --ulimit nofile",
   };
 }
 

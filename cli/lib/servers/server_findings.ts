@@ -239,7 +239,7 @@ const table: readonly Row[] = [
           severity: "warning",
           seen:
             `${cut} of ${connections.length} clients have the session timeout ${bound} ms, which is ${key}`,
-          advice: `they probably asked for another one; change ${key} or tickTime if that matters`,
+          advice: `they probably asked for a different timeout; change ${key} or tickTime if that matters`,
         };
       }
       return undefined;

@@ -60,7 +60,7 @@ export function findServerProblem(
   if (waiting !== undefined) return `runs, but serves no clients: ${formatWaitReason(waiting)}`;
   const cause = leader === undefined
     ? "it has no quorum, or is still starting"
-    : `it does not follow ${leader.server}, or not yet`;
+    : `it is not following ${leader.server} yet`;
   const hint = refused.includes("mntr")
     ? ". Zoon's servers also report the reason here, if mntr is in their 4lw.commands.whitelist"
     : "";

@@ -20,7 +20,7 @@ import { failure, wrongUsage } from "../kit/errors.ts";
 export function explainStartError(error: unknown, config: ServerConfig): unknown {
   if (error instanceof ConfigError) return wrongUsage(error.message);
   if (error instanceof GssError) {
-    return failure(`cannot offer logins by Kerberos: ${error.message}`);
+    return failure(`cannot enable Kerberos authentication: ${error.message}`);
   }
   if (error instanceof ListenError) return failure(explainListenError(error, config));
   if (error instanceof DiskError) {

@@ -117,9 +117,10 @@ function describeLeadership(
   }
   const [leader] = leaders;
   if (leader.report?.mode === "standalone") {
-    return servers.length === 1
-      ? { text: `${leader.server} serves, standalone.`, style: null }
-      : { text: `${leader.server} is standalone: it forms no ensemble with the others.`, style: "yellow" };
+    return servers.length === 1 ? { text: `${leader.server} serves, standalone.`, style: null } : {
+      text: `${leader.server} is standalone: it is not in an ensemble with the others.`,
+      style: "yellow",
+    };
   }
   const learners = describeLearners(readMonitorReport(leader));
   // The leader counts a learner as synced if it applies txns, even if its disk has fallen behind.
@@ -175,7 +176,7 @@ function explainNoLeader(servers: readonly ServerEvidence[], listed?: readonly s
   }
   return voters === undefined
     ? `${count}. An election needs a quorum of the voters; observers do not count.`
-    : `${count}, which is enough; they may still be electing one.`;
+    : `${count}, which is enough; an election may still be in progress.`;
 }
 
 /**

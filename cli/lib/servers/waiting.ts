@@ -70,6 +70,6 @@ export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered
       `it hears nothing from ${running.join(" and ")}, which ${
         running.length === 1 ? "is" : "are"
       } running. ` +
-      "Check the network, the firewall and the server.N lines: on its machine, zoon doctor ZOO.CFG tries the ports",
+      "Check the network, the firewall and the server.N lines: run zoon doctor ZOO.CFG on its machine to test the ports",
   };
 }

@@ -53,7 +53,7 @@ export function readWorkers(
 export function warnOfManyWorkers(workers: WorkersOptions | undefined, logger: Logger): void {
   const cores = availableParallelism();
   if (workers === undefined || workers.count + 1 <= cores) return;
-  logger.warn("More processes than cores do not make reads faster", {
+  logger.warn("Running more processes than cores does not speed up reads", {
     workers: workers.count + 1,
     cores,
   });

@@ -97,7 +97,7 @@ describe("statusText()", () => {
   test("names the leader that a server does not follow", () => {
     const lost = electing("b:1");
     expect(text([serving("a:1", "leader"), lost])).toContain(
-      "\nb:1: runs, but serves no clients: it does not follow a:1",
+      "\nb:1: runs, but serves no clients: it is not following a:1",
     );
   });
 
@@ -161,7 +161,7 @@ describe("statusText()", () => {
       "a:1 and b:1 all say that they lead: ",
     );
     expect(text([serving("a:1", "standalone"), serving("b:1", "follower")])).toContain(
-      "a:1 is standalone: it forms no ensemble with the others.",
+      "a:1 is standalone: it is not in an ensemble with the others.",
     );
     expect(text([serving("a:1", "standalone")])).toEndWith("\na:1 serves, standalone.\n");
   });
