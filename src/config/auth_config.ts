@@ -5,7 +5,7 @@ import { type ConfigInput, findEntry, makeWarning } from "./config_input.ts";
 import type { SaslConfig } from "./sasl.ts";
 import type { TlsConfig } from "./tls_config.ts";
 
-/** Authentication and permissions. */
+/** Builds the settings for authentication and permissions. */
 export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls: TlsConfig | undefined) {
   const { values } = input;
   const digestEnabled = values["DigestAuthenticationProvider.enabled"];
@@ -20,17 +20,17 @@ export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls:
   const enforced = values["enforce.auth.enabled"] ? readEnforcedSchemes(input, available) : undefined;
   checkSuperUsers(input, sasl, digestAlgorithm);
   return {
-    /** Everybody has all permissions. */
+    /** True if ACLs are not checked, so that every client has all permissions. */
     skipAcl: values.skipACL,
     /** Subject of the super user's certificate. */
     superSubject: values["X509AuthenticationProvider.superUser"],
-    /** `super:<base64>`, id of the super user; undefined for none. */
+    /** The super user's digest id, `super:<base64>`; undefined if there is no such user. */
     superDigest: values["DigestAuthenticationProvider.superDigest"],
-    /** Whether scheme `digest` exists. */
+    /** True if the `digest` scheme is enabled. */
     digestEnabled,
     /** Java's name of the hash algorithm for scheme `digest`. It must be the same on all servers. */
     digestAlgorithm,
-    /** Undefined if clients cannot log in by SASL. */
+    /** SASL settings; undefined if clients cannot log in by SASL. */
     sasl,
     /**
      * Clients need an id of one of these schemes; undefined needs none. The older key wins
@@ -61,7 +61,7 @@ function readEnforcedSchemes(input: ConfigInput, available: readonly string[]): 
   return schemes;
 }
 
-/** Warns of super users that no client can log in as, so that this is noticed before one is needed. */
+/** Warns about super users that no client can log in as, so that the mistake is noticed early. */
 function checkSuperUsers(
   { values, notices }: ConfigInput,
   sasl: SaslConfig | undefined,

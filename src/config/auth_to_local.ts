@@ -11,11 +11,11 @@ export type PrincipalRule = "DEFAULT" | {
    * `zookeeper/zk1`.
    */
   readonly parts: number;
-  /** Text with `$0` for the realm, `$1` and `$2` for the parts. */
+  /** Template in which `$0` stands for the realm, and `$1` and `$2` for the parts of the principal. */
   readonly format: string;
-  /** Regular expression that the whole text must match; undefined for any text. */
+  /** Regular expression that the filled-in template must match in full; undefined matches anything. */
   readonly matches: string | undefined;
-  /** Regular expression, and what replaces it in the text; undefined leaves the text as it is. */
+  /** Regular expression substitution to apply to the filled-in template; undefined if there is none. */
   readonly replaces: { readonly from: string; readonly to: string; readonly all: boolean } | undefined;
 };
 

@@ -16,7 +16,7 @@ export function resolveClientAddress(
   const keys = { port: `${kind}Port`, host: `${kind}PortAddress` } as const;
   const port = values[keys.port];
   const fromKeys = port === undefined ? undefined : { host: values[keys.host] ?? "", port };
-  // A single server.N line must describe this server, even without a myid.
+  // If there is only one server.N line, it describes this server, even if there is no myid.
   const own = serverId === undefined && membership.servers.length === 1
     ? membership.servers[0]
     : findOwnMember(input, membership);
@@ -31,7 +31,10 @@ export function resolveClientAddress(
   return fromList;
 }
 
-/** True for two different numeric addresses. A name could stand for either of them, so it counts as equal. */
+/**
+ * True if the hosts are two different IP addresses. A host name could resolve to any address, so it never
+ * counts as different.
+ */
 function areDifferentHosts(left: string, right: string): boolean {
   if (isAnyAddress(left) || isAnyAddress(right)) return false;
   const [one, other] = [left, right].map((host) =>

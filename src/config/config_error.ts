@@ -6,7 +6,7 @@ export interface ConfigProblem {
   readonly key?: string;
   /** The value as written; undefined if the key is missing. */
   readonly value?: string;
-  /** The rule that it breaks, and the remedy. In the message it follows key and value. */
+  /** The rule that was broken, and the remedy. The message prints it after the key and value. */
   readonly rule: string;
 }
 

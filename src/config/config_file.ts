@@ -12,7 +12,7 @@ export interface ConfigFiles {
    * @throws {Error} If it is there and cannot be read.
    */
   readFile(path: string): Uint8Array | undefined;
-  /** Makes a path absolute. Absent: paths are used as they are. */
+  /** Makes a path absolute. If this function is absent, paths are used as they are. */
   absolute?(path: string): string;
   /** True if the directory exists. If this function is absent, no directory is assumed to exist. */
   isDirectory?(path: string): boolean;

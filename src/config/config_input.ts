@@ -23,14 +23,14 @@ export interface ConfigInput {
   readonly whereOf: ReadonlyMap<KnownKey, ConfigEntry>;
   /** Maps the key that was probably meant to the entry with the misspelt key. */
   readonly misspelt: ReadonlyMap<string, ConfigEntry>;
-  /** Entries that may hold the server list, and its version. */
+  /** The entries that may contain the server list, and the version of that list. */
   readonly serverList: { readonly entries: readonly ConfigEntry[]; readonly version: number };
-  /** The zoo.cfg beside which a changed membership is written. */
+  /** Path of the zoo.cfg in whose directory membership changes are saved. */
   readonly keptBeside: string | undefined;
-  /** The membership that was proposed last, if a file holds one. */
+  /** The most recently proposed membership, if one was saved to a file. */
   readonly lastSeen: Membership | undefined;
   readonly serverId: number | undefined;
-  /** Text of a file; undefined if there is none. */
+  /** Returns the text of a file; undefined if the file does not exist. */
   readonly readText: (path: string) => string | undefined;
   readonly propertyOf: JavaProperties;
   /** Collects the notices. */
@@ -39,13 +39,16 @@ export interface ConfigInput {
   readonly problems: ConfigProblem[];
 }
 
-/** @returns The entry of the first of `keys` that is set, for a message. If none is, only the file name. */
+/**
+ * @returns The entry to cite in a message: that of the first key in `keys` that is set. If no key is set, the
+ *   result has only the file name.
+ */
 export function findEntry(input: ConfigInput, ...keys: KnownKey[]): Omit<ConfigProblem, "rule"> {
   const key = keys.find((each) => input.whereOf.has(each));
   return key === undefined ? { where: input.file ?? "flags" } : input.whereOf.get(key)!;
 }
 
-/** Notes that the value of a key breaks a rule. */
+/** Records an error: the value of `key` breaks `rule`. */
 export function refuse(input: ConfigInput, key: KnownKey, rule: string): undefined {
   input.problems.push({ ...findEntry(input, key), rule });
 }
@@ -70,7 +73,7 @@ export function makeWarning(message: string, fields: LogFields = {}): ConfigNoti
   return { level: "warn", message, fields };
 }
 
-/** Adds a notice that names all keys that are set without effect. */
+/** Adds one warning that lists all keys that are set but have no effect. */
 export function noteUnused(input: ConfigInput, isUnused: (key: KnownKey) => boolean, message: string): void {
   const unused = [...input.whereOf.keys()].filter(isUnused);
   if (unused.length > 0) input.notices.push(makeWarning(message, { keys: unused.join(", ") }));

@@ -10,7 +10,7 @@ export interface EnsembleConfig extends Readonly<ReturnType<typeof buildMemberSe
   readonly isMirror?: true;
 }
 
-/** Defaults that the simulator varies. As in Apache, a leader never assigns the last zxid of an epoch. */
+/** Defaults that the simulator can override. As in Apache, a leader never assigns an epoch's last zxid. */
 export const defaults = { silentLeaderMs: timeouts.silentLeaderMs, zxidCounterMax: 0xfffffffe };
 
 /** Minimum of `silentLeaderMs`. With less, a garbage collection pause would depose a leader. */
@@ -89,7 +89,7 @@ function buildMemberSettings(input: ConfigInput, membership: Membership, tickMs:
     reconfigEnabled: values.reconfigEnabled,
     /** If true, a reconfiguration must leave at least two voters. */
     standaloneEnabled: values.standaloneEnabled,
-    /** New sessions are known to their server only. */
+    /** New sessions are local: only the server that opened a session knows of it. */
     localSessions: values.localSessionsEnabled,
     /** A local session becomes global when it creates its first ephemeral. */
     localSessionsUpgrade: values.localSessionsUpgradingEnabled,
@@ -102,7 +102,7 @@ function buildMemberSettings(input: ConfigInput, membership: Membership, tickMs:
      * failed since its election is given up soon. Apache's is `initLimit`.
      */
     connectLimitTicks: values.connectToLearnerMasterLimit || Math.min(initLimit, syncLimit),
-    /** Listen on every address for other servers. */
+    /** Listen on all addresses for connections from other servers. */
     listenOnAllAddresses: values.quorumListenOnAllIPs,
     /** An observer writes txns to its disk. */
     observerSync: values.syncEnabled,
@@ -116,7 +116,7 @@ function buildMemberSettings(input: ConfigInput, membership: Membership, tickMs:
     tls: buildQuorumTls(input),
     /** Settings of SASL logins between servers; undefined if they are off. */
     sasl: readQuorumSasl(input),
-    /** Time to open an election connection. */
+    /** Timeout for connecting to another server's election port. */
     electionConnectMs: values.cnxTimeout,
     /** A server that connects to the election port must introduce itself in this time. */
     electionHandshakeMs: quorumCnxnTimeoutMs > 0 ? quorumCnxnTimeoutMs : tickMs * syncLimit,
@@ -135,7 +135,7 @@ function buildMemberSettings(input: ConfigInput, membership: Membership, tickMs:
      * fit into 32 bits (ZOOKEEPER-1277). No key sets it.
      */
     zxidCounterMax: defaults.zxidCounterMax,
-    /** Attempts to open the election port; 0 is no limit. */
+    /** Maximum number of attempts to bind the election port; 0 means no limit. */
     electionBindAttempts: values.electionPortBindRetry,
     /**
      * Maximum number of learners without a vote that are synchronized at once: by a snapshot, and by txns.
@@ -145,7 +145,7 @@ function buildMemberSettings(input: ConfigInput, membership: Membership, tickMs:
     /** Upper bounds of an observer's random delays after it has lost its leader, in ms. */
     observerReconnectMs: values["observer.reconnectDelayMs"],
     observerElectionMs: values["observer.election.DelayMs"],
-    /** Keep-alive probes between servers. */
+    /** Enables TCP keep-alive on connections between servers. */
     tcpKeepAlive: values.tcpKeepAlive,
   };
 }
@@ -193,7 +193,7 @@ function checkServerId(input: ConfigInput, membership: Membership): void {
   }
 }
 
-/** Notes that the server list as a whole breaks a rule. */
+/** Records an error that concerns the whole server list. */
 function refuseList({ values, file, problems }: ConfigInput, rule: string): void {
   problems.push({ where: values.dynamicConfigFile ?? file ?? "flags", rule });
 }

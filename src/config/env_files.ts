@@ -2,7 +2,7 @@
 import { type ConfigFiles, readText } from "./config_file.ts";
 import { resolveText, ShellScript } from "./shell_script.ts";
 
-/** Values of the environment's variables. */
+/** Environment variables, by name. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
@@ -49,7 +49,7 @@ export function readEnvFiles(
   };
 }
 
-/** @returns The directory of a file with a separator at its end; "" for the current one. */
+/** @returns The directory of a file, with a trailing separator; "" for the current directory. */
 export function directoryOf(file: string): string {
   return file.replace(/[^\\/]*$/, "");
 }

@@ -5,7 +5,7 @@ import { buildHttpTls, type HttpTlsConfig, normalizeWildcardHost } from "./tls_c
 export type HttpConfig = Readonly<ReturnType<typeof buildHttp>>;
 
 export interface HttpPort {
-  /** "" listens on every address. */
+  /** The address to listen on; "" means all addresses. */
   readonly host: string;
   readonly port: number;
   /** TLS settings of the port; undefined for plain HTTP. */
@@ -26,14 +26,14 @@ export function buildHttp(input: ConfigInput) {
     admin,
     /** The port for only `/metrics`, `/health` and `/ready`. Undefined if `admin` has the same port. */
     metrics: admin !== undefined && isSamePlainPort(admin, plain) ? undefined : plain,
-    /** A port like `metrics`, with TLS. */
+    /** The TLS counterpart of `metrics`. */
     secureMetrics: secure,
     /** Whether the commands `snapshot` and `restore` are enabled. */
     sendsSnapshots: values["admin.snapshot.enabled"],
     restoresSnapshots: values["admin.restore.enabled"],
     /** Minimum time between two restores. */
     rateLimitMs: values["admin.rateLimiterIntervalInMS"],
-    /** Path of the commands. */
+    /** URL path prefix of the admin commands. */
     commandPath: `/${path.replace(/^\/+|\/+$/g, "")}`,
   };
 }
@@ -86,7 +86,7 @@ function buildMetricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: Htt
     ? "want"
     : "none";
   const hasPlain = input.whereOf.has("metricsProvider.httpPort");
-  // As in Apache 3.10, a port that both keys name takes connections with and without TLS.
+  // As in Apache 3.10, if httpPort equals httpsPort, that port accepts both TLS and plain HTTP.
   const takesPlain = hasPlain && port === securePort && port !== 0;
   const tls = buildHttpTls(input, "metricsProvider.httpsPort", "metricsProvider.ssl.", {
     takesPlain,

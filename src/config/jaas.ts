@@ -117,7 +117,10 @@ function readModule(tokens: Tokens): LoginModule {
 type Token = { readonly kind: "word" | "symbol" | "end"; readonly text: string; readonly line: number };
 
 const signs: ReadonlySet<string> = new Set(["{", "}", ";", "=", "#"]);
-/** Whitespace or a comment. A literal `\n` or `\r` counts too: files written from variables have them. */
+/**
+ * Matches whitespace or a comment. A literal `\n` or `\r` also counts as whitespace, because files generated
+ * from environment variables contain them.
+ */
 const blankPattern = /\s+|\\[nr]|\/\/[^\n]*|\/\*.*?\*\//sy;
 const wordPattern = /[\p{L}_$][\p{L}\p{N}_\-.$]*/uy;
 const stringPattern = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"/sy;
@@ -193,7 +196,7 @@ class Tokens {
     });
   }
 
-  /** Consumes the next text if it matches the pattern. */
+  /** Consumes and returns the text at the current position, if it matches the pattern. */
   #match(pattern: RegExp): string | undefined {
     pattern.lastIndex = this.#at;
     const [found] = pattern.exec(this.#text) ?? [];
@@ -202,7 +205,7 @@ class Tokens {
   }
 }
 
-/** The escapes of java.io.StreamTokenizer. It also accepts octal escapes. */
+/** The escape sequences of java.io.StreamTokenizer, apart from octal escapes. */
 const escapes: Readonly<Record<string, string>> = {
   a: "\x07",
   b: "\b",

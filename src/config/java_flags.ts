@@ -30,9 +30,9 @@ export interface JavaFlags {
   readonly entries: readonly ConfigEntry[];
   /** All `-D` flags, for `${name}` in a JAAS file. */
   readonly properties: ReadonlyMap<string, string>;
-  /** Flags that may protect the server, and that only a shell can evaluate. */
+  /** Errors for flags that may be security settings, and that only a shell can evaluate. */
   readonly problems: readonly ConfigProblem[];
-  /** Other flags that are ignored. */
+  /** Warnings about the other flags that are ignored. */
   readonly notices: readonly ConfigNotice[];
 }
 
@@ -149,7 +149,7 @@ class FlagReader implements JavaFlags {
       if (monitoring.test(flag)) this.#reportMonitoring(flag, where);
       else if (uncertain !== undefined) {
         this.#reportWord(word, uncertain);
-        // A variable that is not set is empty, and so leaves the flag after it intact.
+        // An unset variable expands to nothing, so the flag that follows it is still valid.
         if (word[0].uncertainty === "missing") this.#read(word.slice(1), isHiddenFromApache);
       } else if (flag.startsWith("@")) this.#readArgumentFile(flag.slice(1), where, isHiddenFromApache);
       else if (key !== undefined) {
@@ -177,7 +177,7 @@ class FlagReader implements JavaFlags {
   /** Reports a word that cannot be fully evaluated, unless only Java uses it, like `-Xmx$(…)`. */
   #reportWord(word: Value, uncertain: Piece): void {
     const [name, value = ""] = formatAsWritten(word).split(/=(.*)/s);
-    // The kind of flag is decided by the word's prefix, up to the first expression or change of certainty.
+    // Classify the flag by its prefix, which ends at the first expression or where `uncertainty` changes.
     const end = word.findIndex((each) => isExpression(each) || each.uncertainty !== word[0].uncertainty);
     const head = (end < 0 ? `${name}=` : formatAsWritten(word.slice(0, end))).replace(/^["']/, "");
     const [, key] = /^-D([^=]+)=/.exec(head) ?? [];

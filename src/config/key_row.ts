@@ -12,7 +12,7 @@ export interface Refusal {
 export interface KeyRow<T> extends ValueType<T> {
   /** What the key does. For a key without effect: what it does in Apache ZooKeeper. */
   readonly about?: string;
-  /** Zoon accepts the key, and does not use it. */
+  /** Zoon accepts the key but ignores it. */
   readonly isOnlyInApache?: true;
   /** The value if the key is not set. */
   readonly default?: T;
@@ -23,7 +23,7 @@ export interface KeyRow<T> extends ValueType<T> {
    * key.
    */
   isMissed?(value: T): boolean;
-  /** For a key that asks for protection which Zoon does not have: the server refuses to start. */
+  /** Set if the key asks for a security feature that Zoon lacks. The server then refuses to start. */
   readonly refusal?: Refusal;
   /**
    * For a key that protects the server: true if a value asks for that. If such a key is misspelt, the server
@@ -36,7 +36,7 @@ export interface KeyRow<T> extends ValueType<T> {
   readonly isFileOnly?: true;
 }
 
-/** A key that has an effect. */
+/** Defines a key that takes effect in Zoon. */
 export function defineSetting<T>(
   type: KeyRow<T>,
   facts: { readonly default: NoInfer<T>; readonly about: string },
@@ -49,39 +49,39 @@ export function defineSetting<T>(type: KeyRow<T>, facts: Partial<KeyRow<T>>): Ke
   return { ...type, ...facts };
 }
 
-/** Keys without effect, and what they do in Apache ZooKeeper. */
+/** Marks keys as ignored by Zoon. @param about What the keys do in Apache ZooKeeper. */
 export function describeApacheOnlyKeys<Rows extends Record<string, object>>(about: string, rows: Rows): Rows {
   return Object.fromEntries(
     Object.entries(rows).map(([key, row]) => [key, { ...row, about, isOnlyInApache: true }]),
   ) as Rows;
 }
 
-/** A key that has no effect here. @param asksNothing Apache's default, which needs no warning. */
+/** Defines a key that Zoon ignores. @param asksNothing Apache's default value, which causes no warning. */
 export function defineNoEffectKey<T>(type: ValueType<T>, asksNothing?: T): KeyRow<T> {
   return { ...type, isMissed: (value) => value !== asksNothing };
 }
 
-/** A key for a feature that is always on in Zoon. */
+/** Defines a key for a feature that is always on in Zoon. */
 export function defineAlwaysOnKey<T>(type: ValueType<T>): KeyRow<T> {
   return { ...type, isMissed: () => false };
 }
 
-/** A key that asks for protection which Zoon does not have. */
+/** Defines a key that asks for a security feature that Zoon lacks. */
 export function defineRefusedKey<T>(type: ValueType<T>, refusal: Refusal, asksNothing?: T): KeyRow<T> {
   return { ...defineSecurityKey(defineNoEffectKey(type, asksNothing), asksNothing), refusal };
 }
 
-/** A key that protects the server unless its value is `off`. */
+/** Defines a key that protects the server unless its value is `off`. */
 export function defineSecurityKey<T>(type: KeyRow<T>, off?: T): KeyRow<T> {
   return { ...type, asksForProtection: (value) => value !== off };
 }
 
-/** A key that Apache reads only from `-D` flags. Here it works in zoo.cfg, too. */
+/** Marks a key that Apache reads only from `-D` flags. Zoon also reads it from zoo.cfg. */
 export function markJavaOnly<T>(type: KeyRow<T>): KeyRow<T> {
   return { ...type, isJavaOnly: true };
 }
 
-/** A key that Apache reads only from zoo.cfg. Here it works as a `-D` flag, too. */
+/** Marks a key that Apache reads only from zoo.cfg. Zoon also reads it from `-D` flags. */
 export function markFileOnly<T>(type: KeyRow<T>): KeyRow<T> {
   return { ...type, isFileOnly: true };
 }

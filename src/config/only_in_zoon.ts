@@ -12,7 +12,11 @@ import { isSuperUserKey } from "./sasl.ts";
 
 export const onlyInZoon = "This setting takes effect in Zoon, but Apache ZooKeeper ignores it";
 
-/** @param entries The entries that are in force. */
+/**
+ * Warns about settings that take effect in Zoon but that Apache ignores.
+ *
+ * @param entries The entries that are in force.
+ */
 export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[] {
   const notices: ConfigNotice[] = [];
   const flags: string[] = [];
@@ -24,7 +28,7 @@ export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[
       ? isSuperUserKey(key)
       : (row.isMissed === undefined || known === "metricsProvider.className") && !row.isIgnored?.(value);
     if (override || !hasEffect || isReadByApache(entry)) continue;
-    // The guide recommends this form, so it is not a mistake.
+    // The guide recommends putting Java-only keys in zoo.cfg, so that is not a mistake.
     if (!isJavaFlag && isJavaOnly(key)) flags.push(`-D${key}=${value}`);
     else {
       const form = isJavaOnly(name) ? `-D${name}=… in SERVER_JVMFLAGS` : `${name}=… in zoo.cfg`;

@@ -12,7 +12,7 @@ import {
 } from "./jaas_file.ts";
 import type { KnownKey } from "./keys.ts";
 
-/** A server that logs in to others by Kerberos. */
+/** Kerberos settings with which this server logs in to other servers. */
 export interface PeerPrincipal extends KerberosSection {
   /**
    * Principal of the other servers; `_HOST` stands for the host of each
@@ -25,7 +25,7 @@ export interface PeerPrincipal extends KerberosSection {
 export interface QuorumSaslConfig {
   /** This server logs in when it connects to another (`quorum.auth.learnerRequireSasl`). */
   readonly logsIn: boolean;
-  /** The user that it logs in as (section `QuorumLearner`). */
+  /** The credentials that this server logs in with (section `QuorumLearner`). */
   readonly user: { readonly username: string; readonly password: string } | PeerPrincipal;
   /** Servers that connect to this one must log in (`quorum.auth.serverRequireSasl`). */
   readonly demandsLogin: boolean;

@@ -33,9 +33,9 @@ export interface SaslConfig {
   readonly kerberos: KerberosConfig | undefined;
   /** Passwords by user: `user_…` in the `Server` section. */
   readonly passwords: Readonly<Record<string, string>>;
-  /** Users who are super users as well (`superUser`, `superUser.…`). */
+  /** SASL users that have super user rights (`superUser`, `superUser.…`). */
   readonly superUsers: readonly string[];
-  /** ACL entries with this id mean every user who logged in (`letAnySaslUserDoX`). */
+  /** An ACL entry with this id matches every user who has logged in (`letAnySaslUserDoX`). */
   readonly anyUserId: string | undefined;
   /** A client whose login fails stays connected, unauthenticated (`allowSaslFailedClients`). */
   readonly allowsFailed: boolean;

@@ -102,7 +102,7 @@ export function buildServerConfig(input: ConfigInput) {
     listenBacklog: values.clientPortListenBacklog ?? -1,
     clientTcpKeepAlive: values.clientTcpKeepAlive,
     ipVersions: readIpVersions(input),
-    /** Unit of all timeouts. */
+    /** Length of a tick, the unit of session timeouts, `initLimit` and `syncLimit`. */
     tickMs,
     minSessionTimeoutMs,
     maxSessionTimeoutMs,
@@ -117,15 +117,18 @@ export function buildServerConfig(input: ConfigInput) {
       /** An fsync starts immediately once this many txns are waiting. */
       batchTxnsMax: values.maxBatchSize,
     },
-    /** Memory for all processes of this server. Undefined or 0: all of the container or machine. */
+    /**
+     * Memory limit for all processes of this server together. If it is undefined or 0, the server may use all
+     * the memory of the container or machine.
+     */
     memoryBytesMax: values.maxMemoryBytes,
     limits: buildLimits(input),
     auth,
     tree: buildTree(input, ensemble !== undefined),
-    /** The whitelist as it is written in the configuration. */
+    /** The whitelist of four-letter words, as written in the configuration. */
     fourLetterWhitelist: values["4lw.commands.whitelist"],
     http,
-    /** Log who changed what. */
+    /** Enables the audit log. */
     audit: values["audit.enable"],
     /** Every key that is set, with its value as written, to show to operators. Secrets are masked. */
     settings: listSettingsForDisplay(input),
@@ -137,7 +140,7 @@ export function buildServerConfig(input: ConfigInput) {
     readOnlyMode: values["readonlymode.enabled"],
     /** How long a member without a leader keeps its clients connected. Workers need this value, too. */
     holdClientsMs: values.holdClientsMs,
-    /** A standalone server cannot be reconfigured. This only decides which error it returns. */
+    /** A standalone server always refuses `reconfig`. This flag only selects the error that it returns. */
     reconfigEnabled: values.reconfigEnabled,
     /** Settings of the ensemble; undefined for a standalone server. */
     ensemble,
@@ -213,11 +216,14 @@ function buildLimits({ values, whereOf }: ConfigInput) {
      * the number of voters less one. Zoon does not, so that more writes share an fsync.
      */
     outstandingRequestsMax: values.globalOutstandingLimit,
-    /** Size in bytes at which a request counts as large; undefined if none does. */
+    /** Size in bytes above which a request counts as large; undefined if there is no such threshold. */
     largeRequestBytes: largeRequestBytes > 0 ? largeRequestBytes : undefined,
-    /** Bytes of all pending large requests. Further ones are refused. */
+    /** Limit on the total size of pending large requests. Large requests beyond the limit are refused. */
     largeRequestsBytesMax: values.largeRequestMaxBytes,
-    /** Limits of a multiRead: reads, and bytes of data and names. Apache's defaults: 1000 and 64 MiB. */
+    /**
+     * Limits on one multiRead: the number of reads, and the bytes of data and names that it returns. Apache's
+     * defaults are 1000 and 64 MiB.
+     */
     multiRead: {
       opsMax: Math.max(0, values["multiRead.maxOps"]) || Infinity,
       responseBytesMax: Math.max(0, values["multiRead.maxResponseBytes"]) || Infinity,

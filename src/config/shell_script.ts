@@ -45,19 +45,19 @@ const not = (truth: Truth): Truth => truth === undefined ? undefined : !truth;
 const and = (left: Truth, right: Truth): Truth => left === false || right === false ? false : left && right;
 
 const assignment = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
-/** Bash or Apache's scripts set these, so they are not empty even if the environment lacks them. */
+/** Variables that Bash or Apache's scripts set. They are not empty even if the environment lacks them. */
 const presetVariable =
   /^(?:BASH\w*|HOST(?:NAME|TYPE)|(?:OS|MACH)TYPE|E?UID|GROUPS|PPID|PWD|PATH|SHELL|SHLVL|IFS|S?RANDOM|SECONDS|EPOCH\w+|LINENO|REPLY|MAPFILE|_|ZOOBIN(?:DIR)?|ZOOKEEPER_PREFIX|ZOOCFG)$/;
 /** Commands that may set the variables that they name. */
 const setsNamed = /^(?:for|read|readarray|mapfile|getopts|let|printf -v|\(\(|\w+\[)/;
 /** Commands that may set any variable, or end the shell. */
 const setsAny = /^(?:eval |builtin |command (?!-[vV])|exec |exit\b|shopt .*aliases|trap .*(?:RETURN|DEBUG))/;
-/** Maximum number of sourced files and function calls. This limit ends a recursion. */
+/** Maximum number of sourced files and function calls. It stops infinite recursion. */
 const callsMax = 100;
 
-/** The variables of scripts that are sourced one after the other. */
+/** Evaluates scripts in the order in which they are sourced, and tracks their variables. */
 export class ShellScript {
-  /** Statements that may have set any variable. */
+  /** Statements that could not be evaluated, and so may have set any variable. */
   readonly unread: Piece[] = [];
   readonly exported = new Set<string>();
   /** File and line of the last assignment to each variable. */
@@ -177,7 +177,7 @@ export class ShellScript {
     return undefined;
   }
 
-  /** Reads `export A=1 B` and the like. They expand all their words before they assign the first. */
+  /** Evaluates `export A=1 B` and similar commands, which expand all their arguments before assigning any. */
   #declare([command, ...words]: readonly string[]): Truth {
     const steps = words.filter((word) => !/^-[xrgva-]+$/.test(word)).map((word) => {
       const [name] = /^[A-Za-z_]\w*(?=\+?=|$)/.exec(word) ?? [];
@@ -226,7 +226,8 @@ export class ShellScript {
     if (first.every((piece) => second.includes(piece))) {
       return [...second.map((piece) => first.includes(piece) ? piece : conditional(piece)), mark];
     }
-    // Separate alternative flags by a space, but keep two sizes for `-Xmx$SIZE` in one word.
+    // Join alternative flags with a space. Keep other alternatives, such as sizes in `-Xmx$SIZE`, in one
+    // word.
     const hasFlags = [...first, ...second].some(({ text }) => /^\s*[-@]/.test(text));
     return [...first, hasFlags ? this.#makeValuePiece(" ") : mark, ...second].map(conditional);
   }

@@ -18,11 +18,11 @@ export function buildStorage(input: ConfigInput) {
   const snapshotEveryKb = values.snapSizeLimitInKb;
   const logFileKb = values.txnLogSizeLimitInKb;
   return {
-    /** Directory with `myid` and the snapshots' `version-2`. */
+    /** Directory that contains `myid` and the `version-2` directory for snapshots. */
     dataDir,
-    /** Directory with the logs' `version-2`. */
+    /** Directory that contains the `version-2` directory for txn logs. */
     dataLogDir,
-    /** Make `version-2` if it is missing. */
+    /** Create the `version-2` directories if they are missing. */
     createDirectories: values["datadir.autocreate"],
     /** Start with an empty database if there is none. */
     createDatabase: values["db.autocreate"],
@@ -30,7 +30,9 @@ export function buildStorage(input: ConfigInput) {
      * Maximum number of txns between two snapshots. The actual number is random, from half of this to all.
      */
     snapshotEveryTxns: raiseToMinimum(input, "snapCount", values.snapCount, 2),
-    /** Maximum log bytes between two snapshots, randomized in the same way; undefined for no limit. */
+    /**
+     * Maximum log bytes between two snapshots, randomized like `snapshotEveryTxns`; undefined for no limit.
+     */
     snapshotEveryBytes: snapshotEveryKb > 0 ? snapshotEveryKb * 1024 : undefined,
     /** Maximum size of a log file; undefined for no limit. */
     logFileBytesMax: logFileKb > 0 ? logFileKb * 1024 : undefined,
@@ -38,7 +40,7 @@ export function buildStorage(input: ConfigInput) {
     logPreallocateBytes: Math.max(0, values.preAllocSize) * 1024,
     /** Fsync the log before a txn is acknowledged. */
     forceSync: values.forceSync,
-    /** A warning is logged if an fsync takes longer. */
+    /** An fsync that takes longer than this is logged as a warning. */
     syncWarningMs: values["fsync.warningthresholdms"],
     /** Compression of new snapshots. Snapshots with any other compression can still be read. */
     snapshotCompression: values["snapshot.compression.method"],
@@ -74,7 +76,7 @@ function isRelative(path: string): boolean {
 
 /** Removal of old snapshots and logs. */
 export interface PurgeConfig {
-  /** Snapshots kept, at least 3 (`autopurge.snapRetainCount`). */
+  /** Number of snapshots to keep, at least 3 (`autopurge.snapRetainCount`). */
   readonly keepSnapshots: number;
   /** Set if `autopurge.purgeInterval` turns purges on explicitly, rather than by default. */
   readonly isConfigured?: true;

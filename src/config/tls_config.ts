@@ -39,9 +39,9 @@ export interface TlsSettings {
   readonly cipherSuites: readonly string[] | undefined;
 }
 
-/** The stores for connections that this machine opens. */
+/** The key store and trust store for outgoing connections. */
 export interface DialStores {
-  /** `client.keyStore.*`, or else `keyStore.*`. */
+  /** The key store from `client.keyStore.*`, or from `keyStore.*` if that is not set. */
   readonly keyStore: StoreFile;
   /** Authorities that sign the certificates of servers (`trustStore.*`). */
   readonly trustStore: StoreFile | undefined;
@@ -49,7 +49,7 @@ export interface DialStores {
 
 /** TLS for clients. */
 export interface TlsConfig extends TlsSettings {
-  /** The stores for commands that connect to this server. Undefined if they use the stores of its port. */
+  /** The stores with which `zoon` commands connect to this server; undefined if they use the server's own. */
   readonly dialStores?: DialStores;
   /** Port for TLS only; undefined if there is none (`secureClientPort`, `secureClientPortAddress`). */
   readonly port: ClientAddress | undefined;

@@ -11,9 +11,9 @@ export interface ValueType<T> {
   readonly expected: string;
   /** The value is the name of a file or directory. */
   readonly isPath?: true;
-  /** True for a value that Apache ignores. It changes nothing, and a warning names it. */
+  /** True for a value that Apache ignores. Such a value has no effect, and is reported in a warning. */
   isIgnored?(text: string): boolean;
-  /** @returns The items of a list that Zoon does not use. A warning names them. */
+  /** @returns The list items that Zoon ignores. They are reported in a warning. */
   listUnusedItems?(text: string): readonly string[];
   /** Formats a value as it is written in zoo.cfg. Absent if `String(value)` is enough. */
   format?(value: T): string;
@@ -22,7 +22,7 @@ export interface ValueType<T> {
 /** The type of the checked values of a {@link ValueType}. */
 export type ValueOf<V> = V extends ValueType<infer T> ? T : never;
 
-/** A text that matches `pattern`, converted to a value by `read`. */
+/** Returns a schema that accepts strings matching `pattern`, and converts them with `read`. */
 function patternSchema<T>(pattern: RegExp, read: (text: string) => T) {
   return z.pipe(z.string().check(z.regex(pattern)), z.transform(read));
 }
@@ -39,11 +39,11 @@ export interface WholeOptions {
   readonly unit?: string;
 }
 
+const decimalPattern = /^[+-]?[0-9]+$/;
 /**
  * Most `zookeeper.*` properties are read by Java's Integer.decode, which also takes hexadecimal and octal
  * numbers.
  */
-const decimalPattern = /^[+-]?[0-9]+$/;
 const decodePattern = /^[+-]?(?:0[xX][0-9a-fA-F]+|#[0-9a-fA-F]+|[0-9]+)$/;
 
 /** A whole number in decimal, as Integer.parseInt reads it. */
@@ -107,10 +107,10 @@ export function yesOrNo(only: "yes" | "no"): ValueType<boolean | undefined> {
 /** A TCP port. 0 stands for any free one. */
 export const port: ValueType<number> = decimalInteger({ min: 0, max: 65535 });
 
-/** Any text, even an empty one. */
+/** Accepts any string, including the empty one. */
 export const text: ValueType<string> = { schema: () => z.string(), expected: "text" };
 
-/** A text that is not empty. @param what Describes it in messages. */
+/** Accepts a non-empty string. @param what Describes the expected value in messages. */
 export function nonEmptyText(what: string): ValueType<string> {
   return { schema: () => z.string().check(z.minLength(1)), expected: what };
 }

@@ -155,7 +155,7 @@ function checkEntries(
     const row: KeyRow<unknown> = knownKeys[key] as KeyRow<unknown>;
     const isPath = row.isPath === true;
     const value = isPath ? findExistingPath(entry.value, sources) : entry.value;
-    // A password may have any characters.
+    // Secrets are not checked for common mistakes, since a password may contain any character.
     const odd = entry.override || isSecret(key)
       ? undefined
       : findMistake(entry, { isPath, isWindows: sources.isWindows });
@@ -168,7 +168,7 @@ function checkEntries(
   return { values, whereOf, problems };
 }
 
-/** True for a file, or a directory with data. Such a path is not a mistake, however odd it looks. */
+/** True if the path is an existing file or data directory. Such a path is accepted even if it looks wrong. */
 function isInUse(path: string, sources: ConfigSources): boolean {
   if (sources.isDirectory?.(`${path}/version-2`) === true) return true;
   return sources.isDirectory?.(path) !== true && readText(path, sources) !== undefined;

@@ -36,7 +36,7 @@ export interface Advice {
     /** All voters are connected, and none has every committed txn. */
     | "lost data"
     | "other history"
-    /** A leader does not list this server. */
+    /** A leader's member list does not include this server. */
     | "not a member"
     /** An operator has let the other servers continue without this server. */
     | "left behind"
@@ -65,7 +65,7 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
   const id = membership.self;
   const election: Advice = { cause: "election", about: [], next: wait };
   if (input.state !== "LOOKING") return election;
-  // A server that is paused keeps its connection.
+  // Ignore old votes even if the connection is up: a paused server keeps its connection.
   const present = new Map(
     [...input.heard].filter(([, { isLinked, atMs }]) => isLinked && atMs >= input.idleSinceMs),
   );

@@ -20,7 +20,9 @@ export interface Ballots {
   readonly cast: Votes;
   /** The voters whose data is unknown, because no vote has revealed it. */
   readonly absent: readonly ServerId[];
-  /** True if an absent voter has weight. Voters without weight elect nobody, so nobody waits for them. */
+  /**
+   * True if any absent voter has weight. Voters with weight 0 cannot affect the result, so they are ignored.
+   */
   readonly isAnyAbsent: boolean;
   /** The vote with the best data in the latest round. */
   readonly best: Vote | null;
@@ -39,7 +41,7 @@ export function countBallots({ membership, heard }: ElectionInput, votes: Votes)
       voters.includes(server) && (vote.state === "LOOKING" || (vote.state !== "OBSERVING" && isNew(vote)))
     ),
   );
-  // An observer's vote hides its data. So does a vote for a server that is not a candidate any more.
+  // An observer's vote reveals nothing about its data, and neither does a vote for a former candidate.
   const tellsOfData = (vote: Notification | undefined) => {
     if (vote === undefined) return false;
     if (abstains(vote) || isForEmptyServer(vote)) return true;
@@ -66,7 +68,7 @@ export function countBallots({ membership, heard }: ElectionInput, votes: Votes)
   };
 }
 
-/** The newest txn that an abstaining server had. */
+/** The newest txn that an abstaining server is known to have had. */
 export interface Had extends Rank {
   /** True if the server has acknowledged no later txn. */
   readonly isExact: boolean;
@@ -81,7 +83,10 @@ export function summarizePastData(
   return { peerEpoch, zxid: sender?.isNew ? 0 : max ?? lost?.hadAtLeast ?? 0, isExact: max !== null };
 }
 
-/** Apache's servers do not say that they are new. But a server with data would not vote for an empty one. */
+/**
+ * True if the vote comes from a new server. Apache servers do not report this, but a server with data would
+ * not vote for an empty one.
+ */
 export function isNew(vote: Notification): boolean {
   return vote.sender?.isNew === true || isForEmptyServer(vote);
 }

@@ -2,11 +2,13 @@ import { assert } from "../base/assert.ts";
 import type { Quorum, ServerId } from "../quorum/quorum.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 
-/** What a {@link CommitTracker} asks of its host. Calls only queue work and never call the tracker back. */
+/**
+ * Callbacks from a {@link CommitTracker} to its host. They only queue work, and never re-enter the tracker.
+ */
 export interface CommitTrackerEffects {
   /** The proposal is durable on a quorum. Called for each proposal, in zxid order. */
   commit(zxid: Zxid): void;
-  /** A server acked something impossible. The host logs it and may disconnect the server. */
+  /** A server sent an invalid ack. The host logs the reason, and may disconnect the server. */
   reject(from: ServerId, reason: string): void;
 }
 
@@ -119,7 +121,7 @@ export class CommitTracker {
       while (this.#lastCommitted < reached) effects.commit(++this.#lastCommitted);
       return;
     }
-    // A commit may replace the old quorum.
+    // Recompute the quorum's zxid each time, since committing a reconfiguration changes the quorum.
     while (this.#lastCommitted < this.#findQuorumZxid()) effects.commit(++this.#lastCommitted);
   }
 

@@ -1,7 +1,7 @@
 import { Deque } from "../base/deque.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
-/** A txn's entry: `bytes[start, end)`. */
+/** The log entry of one txn, stored in `bytes[start, end)`. */
 export interface LoggedEntry {
   readonly zxid: Zxid;
   readonly bytes: Uint8Array;
@@ -53,12 +53,12 @@ export class CommittedLog {
     return this.#base;
   }
 
-  /** @param index 0 for the oldest. */
+  /** Returns the entry at `index`, where 0 is the oldest. */
   at(index: number): LoggedEntry {
     return this.#entries.at(index)!;
   }
 
-  /** Takes a copy of the entry of txn `zxid`; see {@link appendWithoutCopy}. */
+  /** Appends a copy of the entry of txn `zxid`; see {@link appendWithoutCopy}. */
   append(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (!this.#isNew(zxid)) return;
     if (this.#countMax === 0) this.#base = this.#newest = zxid;
@@ -78,7 +78,7 @@ export class CommittedLog {
     }
   }
 
-  /** @returns Index of the first entry that is newer than `zxid`; {@link length} for none. */
+  /** @returns The index of the first entry newer than `zxid`, or {@link length} if there is no such entry. */
   firstAfter(zxid: Zxid): number {
     let low = 0;
     let high = this.length;

@@ -11,7 +11,7 @@ import type { DataSummary } from "../protocol/data_summary.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";
 import { findNewestTxn, hasAllTxns, lacksCommitted } from "./history.ts";
 
-/** The rank of a server's data in the election order. Every vote is a rank, too. */
+/** The epoch and zxid by which an election ranks a server's data. A vote can be used as a `Rank`. */
 export interface Rank {
   readonly peerEpoch: number;
   readonly zxid: Zxid;
@@ -43,7 +43,7 @@ export function chooseBestData<Data extends DataSummary>(all: readonly Data[]): 
     +isRepaired(one) - +isRepaired(other)
   );
   const rivals = sorted.filter((one) => scoreData(one) === scoreData(sorted[0]));
-  // The history of damaged or repaired data names txns that it no longer has.
+  // Only intact data can displace a rival: the history of damaged or repaired data lists txns that it lost.
   const forfeits = (one: Data) =>
     rivals.some((other) => other.state === "whole" && !isRepaired(other) && hasMoreThan(other, one));
   return rivals.find((one) => !forfeits(one)) ?? sorted[0];
@@ -54,7 +54,7 @@ function scoreData(data: DataSummary): number {
   return (findNewestTxn(data) > 0 ? 3 : 0) + ["empty", "damaged", "whole"].indexOf(data.state);
 }
 
-/** The epoch of damaged or repaired data says nothing about the txns that are left in it. */
+/** Ranks damaged or repaired data by its newest txn, since its epoch does not show which txns survived. */
 function rankBeforeRepair(data: DataSummary): Rank {
   const zxid = findNewestTxn(data);
   return data.state === "whole" && !isRepaired(data) ? rankOf(data) : { peerEpoch: epochOf(zxid), zxid };

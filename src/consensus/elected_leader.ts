@@ -60,9 +60,9 @@ export class ElectedLeader {
     }
     const voters = new Set(quorums.flatMap((quorum) => quorum.voters));
     if (state === "LOOKING" && isSameRound) {
-      // A worse vote was cast before its sender heard of this server.
+      // A vote for a worse candidate only means that its sender had not yet heard of this server.
       if (!beats(notification, this.#vote, (sid) => membership.weightOf(sid))) return false;
-      // The server named in the vote votes for itself, or for an even better server.
+      // The better candidate is lost as a voter too: it votes for itself or for an even better server.
       if (voters.has(leader)) this.#lostVoters.add(leader);
     }
     this.#lostVoters.add(from);

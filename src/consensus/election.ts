@@ -45,7 +45,7 @@ export class Election {
   #voters: ReadonlySet<ServerId>;
 
   #state: PeerState = "LOOKING";
-  /** The logical clock. */
+  /** The current election round (Apache's logical clock). */
   #round = 0;
   /** The result of the last election. */
   #elected: ElectedLeader | undefined;
@@ -90,7 +90,7 @@ export class Election {
   /** When a quorum first agreed with the proposal. */
   #agreedSinceMs: number | undefined;
   #decideAtMs = Infinity;
-  /** When this server last began a round because its candidate had cast a vote that does not count here. */
+  /** When this server last started a new round because its candidate voted for a server that it refuses. */
   #withdrewAtMs = -Infinity;
 
   constructor(membership: ElectionMembership, times: ElectionTimes, effects: ElectionEffects) {
@@ -115,7 +115,7 @@ export class Election {
     return this.#elected?.vote;
   }
 
-  /** True if this server's vote vouched that the leader has every txn this server may have acked. */
+  /** True if this server, by its vote, confirmed that the leader has every txn this server may have acked. */
   get hasVouched(): boolean {
     return this.#hasVouched;
   }
@@ -257,7 +257,7 @@ export class Election {
     return this.#links.silent;
   }
 
-  /** The leader has fallen silent: nobody waits for its vote. */
+  /** Called when the leader has fallen silent. The election will not wait for its vote. */
   onSilent(sid: ServerId): void {
     this.#links.silent = sid;
   }
@@ -309,7 +309,7 @@ export class Election {
    * while it looks, which may name a dead leader. Here the answer is the proposal, as for voters.
    */
   #answerNonVoter(from: ServerId, notification: Notification, nowMs: number): void {
-    // A vote from another leader asks whether the ensemble has continued without that leader.
+    // Another leader sends its vote to find out whether the ensemble has moved on without it.
     const isAsked = notification.state === "LEADING" && this.#state !== "LOOKING";
     if (isAsked && this.#looking.mayReply(from, this.#elected!.vote, nowMs)) this.#sendResult(from);
     if (notification.state !== "LOOKING") return;
@@ -363,7 +363,7 @@ export class Election {
     this.#decideIfQuorumAgrees(nowMs);
   }
 
-  /** A voter abstains. Its vote does not count, and nobody waits for it. */
+  /** Handles an abstention. The vote does not count, and the election does not wait for that voter. */
   #onAbstention(from: ServerId, { leader, electionEpoch }: Notification, nowMs: number): void {
     this.#received.delete(from);
     this.#untrusted.add(from);
@@ -408,7 +408,8 @@ export class Election {
       if (nowMs >= this.#awaitsUntilMs && this.#isDecisive(this.#received, vote)) return this.#decide(vote);
     }
     if (vote.state === "LEADING" && this.#settled.get(from)?.peerEpoch !== vote.peerEpoch) {
-      // The leader's followers may have decided silently. They answer when this server repeats its vote.
+      // The leader's followers may not have announced their decision. Resend the vote soon so that they
+      // reply.
       this.#notifyAtMs = Math.min(this.#notifyAtMs, nowMs + this.#times.notificationMsMin);
     }
     this.#settled.set(from, vote);
@@ -445,7 +446,7 @@ export class Election {
       vote.zxid === own.zxid && vote.peerEpoch === own.peerEpoch;
   }
 
-  /** Decides for the proposal, now or later, if a quorum of this round agrees with it. */
+  /** If a quorum in this round agrees with the proposal, ends the election, either now or after a wait. */
   #decideIfQuorumAgrees(nowMs: number): void {
     if (this.#initial === undefined) return;
     if (this.#abstains || !isQuorum(this.#received, this.#proposalAsHeardVote(), this.#membership.quorums)) {
@@ -460,7 +461,7 @@ export class Election {
     if (nowMs >= this.#decideAtMs) this.#decide(this.#proposal);
   }
 
-  /** See {@link InitialVote.awaitsAllUntilMs}. */
+  /** Until when the election waits for missing voters; see {@link InitialVote.awaitsAllUntilMs}. */
   get #awaitsUntilMs(): number {
     const isThere = (voter: ServerId) => this.#received.has(voter) || this.#untrusted.has(voter);
     return this.#peers().every(isThere) ? 0 : this.#initial!.awaitsAllUntilMs;
@@ -471,7 +472,7 @@ export class Election {
     if (this.#untrusted.has(voter)) return true;
     const vote = this.#received.get(voter);
     if (vote === undefined) return false;
-    // A server without weight may vote for itself for ever.
+    // A server with weight 0 may never stop voting for itself, so do not wait for it.
     return sameVote(vote, this.#proposalAsHeardVote()) || this.#membership.weightOf(voter) === 0;
   }
 

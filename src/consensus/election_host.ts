@@ -27,7 +27,7 @@ export interface ElectionMembership {
   readonly configText: string;
 }
 
-/** What an election asks of the server around it. Calls only queue work and never call the election back. */
+/** Callbacks from an election to its server. They only queue work, and never re-enter the election. */
 export interface ElectionEffects {
   /** Sends a notification now or, if there is no connection, as soon as there is one. */
   send(to: ServerId, notification: Notification): void;
@@ -61,7 +61,7 @@ export interface ElectionTimes {
 export interface InitialVote {
   /** If false, the server casts only the votes given to `Election.voteFor`. */
   readonly isCandidate: boolean;
-  /** Newest zxid of its log, committed or not; `untrustedZxid` if others must not elect it. */
+  /** Newest zxid in the server's log, committed or not; `untrustedZxid` if the server must not be elected. */
   readonly zxid: number;
   readonly peerEpoch: number;
   /** Until this time (monotonic ms, may be Infinity), the election ends only if all voters are present. */

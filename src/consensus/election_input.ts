@@ -24,25 +24,25 @@ export type IneligibleReason =
 
 /** A server's own state, as input to an election. */
 export interface Self {
-  /** For an empty server, `hadAtLeast` is a txn that the server has only heard of. */
+  /** The server's data. If the server is empty, `hadAtLeast` is a txn that it has only heard of. */
   readonly data: DataSummary;
   /** Zxid of the server's tree; -1 if its data is damaged, or is missing with `db.autocreate=false`. */
   readonly zxid: Zxid;
-  /** With damaged data: the newest txn that the server can have acknowledged; null if that is unknown. */
+  /** If the data is damaged: the newest txn that the server may have acknowledged; null if unknown. */
   readonly acknowledgedMax: Zxid | null;
   readonly ineligibleReason: IneligibleReason | null;
 }
 
-/** All times are monotonic ms. */
+/** Everything that an eligibility decision depends on. All times are monotonic ms. */
 export interface ElectionInput extends Self {
   readonly membership: ElectionMembership;
   readonly state: PeerState;
   readonly heard: ReadonlyMap<ServerId, Heard>;
   readonly elsewhere: Elsewhere | null;
-  /** The last leader, if it has fallen silent. Nobody waits for its vote. */
+  /** The last leader, if it has fallen silent. The election does not wait for its vote. */
   readonly silentLeader?: ServerId;
   readonly nowMs: number;
-  /** Until this time the other voters may still be starting together with this server. */
+  /** End of the grace period after this server's start, during which other voters may still be starting. */
   readonly startEndsMs: number;
   /** When this server started, or stopped serving. */
   readonly idleSinceMs: number;
@@ -58,7 +58,7 @@ export interface Heard {
   readonly isCurrent: boolean;
   /** When the vote arrived. */
   readonly atMs: number;
-  /** When the vote became current with this round and epoch. */
+  /** When this vote first arrived as a current vote. A repeat of the same vote does not change it. */
   readonly castMs: number;
   /** When the member entered this state and began to vote for this data, in any round. */
   readonly changedMs: number;

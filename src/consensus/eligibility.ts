@@ -44,17 +44,20 @@ export type Candidacy =
   | "candidate"
   /** Rule 3: the server is not a candidate, because it may lack txns. */
   | "lacks data"
-  /** Rule 4: a candidate with an empty disk. */
+  /** Rule 4: the server is empty, and is a candidate to lead a new ensemble. */
   | "bootstraps"
   /** Rule 5: the server takes a snapshot from the next leader. A leader steps down to do so. */
   | "forfeits"
-  /** Rule 6: the server keeps its files. */
+  /** Rule 6: the server's history differs from the ensemble's, so it stays out and keeps its files. */
   | "diverged"
-  /** Rule 7: the server votes as its data allows, and cannot win. A leader steps down. */
+  /**
+   * Rule 7: an operator let the others continue without this server. It votes as its data allows, but cannot
+   * win, and steps down if it is the leader.
+   */
   | "left behind"
   /** Rule 8: the server is not a candidate, because it cannot lead now. */
   | "ineligible"
-  /** Rule 8: a candidate although it cannot lead well. */
+  /** Rule 8: the server is ineligible, but is a candidate as a last resort. */
   | "last resort";
 
 /** The state that one eligibility decision passes to the next, within one search for a leader. */
@@ -73,7 +76,7 @@ export interface Eligibility extends Progress {
   readonly votes: Votes;
   /** If this server is not a candidate: the one vote that it may cast now, or null. */
   readonly votesFor: Vote | null;
-  /** When the next wait ends, which changes the result without new input; Infinity for never. */
+  /** When the next wait expires, so that the result may change without new input; Infinity for never. */
   readonly dueMs: number;
   advice(): Advice;
   /** The highest zxid of any other server, which an empty server must store and report. 0 if not empty. */
@@ -164,7 +167,8 @@ function assertInvariants(
 
 function decideCandidacy(input: ElectionInput): Candidacy {
   const { data, state } = input;
-  // Only an operator's decision deposes a leader. A later epoch does not: its own followers report one.
+  // Only an operator's decision deposes a leader. A later epoch does not, because the leader's own followers
+  // report a later epoch.
   if (isLeftBehind(input, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "left behind";
   if (data.state !== "whole") return "lacks data";
   if (state !== "LEADING" && isDiverged(input)) return "diverged";
@@ -172,7 +176,7 @@ function decideCandidacy(input: ElectionInput): Candidacy {
   return input.ineligibleReason === null ? "candidate" : "ineligible";
 }
 
-/** Rules 5a to 5c. */
+/** Rules 5a to 5c: true if another voter has better data, so that this server must forfeit. */
 function hasBetterVoter(input: ElectionInput): boolean {
   const { data, state } = input;
   const voters = collectVoterData(input);
@@ -182,13 +186,14 @@ function hasBetterVoter(input: ElectionInput): boolean {
     if (other.state !== "whole") return false;
     if (state !== "LEADING" && compare(rankOf(data), rankOf(other)) < 0) return false;
     if (hasMoreThan(other, data)) return true;
-    // Each restore of one backup may get its own epoch, and covers only the txns that its machine had.
+    // Servers restored from the same backup may each get a different epoch, and each restore covers only the
+    // txns that were on its own machine.
     if (vote.state === "LEADING" && mayReplaceData(other, data)) return true;
     return hasAllTxns(other, data) && refusals(other) < refusals(data);
   });
 }
 
-/** Rule 5d. */
+/** Rule 5d: true if this server could help elect a leader that lacks another voter's committed txns. */
 function wouldHelpEraseData(input: ElectionInput): boolean {
   const { data } = input;
   const others = collectVoterData(input).map(({ data }) => data);
@@ -200,7 +205,7 @@ function wouldHelpEraseData(input: ElectionInput): boolean {
   });
 }
 
-/** Rule 6. */
+/** Rule 6: true if a member that has been a leader has a history that conflicts with this server's. */
 function isDiverged({ data, heard, nowMs }: ElectionInput): boolean {
   return heard.values().some(({ vote, hasLedOtherHistory, isLinked, atMs }) =>
     hasLedOtherHistory && (isLinked || nowMs < atMs + timeouts.election.rememberedMs) &&
@@ -227,7 +232,7 @@ function applyCandidacyWait(
     ? areAllNew(input, ballots)
     : hasQuorum(membership, [membership.self, ...votes.keys()]);
   if (!couldWin) return unchanged;
-  // Apache's followers try a blocked port for a whole initLimit. Only then can the others elect a leader.
+  // Apache followers retry a blocked port for the whole initLimit. Only then can a new leader be elected.
   const isFollowed = votes.values().some(({ state, leader }) =>
     state === "FOLLOWING" && leader === membership.self
   );
@@ -250,7 +255,7 @@ function areAllNew(input: ElectionInput, ballots: Ballots): boolean {
   return !waitsForData(input, ballots) && hasQuorum(membership, [membership.self, ...ballots.cast.keys()]);
 }
 
-/** Rule 4: there was data, and an absent voter may have it. */
+/** Rule 4: true if the ensemble is known to have had data, and an absent voter may still have that data. */
 function waitsForData(input: ElectionInput, ballots: Ballots): boolean {
   return highestZxidSeen(input) > 0 && waitsForAbsentVoters(input, ballots);
 }
@@ -276,7 +281,7 @@ function bootstrapsAtMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: nu
   );
 }
 
-/** Rule 8. */
+/** Rule 8: returns how long an ineligible server waits before it becomes a candidate anyway, in ms. */
 function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
   const { data, ineligibleReason, membership } = input;
   if (ineligibleReason === null) return 0;
@@ -298,7 +303,8 @@ function makeOwnVote(
   candidacy: Candidacy,
 ): OwnVote {
   const { state, currentEpoch, isDeclaredNew, isAcceptedKnown } = data;
-  // Rule 2. A leader that this server followed may still be active, and a second could get the same epoch.
+  // Rule 2: if the accepted epoch is unknown, wait for all voters. This server's former leader may still be
+  // active, and a new leader could choose the same epoch.
   const awaitsAllUntilMs = isAcceptedKnown || isDeclaredNew ? startEndsMs : Infinity;
   if (withholdsData(candidacy)) {
     const sender = { acknowledgedMax: 0, isNew: false };
@@ -327,14 +333,19 @@ export function withholdsData(candidacy: Candidacy): boolean {
   return candidacy === "forfeits" || candidacy === "diverged";
 }
 
-/** @returns What a leader's history must contain. Under rules 5 and 6 a server gives up no txn at all. */
+/**
+ * @returns The data that a leader's history must contain. Under rules 5 and 6 this includes uncommitted txns.
+ */
 export function requiredHistory(data: DataSummary, candidacy: Candidacy): DataSummary {
   return withholdsData(candidacy) ? asFullyCommitted(data) : data;
 }
 
 // Which server may this server vote for?
 
-/** A refused vote for a candidate becomes an abstention. A refused vote for a leader is left out. */
+/**
+ * Returns the current votes that this server may count. A refused vote for a candidate becomes an abstention,
+ * and a refused vote for a leader is dropped.
+ */
 function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
   const votes = new Map<ServerId, Notification>();
   for (const [server, { vote, isCurrent }] of input.heard) {
@@ -348,7 +359,9 @@ function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
   return votes;
 }
 
-/** Rule 2: while this server waits, it counts no vote for a server that it has not heard from itself. */
+/**
+ * Rule 2: during the wait after a start, votes for a server count only once that server has been heard from.
+ */
 function isSecondHandVote(
   { membership, heard, nowMs, startEndsMs }: ElectionInput,
   { state, leader }: Notification,
@@ -357,7 +370,7 @@ function isSecondHandVote(
     !heard.has(leader);
 }
 
-/** Rules 1 and 7. */
+/** Rules 1 and 7: true if the vote is for a server that lacks a committed txn, or that was left behind. */
 function refusesVote(input: ElectionInput, candidacy: Candidacy, vote: Notification): boolean {
   const { data, membership, heard } = input;
   const isLooking = vote.state === "LOOKING";
@@ -366,14 +379,14 @@ function refusesVote(input: ElectionInput, candidacy: Candidacy, vote: Notificat
   const told = vote.state === "LEADING" ? vote : heard.get(vote.leader)?.vote;
   const candidate = historyFromVote(told, isLooking ? vote.zxid : undefined);
   if (isLeftBehind(input, vote.peerEpoch, told && candidate)) return true;
-  // A follower's vote elects nobody without its leader's vote.
+  // Only the leader's own vote needs checking: its followers' votes cannot elect it without that vote.
   if (!isLooking) {
     return vote.state === "LEADING" && lacksCommitted(candidate, requiredHistory(data, candidacy));
   }
   if (data.state === "whole" && !withholdsData(candidacy)) {
-    // A candidate behind this server loses anyway.
+    // A candidate that ranks below this server will lose anyway, so there is no need to refuse it.
     if (compare(vote, rankOf(data)) < 0) return false;
-    // Also keep the txns of this server that another voter knows to be committed.
+    // The candidate must also have those txns of this server that another voter knows are committed.
     const contained = collectVoterData(input).map(({ data }) => data).filter((each) =>
       !lacksCommitted(data, each)
     );
@@ -403,7 +416,7 @@ function chooseVote(
     return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
   }
   const had = summarizePastData({ ...own, data });
-  // Rule 3a.
+  // Rule 3a: vote at once if the candidate has every txn that this server may have acknowledged.
   if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 
   // A voter in another round will vote in this one too, and may know a better candidate.
@@ -417,7 +430,7 @@ function chooseVote(
     ...ballots.absent,
     ...others.filter((other) => !other.isExact || compare(other, best) > 0).map(({ id }) => id),
   ]);
-  // Rules 3b and 3c.
+  // Rules 3b and 3c: vote if no quorum can have had newer data, or if no better data can be expected.
   const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));
   const isAllThereIs = !waitsForAbsentVoters(input, ballots) &&
     [had, ...others].every((each) => compare(best, each) >= 0);

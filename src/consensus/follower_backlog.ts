@@ -37,7 +37,7 @@ export class FollowerBacklog {
   /** Samples of {@link #newest} and {@link #sent}, oldest first. */
   readonly #samples = new Deque<{ readonly zxid: Zxid; readonly sent: number }>();
   #sampled = 0;
-  /** Bytes in flight that no write waits for: `excused <= window.inFlight`. */
+  /** Bytes in flight that are exempt from back-pressure: `excused <= window.inFlight`. */
   #excused = 0;
   #excusedMs = -Infinity;
 

@@ -19,7 +19,7 @@ import { timeouts } from "../base/timeouts.ts";
 const heartbeatsPerTimeout = 5;
 /** Time to handle one ephemeral or one watch event on a busy machine, ms. */
 export const workMsOf = { ephemeral: 0.04, watchEvent: 0.002 } as const;
-/** The timeout is at least this multiple of the longest recent work. */
+/** The heartbeat timeout is at least this many times the longest recent busy period. */
 const workFactor = 3;
 
 /** The timeout in a heartbeat that sets no limit: only `syncLimit` applies. */

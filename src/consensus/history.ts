@@ -55,7 +55,7 @@ export function compareHistories(own: DataSummary, other: HistoryUpTo): Answer {
   const replacesIf = (isSo: boolean) => isSo ? "replaces" : "lacks";
   const unused = unusedDecision({ history: own.history, zxid: own.hadAtLeast });
   if (unused !== undefined && !hasEntry(other.history, unused)) {
-    // The same backup gives servers different epochs if their old files differ.
+    // Servers restored from the same backup get different epochs if their old files differed.
     const isTwin = (entry: HistoryEntry) =>
       entry.fingerprint === unused.fingerprint && !hasEntry(own.history, entry);
     if (other.history.some(isTwin)) return "replaces";
@@ -119,7 +119,10 @@ export function lacksDecision(history: History, other: History): boolean {
   );
 }
 
-/** @param history Identifies the txn that `zxid` means, as another history may use the same epochs. */
+/**
+ * True if `other` contains the txn `zxid` of `history`. The zxid alone does not identify the txn, since two
+ * histories may use the same epoch numbers.
+ */
 function contains(other: HistoryUpTo, history: History, zxid: Zxid): boolean {
   for (const { epoch, fingerprint } of history.toReversed()) {
     const otherFingerprint = other.history.find((entry) => entry.epoch === epoch)?.fingerprint ?? null;
@@ -130,7 +133,7 @@ function contains(other: HistoryUpTo, history: History, zxid: Zxid): boolean {
   return zxid <= lastZxidInEpoch(other, epochOf(zxid));
 }
 
-/** @returns The newest txn up to the end of an epoch; a later zxid if that is unknown. */
+/** @returns The zxid of the newest txn in or before `epoch`, or an upper bound if that zxid is unknown. */
 function lastZxidInEpoch({ history, zxid }: HistoryUpTo, epoch: number): Zxid {
   return history.find((entry) => entry.epoch > epoch)?.follows ?? zxid;
 }
@@ -182,7 +185,7 @@ export function withEntries(history: History, added: History): History {
 export function cutHistoryAt(history: History, zxid: Zxid): HistoryUpTo {
   assert(zxid >= 0, "data has a zxid");
   const last = epochOf(zxid);
-  // An epoch without a txn may never have been established, unless the data is of that epoch.
+  // Drop epochs without txns, which may never have been established, except for the epoch of `zxid`.
   const entries = history.filter(({ epoch, fingerprint, isGap }) =>
     fingerprint === null && !isGap ? epoch === last : epoch <= last
   );

@@ -34,7 +34,9 @@ export type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
  * takes longer than `initLimit`, the leader steps down.
  */
 export class LeaderProtocol {
-  /** Asks whether a quorum still follows, and reports that by {@link LeaderProtocolEffects.confirmed}. */
+  /**
+   * Checks that a quorum still follows, and reports success through {@link LeaderProtocolEffects.confirmed}.
+   */
   readonly check: QuorumCheck;
   readonly #options: LeaderProtocolOptions;
   readonly #effects: LeaderProtocolEffects;
@@ -49,7 +51,10 @@ export class LeaderProtocol {
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
   /** The leader counts itself in W2 and W3 only once its epoch file is written. */
   #isWriting = false;
-  /** The epoch is sent only once it is staged on disk. Otherwise a leader with a full disk would waste it. */
+  /**
+   * The epoch is sent only after its temporary file is written, so that a leader with a full disk does not
+   * use up an epoch.
+   */
   #isEpochStaged = false;
   /** Deadline of the current step. In broadcast: when the quorum is checked next. */
   #dueMs: number;
@@ -102,7 +107,7 @@ export class LeaderProtocol {
     );
   }
 
-  /** True from W1 on: a quorum has connected, whether or not it has stayed. */
+  /** True once a quorum has connected, even if some of its servers have since disconnected. */
   get wasReached(): boolean {
     return this.#phase !== "epoch";
   }
@@ -158,7 +163,7 @@ export class LeaderProtocol {
     if (this.#remove(learner)) this.#resumeWaitingLearners(learner);
   }
 
-  /** Something arrived from a learner. */
+  /** Records that a learner is alive, for example because a packet has arrived from it. */
   onHeard(learner: LearnerProgress, nowMs: number): void {
     learner.heardMs = nowMs;
     learner.deadlineMs = Math.max(learner.deadlineMs, nowMs + this.#syncMs);
@@ -213,7 +218,7 @@ export class LeaderProtocol {
     if (!this.#isVoter(learner)) return;
     const { voters, votersAhead } = this.#choice;
     if (this.#choice.onVoter(learner.serverId, acceptedEpoch)) return this.#maybeChooseEpoch(nowMs);
-    // Others may still form a quorum without this voter, but that is not worth waiting a whole initLimit.
+    // A quorum may still form without this voter, but wait only one tick for that, not the whole initLimit.
     if (this.#isQuorum(voters.union(votersAhead))) {
       this.#dueMs = Math.min(this.#dueMs, nowMs + this.#options.tickMs);
     }
@@ -330,7 +335,7 @@ export class LeaderProtocol {
 
   #checkSilence(learner: LearnerProgress, nowMs: number): void {
     if (learner.phase === "queued") {
-      // A queued learner is sent nothing, so it has nothing to answer.
+      // Do not time out a queued learner: it is sent nothing, so it has nothing to answer.
       learner.heardMs = nowMs;
       this.#maybeSynchronize(learner, nowMs);
     }
@@ -371,7 +376,7 @@ export class LeaderProtocol {
   checkQuorum(nowMs: number): void {
     if (this.#isOver || this.#phase !== "broadcast") return;
     this.#dueMs = nowMs + this.#options.tickMs;
-    // Learners that are being synchronized count: under another leader they would have to start over.
+    // Also count learners that are still synchronizing: under a new leader they would have to start over.
     const present = collectServerIds(
       this.#learners.all().filter((one) =>
         !one.isIntroducing && !one.isObserver &&
@@ -403,7 +408,9 @@ export class LeaderProtocol {
     return this.#options.tickMs * this.#options.syncLimitTicks;
   }
 
-  /** True if these servers and the leader are a quorum in every configuration that counts. */
+  /**
+   * True if these servers and the leader form a quorum in both the committed and any proposed configuration.
+   */
   #isQuorum(servers: ReadonlySet<ServerId>): boolean {
     const all = new Set(servers).add(this.#options.self);
     return this.#quorums.every((quorum) => quorum.contains(all));
@@ -493,7 +500,10 @@ export class LeaderProtocol {
     this.check.onFollower(learner);
   }
 
-  /** Without `nowMs` a non-member waits for the next {@link onTimer}. */
+  /**
+   * Starts synchronizing the learner if it is its turn. Without `nowMs`, a non-member stays queued until the
+   * next {@link onTimer}.
+   */
   #maybeSynchronize(learner: LearnerProgress, nowMs = -Infinity): void {
     if (learner.phase !== "waitSync" && learner.phase !== "queued") return;
     const isItsTurn = !this.#mustDelaySync(learner) && this.#learners.tryReserveSyncSlot(learner, nowMs);
@@ -552,7 +562,7 @@ export class LeaderProtocol {
     }
   }
 
-  /** Makes the next leadership of this server begin above `epoch`. */
+  /** Ensures that the next time this server leads, its epoch is higher than `epoch`. */
   #skipPastEpoch(epoch: number): void {
     const next = this.#choice.epochToAcceptFor(epoch);
     if (next !== undefined) this.#effects.skipToEpoch(next);

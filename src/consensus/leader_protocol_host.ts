@@ -8,12 +8,12 @@ import type { LearnerProgress } from "./learner_progress.ts";
 
 export interface LeaderProtocolOptions {
   readonly self: ServerId;
-  /** The epochs in the two epoch files. */
+  /** The contents of the files `acceptedEpoch` and `currentEpoch`. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** Newest zxid in the log. All txns up to it are durable and applied. */
   readonly lastZxid: Zxid;
-  /** The quorum of the committed configuration, then that of the last seen one if it is newer. */
+  /** The quorum of the committed configuration, followed by that of a newer, proposed one if there is any. */
   readonly quorums: readonly Quorum[];
   readonly tickMs: number;
   readonly initLimitTicks: number;
@@ -26,13 +26,13 @@ export interface LeaderProtocolOptions {
    * (`leader.maxConcurrentSnapSyncs`).
    */
   readonly concurrentSnapshotSyncsMax: number;
-  /** The same limit for learners that are sent only the txns they lack (`leader.maxConcurrentDiffSyncs`). */
+  /** Limit of simultaneous DIFF syncs to learners without a vote (`leader.maxConcurrentDiffSyncs`). */
   readonly concurrentDiffSyncsMax: number;
   /** True for a server of the committed or the last seen configuration, voter or observer. */
   isMember(id: ServerId): boolean;
   /** True if an election could make the server the leader. Voters without weight never lead. */
   mayLead(id: ServerId): boolean;
-  /** True for a proposal that this leader has sent, and that its tree does not have yet. */
+  /** True if this leader has proposed `zxid`, but has not yet applied it to its tree. */
   isUnapplied(zxid: Zxid): boolean;
 }
 
@@ -47,7 +47,10 @@ export interface LearnerIntroduction {
   readonly isBehind: boolean;
 }
 
-/** What a `LeaderProtocol` asks of its host. Calls only queue work. If a write fails, the host steps down. */
+/**
+ * Callbacks from a `LeaderProtocol` to its host. They only queue work. If a disk write fails, the host steps
+ * down.
+ */
 export interface LeaderProtocolEffects {
   /**
    * Writes the accepted epoch. Calls `onStaged` when its temporary file is written, and `then` with the time

@@ -20,7 +20,10 @@ export class LearnerProgress {
   isObserver = false;
   /** True if the first packet lacks Zoon's fields. docs/internals/wire.md covers such learners. */
   isApache = false;
-  /** True if the follower has sent SICK. It then bounds its own queue, and applies txns without its disk. */
+  /**
+   * True if the follower has sent SICK. It then limits its own queue, and applies txns without waiting for
+   * its disk.
+   */
   isSick = false;
   phase:
     /** The leader waits for the learner's first packet. */
@@ -87,7 +90,9 @@ export class LearnerProgress {
     return this.phase === "hello" || this.phase === "waitEpoch" || this.phase === "ackEpoch";
   }
 
-  /** A proposal was sent. The ack of NEWLEADER may cover those sent before the learner was up to date. */
+  /**
+   * Records a sent proposal. Proposals sent during synchronization may be covered by the ack of NEWLEADER.
+   */
   onProposal(zxid: Zxid, bytes: number, nowMs: number): void {
     this.#backlog.onProposal(zxid, bytes, nowMs);
     if (this.phase !== "broadcast") return this.#backlog.excuseAll();

@@ -10,7 +10,7 @@ import { compareHistories } from "./history.ts";
 
 export interface LearnerProtocolOptions {
   readonly isObserver: boolean;
-  /** The epochs in the two epoch files. */
+  /** The contents of the files `acceptedEpoch` and `currentEpoch`. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** Newest zxid in the log. All txns up to it are applied. */
@@ -99,19 +99,19 @@ export interface LearnerSyncEffects {
   sendAck(zxid: Zxid): void;
 }
 
-/** What a learner asks of its host, apart from changes to its data. Calls never call the protocol back. */
+/** Callbacks from a learner to its host, other than data changes. They never re-enter the protocol. */
 export interface LearnerProtocolEffects {
   /** Sends FOLLOWERINFO or OBSERVERINFO. */
   sendInfo(acceptedEpoch: number): void;
-  /** The configuration that came with NEWLEADER. */
+  /** Called with the configuration that came with NEWLEADER. */
   onLeaderConfig(text: string): void;
   /** The leader has its quorum: clients may be served. */
   serve(epoch: number): void;
-  /** A proposal. The host logs it, and acks it once it is durable. */
+  /** Called for each proposal. The host logs it, and acks it once it is durable. */
   onProposal(entry: LoggedEntry): void;
   /** The oldest outstanding proposal is committed. */
   onCommit(zxid: Zxid): void;
-  /** A committed txn, for an observer. */
+  /** Called on an observer for each committed txn. */
   onInform(entry: LoggedEntry): void;
   /**
    * A reconfiguration is committed. The {@link onCommit} or {@link onInform} of its txn follows.
@@ -120,11 +120,15 @@ export interface LearnerProtocolEffects {
    *   during the call.
    */
   onActivate(zxid: Zxid, designatedLeader: number, entry: LoggedEntry | null): void;
-  /** PING. The answer names the sessions that were active. */
+  /** Called for each PING. The host replies with the sessions that have been active. */
   onPing(zxid: Zxid): void;
-  /** The leader's answer about a session with which a client connected here. */
+  /**
+   * Called when the leader reports whether the session of a client that connected to this server is valid.
+   */
   onRevalidated(sessionId: bigint, isValid: boolean, moveZxid: Zxid): void;
-  /** The leader answers the oldest RENEW. It is ending these sessions. */
+  /**
+   * Called when the leader answers the oldest RENEW. `ending` holds the sessions that the leader is ending.
+   */
   onRenewed(ending: ReadonlySet<bigint>): void;
   /** The oldest pending `sync` is done. */
   onSynced(): void;
@@ -163,7 +167,10 @@ export class LearnerProtocol {
   #leader: ToldData = { data: undefined, replaces: false };
   /** True if txns are applied without being logged, because the log restarts after the received snapshot. */
   #isUnlogged = false;
-  /** Proposals up to here may repeat: the received tree already contains some of the txns that follow it. */
+  /**
+   * Proposals up to this zxid may be duplicates: a fuzzy snapshot already contains some of the txns that
+   * follow it.
+   */
   #repeatsUpTo: Zxid = -1;
   #lastProposed: Zxid;
   /**
@@ -206,12 +213,12 @@ export class LearnerProtocol {
     return this.#phase === "broadcast" ? "broadcast" : "synchronization";
   }
 
-  /** The connection is open. */
+  /** Starts the handshake. Call it once the connection to the leader is open. */
   start(): void {
     this.#effects.sendInfo(this.#acceptedEpoch);
   }
 
-  /** The leader's tree is complete. */
+  /** Called when the leader's snapshot has been received in full. */
   onSnapshot(): void {
     if (this.#phase !== "snapshot") return;
     this.#phase = "catchUp";
@@ -266,7 +273,7 @@ export class LearnerProtocol {
       // The accepted epoch is written only if this server's ack counts towards the quorum.
       if (!isObserver && hasVouched) this.#acceptEpoch();
     } else {
-      // Accepted before: a second ack must not count (ZOOKEEPER-1343).
+      // This epoch was accepted earlier, and a second ack must not count (ZOOKEEPER-1343).
       isAck = false;
     }
     this.#phase = "sync";
@@ -293,7 +300,8 @@ export class LearnerProtocol {
   }
 
   #onFirstSyncPacket(packet: QuorumPacket): void {
-    // DIFF, TRUNC and SNAP each name one of the leader's txns. Without a history, only that can be checked.
+    // DIFF, TRUNC and SNAP each carry a zxid of the leader. If the leader sent no history, that zxid is all
+    // that can be checked.
     const isKind = packet.type === PacketType.diff || packet.type === PacketType.trunc ||
       packet.type === PacketType.snap;
     const committed = this.#options.data?.committed ?? -Infinity;
@@ -342,7 +350,7 @@ export class LearnerProtocol {
     });
   }
 
-  /** A packet between DIFF, TRUNC or SNAP and UPTODATE. */
+  /** Handles a packet that arrives after DIFF, TRUNC or SNAP, and before UPTODATE. */
   #onHistory(packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.proposal:
@@ -534,7 +542,8 @@ export class LearnerProtocol {
       return false;
     }
     if (!this.#followsWithoutGap(zxid)) {
-      // During synchronization the leader would send the same txns again. A snapshot has no holes.
+      // During synchronization, ask for a snapshot: on a retry the leader would send the same txns with the
+      // same gap.
       const cause = this.#phase === "broadcast" ? "violation" : "needs snapshot";
       this.#leave(`it proposed 0x${zxidToHex(zxid)} after 0x${zxidToHex(this.#lastProposed)}`, cause);
       return false;

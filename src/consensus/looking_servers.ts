@@ -2,7 +2,7 @@ import { timeouts } from "../base/timeouts.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { Vote } from "./vote.ts";
 
-/** Maximum length of each list. Servers that are not on a list ask again by themselves. */
+/** Maximum number of servers tracked in each list. A server that does not fit will ask again by itself. */
 const countMax = 256;
 
 /**

@@ -71,7 +71,7 @@ export class QuorumCheck {
     return round;
   }
 
-  /** A follower has become up to date. The round that is running may need it. */
+  /** Called when a follower becomes up to date. Pings it, since the current round may need its answer. */
   onFollower(follower: LearnerProgress): void {
     if (this.#isRunning) this.#host.ping(follower);
   }

@@ -16,9 +16,9 @@ import type { CommittedLog, LoggedEntry } from "./committed_log.ts";
 export interface SyncPlan {
   /** DIFF sends the missing txns, TRUNC truncates the learner's log first, SNAP sends the whole tree. */
   readonly how: "DIFF" | "TRUNC" | "SNAP";
-  /** Zxid of the packet. TRUNC truncates the log to it. */
+  /** Zxid in the DIFF, TRUNC or SNAP packet. For TRUNC, the learner truncates its log to this zxid. */
   readonly zxid: Zxid;
-  /** The learner has all txns up to here, or they are queued. Not used for SNAP. */
+  /** The learner has, or will be sent, all txns up to this zxid. Not used for SNAP. */
   readonly queuedUpTo: Zxid;
 }
 
@@ -31,7 +31,7 @@ export interface HistoryReader {
    * log. -1 if unknown.
    */
   readonly before: Zxid;
-  /** Reading failed. */
+  /** True if a read has failed. */
   readonly isBroken: boolean;
   close(): void;
 }
@@ -42,7 +42,7 @@ export interface SyncState {
   readonly learnerZxid: Zxid;
   /** False if the learner must get SNAP instead of TRUNC. */
   readonly canTruncate: boolean;
-  /** The newest zxid to send: the newest committed one for learners. */
+  /** The newest committed zxid. Later txns are not part of the plan. */
   readonly lastCommitted: Zxid;
   readonly committedLog: CommittedLog;
   /**
@@ -129,7 +129,9 @@ function walkHistory(state: SyncState, walk: Walk, min: Zxid): void {
   }
 }
 
-/** True if no txn can be missing between the two: counters are consecutive, and an epoch starts with 1. */
+/**
+ * True if `zxid` directly follows `before`: it has the next counter, or is the first txn of a later epoch.
+ */
 function areConsecutive(before: Zxid, zxid: Zxid): boolean {
   return zxid === before + 1 || (epochOf(zxid) > epochOf(before) && counterOf(zxid) === 1);
 }
@@ -153,7 +155,7 @@ class Walk {
     this.#lengthMax = queue.length + bytesMax;
   }
 
-  /** The learner has exactly the txns before the next entry. */
+  /** Call this if the learner's log ends just before the next entry. */
   startAtLearnerZxid(zxid: Zxid): void {
     this.#begin(zxid, zxid);
     this.last = zxid;

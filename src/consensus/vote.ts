@@ -20,7 +20,7 @@ export interface Vote {
 export interface HeardVote extends Vote {
   /** State of the sender. */
   readonly state: PeerState;
-  /** Version of the notification; 0 for votes of this server's round, where it does not matter. */
+  /** Version of the notification format. It is 0 for votes in this server's round, where it is not used. */
   readonly version: number;
 }
 

@@ -15,7 +15,7 @@ import {
 import { type ElectionInput, ReceivedVotes, type Self } from "./election_input.ts";
 import { untrustedZxid, type Vote } from "./vote.ts";
 
-/** What a {@link Voter} asks of the server around it. Calls only queue work and never call the voter back. */
+/** Callbacks from a {@link Voter} to its server. They only queue work, and never re-enter the voter. */
 export interface VoterHost extends ElectionEffects {
   /** @returns This server's current state, as input to the election. */
   self(): Self;
@@ -92,7 +92,7 @@ export class Voter {
     return this.#election;
   }
 
-  /** The candidacy of the present search for a leader, or of the last one until its leader is established. */
+  /** This server's candidacy in the current or last election. It is reset once a leader is established. */
   get candidacy(): Candidacy {
     return this.#progress.candidacy;
   }
@@ -107,7 +107,7 @@ export class Voter {
     return this.#received.heard.get(server)?.vote.data !== undefined;
   }
 
-  /** True if `leader` says that it leads this epoch, which it does only once a quorum follows it. */
+  /** True if `leader` reports that it leads `epoch`. A leader reports that only once a quorum follows it. */
   isEstablished(leader: ServerId, epoch: number): boolean {
     const vote = this.#received.heard.get(leader)?.vote;
     return vote?.state === "LEADING" && vote.peerEpoch === epoch;
@@ -132,7 +132,7 @@ export class Voter {
     this.reviewEligibility(nowMs);
   }
 
-  /** The role has ended. */
+  /** Called when this server's role has ended. */
   leave(nowMs: number): void {
     this.victory = undefined;
     this.#election.leave();
@@ -148,7 +148,7 @@ export class Voter {
     this.#election.adoptDesignatedLeader(state, vote);
   }
 
-  /** The leader's epoch is established. */
+  /** Called when the leader's epoch is established. */
   setPeerEpoch(epoch: number): void {
     this.#progress = noProgress;
     this.#own = undefined;
@@ -163,7 +163,7 @@ export class Voter {
     if (this.#phase === "looking") this.reviewEligibility(nowMs);
   }
 
-  /** There is a new connection. The server sends its vote again. */
+  /** Called when a connection to `server` opens. That server will send its vote again. */
   onLinkUp(server: ServerId, nowMs: number): void {
     this.#received.markOutdated(server);
     this.#election.onLinkUp(server, nowMs);
@@ -194,7 +194,11 @@ export class Voter {
     if (this.#noteZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.reviewEligibility(nowMs);
   }
 
-  /** Acts on the eligibility. Call it if {@link VoterHost.self} changed. @param from Who just voted. */
+  /**
+   * Re-evaluates eligibility and acts on the result. Call it when {@link VoterHost.self} has changed.
+   *
+   * @param from The server whose vote has just arrived.
+   */
   reviewEligibility(nowMs: number, from?: ServerId): void {
     const eligibility = this.eligibility(nowMs);
     const { candidacy, votes, votesFor, highestZxidSeen } = eligibility;

@@ -7,7 +7,10 @@ import type { ServerId } from "../quorum/quorum.ts";
  * voter. The election does not wait for a voter that cannot be reached. Apache always waits 200 ms.
  */
 export class VoterLinks {
-  /** No entry means that no attempt to connect has ended yet. Bound: connected servers and voters. */
+  /**
+   * Connection state by server; no entry until the first connection attempt ends. Holds only voters and
+   * connected servers.
+   */
   readonly #links = new Map<ServerId, "up" | "down">();
   /** A leader that fell silent, until it is heard again. Connections to a frozen process stay up. */
   silent: ServerId | undefined;

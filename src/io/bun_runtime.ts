@@ -5,14 +5,14 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import process from "node:process";
 
-/** With this in its environment, the `zoon` executable acts as the Bun that it contains. */
+/** With this variable set, the `zoon` executable behaves like its embedded Bun runtime. */
 export const actAsBun = { BUN_BE_BUN: "1" };
 
 /** Where to look for Bun. */
 export interface BunPlaces {
   /** Where this package is installed. */
   readonly packageRoot: string;
-  /** Directory for a fetched Bun. */
+  /** Directory in which a downloaded Bun is cached. */
   readonly cache: string;
   /** Zoon executables that may stand in for Bun. */
   readonly executables: readonly string[];
@@ -93,7 +93,7 @@ async function fetchBun(home: string, version: string): Promise<void> {
           `Install it yourself, so that "bun --version" works, and try again.`,
       );
     }
-    // Two programs may have fetched it at the same time.
+    // Another process may have downloaded Bun at the same time.
     if (!existsSync(home)) renameSync(partial, home);
   } finally {
     rmSync(partial, { recursive: true, force: true });
@@ -119,7 +119,7 @@ function run(command: readonly string[], args: readonly string[], cwd?: string):
   return new Promise((done, fail) => {
     const child = spawn(executable, words, {
       cwd,
-      // stdout belongs to the program that is to be started.
+      // Keep stdout free for the program that will be started afterwards.
       stdio: ["ignore", "ignore", "inherit"],
     });
     const problem = (reason: string) =>

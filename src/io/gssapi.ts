@@ -46,7 +46,10 @@ type Memory = BigUint64Array;
 const cell = (): Memory => new BigUint64Array(1);
 const addressOf = (view: NodeJS.TypedArray): bigint => BigInt(ptr(view));
 
-/** A `gss_buffer_desc` or a `gss_OID_desc`, and what it points at. Both are a length and an address. */
+/**
+ * A `gss_buffer_desc` or `gss_OID_desc`, and the bytes it points to. Both structs hold a length and a
+ * pointer.
+ */
 class Buffer {
   readonly struct = new BigUint64Array(2);
   readonly #bytes: Uint8Array;

@@ -37,7 +37,7 @@ const marginSeconds = 5;
 /** Cached tickets, keyed by the JSON of their request. */
 const tickets = new Map<string, { readonly ready: Promise<void>; goodUntilMs: number }>();
 
-/** Makes this server's side of a login to another server. */
+/** Creates the GSS context with which this server logs in to another server. */
 export function createPeerLoginContext(
   target: string,
   { principal, keyTab }: KerberosSection,
@@ -100,7 +100,7 @@ function ensureTicket(order: string): Promise<void> {
 
 function fetchTicketOnThread(order: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    // A thread needs a program file, and the binary has only one: this program, with the hidden command.
+    // A Worker needs an entry file and the binary has only one, so run this program with the hidden command.
     const thread = new Worker(Bun.main, { argv: [ticketCommand, order] });
     thread.unref();
     thread.onerror = ({ message }) => reject(new GssError(message));

@@ -14,7 +14,10 @@ export interface LogOptions {
   readonly format: LogFormat;
   /** Colours the level and the keys. Applies only to the text format. */
   readonly color: boolean;
-  /** For systemd's journal: lines begin with their priority. Text has no time, as the journal adds one. */
+  /**
+   * True if output goes to systemd's journal. Lines then begin with their priority, and text lines omit the
+   * timestamp, which the journal adds.
+   */
   readonly isJournal?: boolean;
 }
 
@@ -120,13 +123,18 @@ const retryMs = 20;
 export interface FileWriter {
   /** Writes some of the bytes without blocking the event loop, then calls `done` once. */
   write(bytes: Uint8Array, done: (error: NodeJS.ErrnoException | null, written: number) => void): void;
-  /** Writes some of the bytes and waits for it. @throws {Error} With a `code`. */
+  /**
+   * Blocking write.
+   *
+   * @returns The number of bytes written.
+   * @throws {Error} With a `code`, if the write fails.
+   */
   writeNow(bytes: Uint8Array): number;
   /** Calls `fire` once, after `delayMs`. */
   later(delayMs: number, fire: () => void): void;
 }
 
-/** A file descriptor as {@link FileWriter}. */
+/** Wraps a file descriptor in a {@link FileWriter}. */
 export function fileWriter(descriptor: number): FileWriter {
   return {
     write: (bytes, done) => write(descriptor, bytes, 0, bytes.length, null, done),

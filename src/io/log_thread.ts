@@ -20,7 +20,9 @@ interface Shared {
   /** The file descriptor, position and length of the write that the thread is to make. */
   readonly order: Float64Array;
   readonly bytes: Uint8Array;
-  /** Reports a success to the event loop. `postMessage` would take a tenth more CPU time for each fsync. */
+  /**
+   * Callback that reports success to the event loop. `postMessage` would cost 10% more CPU time per fsync.
+   */
   readonly onSuccess: Pointer;
 }
 
@@ -36,7 +38,7 @@ export class LogThread {
    */
   #descriptor = -1;
   #done: ((failure: WriteFailure) => void) | null = null;
-  /** Kept alive, as the thread has only its address. */
+  /** Referenced here to prevent garbage collection, since the thread holds only the callback's address. */
   #onSuccess: JSCallback | null = null;
 
   /** @returns False if the thread cannot take this write. The caller must then write and fsync by itself. */

@@ -104,7 +104,7 @@ export const nodeDisk: Disk = {
   remove: (path) => attempt(path, verbs.remove, () => unlinkSync(path)),
   removeDirectory: (path) => attempt(path, verbs.remove, () => rmdirSync(path)),
   fsyncDirectory(path) {
-    // Windows has no such call: its file system keeps names in a journal.
+    // Windows cannot fsync a directory. Its file system journals directory entries instead.
     if (process.platform === "win32") return;
     attempt(path, verbs.fsync, () => {
       const descriptor = openSync(path, "r");

@@ -5,7 +5,7 @@ import type { SnapshotPacker } from "../storage/snapshots/snapshot_file.ts";
 /** Each piece is a gzip member of its own. Every gzip reader joins them into one stream. */
 const gzipPacker: SnapshotPacker = {
   header: new Uint8Array(0),
-  // Loaded only when it is used, as it makes a start slower.
+  // Load node:zlib on first use, since loading it slows startup.
   pack: (bytes) => process.getBuiltinModule("node:zlib").gzipSync(bytes, { level: 6 }),
 };
 
@@ -13,7 +13,7 @@ const gzipPacker: SnapshotPacker = {
 const snappyPacker: SnapshotPacker = {
   header: Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0, 0, 0, 0, 1, 0, 0, 0, 1),
   pack(bytes) {
-    // A copy, as the library ignores where a view begins in its buffer.
+    // Pass a copy, because snappyjs ignores the offset of a view into its buffer.
     const packed = compress(bytes.slice());
     const piece = new Uint8Array(4 + packed.length);
     new DataView(piece.buffer).setInt32(0, packed.length);

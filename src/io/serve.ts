@@ -29,7 +29,7 @@ export async function serve(
 ): Promise<RunningServer> {
   const certificates = makeExpiryWarnings(config, logger);
   const { tls, ensemble, http: ports } = config;
-  // The code for TLS, HTTP and workers is loaded only where it is wanted, as it makes a start slower.
+  // The TLS, HTTP and worker modules are imported only if needed, since loading them slows startup.
   const identity = tls && new (await import("./tls/tls_identity.ts")).TlsIdentity(tls, logger, certificates);
   const here = createMachineEnvironment(config, logger, identity);
   const peers = ensemble?.tls &&

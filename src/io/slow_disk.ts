@@ -15,7 +15,7 @@ export class FsyncDelay {
   readonly #held: { readonly endedMs: number; report(): void }[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Applies to asynchronous fsyncs in flight, too. So 0 ends a hang at once. */
+  /** Sets the delay. It also applies to asynchronous fsyncs in flight, so 0 ends a hang immediately. */
   set(delayMs: number): void {
     this.#delayMs = delayMs;
     this.#reportDue();

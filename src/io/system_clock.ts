@@ -9,7 +9,7 @@ const { setTimeout, clearTimeout, setImmediate, performance } = "Bun" in globalT
 const readWallMs = Date.now;
 const readMonotonicMs = performance.now.bind(performance);
 
-/** Longest delay of the runtime's timer, ms. It fires a longer one at once, so longer ones are split. */
+/** Longest delay that `setTimeout` supports, in ms. Longer delays would fire at once, so they are split. */
 const timerMsMax = 0x7fffffff;
 
 /**

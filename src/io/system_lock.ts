@@ -43,11 +43,11 @@ export function takeSystemLock(directory: string): SystemLock {
   return { release: () => undo.dispose() };
 }
 
-/** LOCK_EX and LOCK_NB. */
+/** The `flock` flags LOCK_EX | LOCK_NB: take an exclusive lock without blocking. */
 const exclusiveAtOnce = 2 | 4;
 let flock: LibcCall | undefined;
 
-/** Needs no file, so it works on a full disk, too. */
+/** Locks the directory itself with `flock`. This needs no lock file, so it works even on a full disk. */
 function flockDirectory(directory: string): SystemLock {
   flock ??= loadLibcFunction("flock");
   if (flock === undefined) return "no ffi";
@@ -55,7 +55,7 @@ function flockDirectory(directory: string): SystemLock {
   try {
     descriptor = openSync(directory, "r");
   } catch {
-    // The first use of the directory reports why it cannot be opened.
+    // Do not report the error here: the first real use of the directory will.
     return "unsupported";
   }
   const errno = flock(descriptor, exclusiveAtOnce);

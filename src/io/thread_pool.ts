@@ -17,6 +17,6 @@ const threads = 40;
  */
 export function enlargeThreadPool(): void {
   if (Number(process.env.UV_THREADPOOL_SIZE) >= threads) return;
-  // Windows has no such library, and keeps its pool.
+  // Windows has no libc to load, so its pool keeps the default size.
   loadLibcFunction("setenv")?.(Buffer.from("UV_THREADPOOL_SIZE\0"), Buffer.from(`${threads}\0`), 1);
 }

@@ -26,7 +26,7 @@ export async function zoonCommand(
 ): Promise<readonly [bun: string, file: string]> {
   const version: string =
     JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")).devDependencies.bun;
-  // This module is JavaScript in the package. In the repository the sources run as they are.
+  // The published package contains compiled JavaScript; the repository runs the TypeScript sources directly.
   const file = import.meta.url.endsWith(".js") ? join("lib", "cli", "zoon.js") : join("cli", "main.ts");
   const bun = await findBun(
     version,

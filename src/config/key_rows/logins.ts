@@ -9,7 +9,7 @@ import {
 } from "../key_row.ts";
 import { flag, list, nonEmptyText, oneOf, path, text, yesOrNo } from "../values.ts";
 
-/** A hash function by any of its names in Java. */
+/** Accepts any of Java's names for a supported hash algorithm. */
 const digestAlgorithm = {
   ...oneOf<string>({
     "sha": "SHA1",

@@ -28,7 +28,7 @@ const allVersions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 
 const obsolete = /^(?:TLSv1(?:\.[01])?|SSLv3|SSLv2Hello)$/i;
 
-/** @returns The versions that one of Java's names stands for. */
+/** @returns The TLS versions that a Java protocol name stands for. */
 function expandVersionName(name: string): readonly TlsVersion[] {
   return allVersions.filter((version) => ["tls", "ssl", version.toLowerCase()].includes(name.toLowerCase()));
 }
@@ -67,7 +67,7 @@ function addPrefix<P extends string, T extends object>(prefix: P, keys: T): Pref
   ) as Prefixed<P, T>;
 }
 
-/** As in Apache, an empty value names no file. */
+/** As in Apache, an empty value means that no file is set. */
 const fileOrNone = { ...path("a file"), schema: text.schema };
 
 /** The keys of one key store or trust store. @param about What the store holds. */

@@ -13,7 +13,7 @@ const connectionFactory: KeyRow<string> = {
   isMissed: (name) => !/^org\.apache\.zookeeper\.server\.(?:NIO|Netty)ServerCnxnFactory$/.test(name),
 };
 
-/** Keys of Apache's that Zoon accepts and does not use. Those of TLS are in `tls.ts`. */
+/** Apache keys that Zoon accepts but ignores. The ignored TLS keys are in `tls.ts`. */
 export const keysWithoutEffect = {
   ...describeApacheOnlyKeys("limit for connections that wait to be accepted", {
     clientPortListenBacklog: markFileOnly(defineNoEffectKey(decimalInteger({ min: -1 }), -1)),

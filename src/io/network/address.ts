@@ -34,7 +34,7 @@ export function isOwnAddress(address: string): boolean {
   try {
     return Object.values(networkInterfaces()).flat().some((each) => each?.address === address);
   } catch {
-    // A sandbox may forbid listing the interfaces. Then the attempt to listen decides.
+    // A sandbox may forbid listing the interfaces. Assume that the address is local: if not, `listen` fails.
     return true;
   }
 }

@@ -24,7 +24,7 @@ export interface BunNetworkOptions {
   readonly dialKeepAlive?: boolean;
   /** File descriptors of this process (`ulimit -n`); -1 for no limit. */
   readonly openFilesMax?: number;
-  /** Needed for ports with TLS. */
+  /** TLS settings for listening; required if any port uses TLS. */
   readonly tls?: TlsPorts;
   /** Makes `dial` connect by TLS. */
   readonly dialTls?: DialTls;
@@ -100,7 +100,9 @@ export class BunNetwork implements Network {
   }
 }
 
-/** File descriptors kept free of clients: for log and snapshots, other servers, and the runtime. */
+/**
+ * File descriptors that clients may not use. They are reserved for logs, snapshots, peers and the runtime.
+ */
 export const filesReserved = 64;
 
 const noIpv6: ReadonlySet<string> = new Set(["EAFNOSUPPORT", "EADDRNOTAVAIL", "EINVAL"]);
@@ -180,7 +182,11 @@ const reasons = new Map([
   ["EADDRNOTAVAIL", "this machine does not have the address (EADDRNOTAVAIL)"],
 ]);
 
-/** @throws {ListenError} If the name has never had an address. */
+/**
+ * Resolves `host` to the address to bind.
+ *
+ * @throws {ListenError} If no lookup of `host` has ever succeeded.
+ */
 export async function chooseBindAddress(host: string, port: number): Promise<string> {
   try {
     return chooseListenAddress(await systemNames.resolve(host));

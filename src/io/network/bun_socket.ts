@@ -133,7 +133,7 @@ export class BunSocket implements Socket, RawEvents {
   #tryWrite(bytes: Uint8Array): number {
     countTraffic(bytes.length);
     const taken = this.#waiting === null ? this.#raw.write(bytes) : 0;
-    // -1: the connection is closed. onRawClose() follows.
+    // Bun returns -1 if the connection is closed, and then calls onRawClose().
     return taken < 0 ? bytes.length : taken;
   }
 

@@ -95,7 +95,9 @@ class Link implements Socket, SocketEvents {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly certificate?: Uint8Array;
-  /** The owner; null once it has been told that the connection is closed. */
+  /**
+   * The event handlers of the socket's owner; null once the owner has been told that the connection closed.
+   */
   events: SocketEvents | null = null;
   readonly #socket: Socket;
   readonly #onEnd: () => void;

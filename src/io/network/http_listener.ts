@@ -17,7 +17,10 @@ export interface HttpListener {
 
 /** A silent connection is closed after this time. */
 const idleSeconds = 30;
-/** Pause after each piece of a stream, so that clients are served. A piece takes about 0.3 ms to make. */
+/**
+ * Pause after each chunk of a streamed response, so that clients are still served. Producing a chunk takes
+ * about 0.3 ms.
+ */
 const pauseMs = 1;
 
 /**

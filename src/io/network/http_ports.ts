@@ -12,9 +12,9 @@ import { TlsIdentity } from "../tls/tls_identity.ts";
 interface WantedPort extends HttpPort {
   /** The key of zoo.cfg that sets the port number. */
   readonly key: string;
-  /** False: only metrics and probes are served. */
+  /** True if the port serves admin commands, and not only metrics and health probes. */
   readonly hasCommands: boolean;
-  /** Undefined: plain HTTP. */
+  /** The port's TLS identity; undefined for plain HTTP. */
   readonly identity: TlsIdentity | undefined;
 }
 

@@ -23,7 +23,7 @@ function acceptsConnections(hostname: string, port: number): Promise<boolean> {
       port,
       socket: {
         open(socket) {
-          // Wine opens a refused connection, without a peer. And a socket can connect to itself.
+          // Check both ports: Wine reports a refused connection as open, and a socket can connect to itself.
           done(socket.remotePort === port && socket.localPort !== port);
           socket.end();
         },

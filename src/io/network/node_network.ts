@@ -104,7 +104,7 @@ export function connectSecurely(
   return socket.setNoDelay(true);
 }
 
-/** A program in JavaScript may also pass the bytes of a file. */
+/** Tidies a PEM string. Other values pass through, since JavaScript callers may pass a file's bytes. */
 function tidyPemIfString<Pem>(pem: Pem): Pem | string {
   return typeof pem === "string" ? tidyPem(pem) : pem;
 }
@@ -144,7 +144,7 @@ class DialedSocket implements Socket {
   deliver(events: SocketEvents): void {
     const socket = this.#socket;
     let failure: Error | null = null;
-    // A plain Uint8Array, as slice() of a Buffer does not copy.
+    // Pass on a plain Uint8Array, because slice() on a Buffer does not copy.
     socket.on(
       "data",
       (bytes: Uint8Array) => events.onData(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)),
@@ -168,7 +168,7 @@ class DialedSocket implements Socket {
 
   write(bytes: Uint8Array): number {
     if (this.#socket.destroyed) return 0;
-    // A copy, as the stream may keep the bytes and the caller reuses its buffer.
+    // Copy the bytes: the stream may keep them, and the caller reuses its buffer.
     return this.#socket.write(bytes.slice()) ? 0 : this.#socket.writableLength;
   }
 

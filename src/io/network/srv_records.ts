@@ -37,7 +37,7 @@ export async function resolveSrv(
   }
 }
 
-/** The servers in the records of a full name, which may be none; or the code of the failure. */
+/** The result of one lookup: the servers in the SRV records (possibly none), or an error code. */
 type Answer = readonly ServerAddress[] | string;
 
 class SrvLookup {
@@ -66,7 +66,7 @@ class SrvLookup {
         continue;
       }
       failure ??= `the lookup of the SRV records of ${fullName} failed (${answer})`;
-      // DNS may be down. The other names are asked at once, so that their timeouts do not add up.
+      // DNS may be down. Look up the remaining names in parallel, so that their timeouts do not add up.
       for (const later of fullNames.slice(answers.length)) answers.push(this.#resolve(later));
     }
     throw new Error(

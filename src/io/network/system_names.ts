@@ -26,7 +26,7 @@ async function lookUp(host: string): Promise<string[]> {
   if (running < lookupsMax) running++;
   else await new Promise<void>((start) => queued.push(start));
   try {
-    // Loaded only here, as it makes a start slower.
+    // Load node:dns on first use, since loading it slows startup.
     const { lookup } = process.getBuiltinModule("node:dns/promises");
     const found = await lookup(host, { all: true, order: "verbatim" });
     const addresses = sortAddresses(found.map(({ address }) => address), ipVersions);
@@ -38,5 +38,5 @@ async function lookUp(host: string): Promise<string[]> {
   }
 }
 
-/** The host names of a server process, for all of its ports and connections. */
+/** The process-wide host name resolver, shared by all ports and connections. */
 export const systemNames: HostNames = new HostNames(lookUp, new SystemClock());

@@ -12,7 +12,7 @@ export function setTcpOption(socket: Bun.Socket<unknown>, option: keyof typeof o
   if (process.platform !== "linux") return;
   setsockopt ??= loadLibcFunction("setsockopt") ?? (() => 0);
   value[0] = bytes;
-  // Bun's types leave the descriptor out.
+  // Bun's type declarations omit `fd`.
   const { fd } = socket as unknown as { fd: number };
   setsockopt(fd, ...options[option], valueBytes, valueBytes.length);
 }

@@ -5,12 +5,15 @@
 import type { MemoryBudget } from "../../base/memory_budget.ts";
 import { chunks } from "../../jute/chunk_pool.ts";
 
-/** Assumed maximum growth of a process, in bytes per ms. With much free memory, checks are rare. */
+/** Assumed maximum memory growth, in bytes per ms. The more memory is free, the later the next check. */
 const growthPerMs = 2 ** 20;
 const growthPerTrafficByte = 8;
 
 let timer: ReturnType<typeof setTimeout> | undefined;
-/** Resident memory above which garbage is collected, and by how much it must grow between two collections. */
+/**
+ * Garbage is collected once resident memory exceeds `fromBytes`, and has grown by `stepBytes` since its low
+ * point after the last collection.
+ */
 let fromBytes = Infinity;
 let stepBytes = 0;
 /** The lowest resident memory since the last collection. */

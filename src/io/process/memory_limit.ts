@@ -26,7 +26,7 @@ export function findMemoryLimit(configured?: number, read = readSystemFile): Mem
   return limits.reduce((lowest, limit) => limit.bytes < lowest.bytes ? limit : lowest);
 }
 
-/** @returns The bytes of {@link findMemoryLimit}. */
+/** @returns The limit that {@link findMemoryLimit} finds, in bytes. */
 export function memoryLimit(configured?: number): number {
   return findMemoryLimit(configured).bytes;
 }

@@ -15,6 +15,6 @@ export function readSystemFile(path: string): string {
  */
 export function readProcessStat(pid: number): string[] {
   const stat = readSystemFile(`/proc/${pid}/stat`);
-  // The name is in parentheses, and may contain anything.
+  // Skip the command name, which is in parentheses and may contain any character.
   return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }

@@ -44,7 +44,7 @@ export async function hasNameResolvingTo(
   resolve: Resolve,
 ): Promise<boolean> {
   const names = listDnsNames(certificate).filter((name) => !name.includes("*")).slice(0, lookupsMax);
-  // The first match decides: the lookup of another name may hang.
+  // Return at the first match, since the lookup of another name may hang.
   const matches = names.map(async (name) => (await resolve(name)).includes(address) || Promise.reject());
   return await Promise.any(matches).catch(() => false);
 }

@@ -25,7 +25,7 @@ export function chooseKey(
   nowMs: number,
   usage: string = Usage.serverAuth,
 ): ChosenKey {
-  // Loaded here, as the commands for clients rarely need it.
+  // Load node:crypto on first use, since client commands rarely need it.
   const { createPrivateKey, X509Certificate } = process.getBuiltinModule("node:crypto");
   const problems: Error[] = [];
   const candidates = keys.flatMap((stored) => {

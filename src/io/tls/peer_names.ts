@@ -79,7 +79,8 @@ export class PeerNames {
   ): string | undefined | Promise<string | undefined> {
     const { config, memberHosts } = this.#options;
     const shown = new X509Certificate(certificate);
-    // If servers accept and dial with the same certificate, a client-only certificate is not a server's.
+    // If servers use one certificate for both directions, a client-only certificate cannot belong to a
+    // server.
     if (config.dialStores === undefined && !allowsKeyUsage(shown, Usage.serverAuth)) {
       return `its certificate, for ${
         formatNames(shown)

@@ -34,7 +34,7 @@ interface Upgradable {
 interface TlsUpgrade {
   readonly tls: object;
   readonly isServer?: true;
-  /** What the other side has sent already. */
+  /** Bytes that were received from the peer before the upgrade. */
   readonly initialData?: Uint8Array;
   /** Receives the events of the new socket. */
   readonly data: RawEvents;
@@ -52,7 +52,7 @@ export function upgradeToTls(raw: RawSocket, options: TlsUpgrade): RawSocket {
   return tls;
 }
 
-/** What the ports of a network need for TLS. */
+/** The TLS settings of a network's listening ports. */
 export interface TlsPorts {
   readonly identity: TlsIdentity;
   readonly logger: Logger;
@@ -160,7 +160,7 @@ export class TlsGate {
         },
       });
     }, () => {
-      // A health check connects and leaves without a byte. The runtime would leave the socket half open.
+      // A health check disconnects without sending anything. Close the socket, or it would stay half open.
       done();
       raw.end();
     });

@@ -80,7 +80,7 @@ export class TlsIdentity {
   watch(connection: BunSocket): void {
     if (this.#config.revokedPath === undefined || connection.certificate === undefined) return;
     connection.trackIn(this.#open);
-    // The list may have changed during the handshake.
+    // The revocation list may have changed during the handshake.
     if (isRevoked(connection.certificate, this.#revoked)) this.#closeRevoked();
   }
 
@@ -198,7 +198,7 @@ export class TlsIdentity {
       this.#revoked = revoked;
       this.#expiry.replace(this, [
         { what: "This server's certificate", path: keyStore.path, endsMs: readExpiryMs(own) },
-        // Peers can log in until the last authority has expired, so only that one is worth a warning.
+        // Peers can connect until the last CA certificate expires, so warn only about that certificate.
         ...(trustedEndMs === undefined
           ? []
           : [{ what: "The last trusted authority", path: trustStore!.path, endsMs: trustedEndMs }]),

@@ -20,7 +20,7 @@ export async function startWithWorkers(
 ): Promise<RunningServer> {
   const { path: socketPath, remove } = makePrivateSocket("workers");
   const { version } = world.process;
-  // Each process has the whole tree.
+  // Split the memory evenly, since each process holds a full copy of the tree.
   const memoryBytes = world.memoryBytes && world.memoryBytes / (count + 1);
   const workerConfig = { ...config, memoryBytesMax: memoryBytes };
   const processes = new WorkerProcesses({

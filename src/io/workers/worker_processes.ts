@@ -70,7 +70,7 @@ export class WorkerProcesses {
     const startedMs = performance.now();
     const child = place.child = spawn(executable, words, {
       stdio: ["pipe", "ignore", "inherit"],
-      // With any other working directory, the worker would keep that file system from being unmounted.
+      // Run in the root directory, so that the worker does not prevent a file system from being unmounted.
       cwd: "/",
       // Ctrl-C must reach the main process only, which then ends the workers.
       detached: true,
