@@ -72,7 +72,7 @@ function valueOf(key: string): string {
   const { expected, isIgnored } = rows[key];
   if (isIgnored !== undefined) return "yes or no";
   return expected.split('. "')[0].replace("a whole number of ", "")
-    .replace("or one followed by", "or a number followed by").replace(/[<*[\]$]/g, "\\$&");
+    .replace(/[<*[\]$]/g, "\\$&");
 }
 
 function hasEffect({ isOnlyInApache, refusal }: KeyRow<unknown>): boolean {

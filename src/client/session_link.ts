@@ -303,7 +303,11 @@ export class SessionLink implements SessionEffects {
     const dialTimeoutMs = onResolved(address, addresses.length);
     if (dialTimeoutMs === null) return;
     await new Promise((resolve, reject) => {
-      const watch = names.watch(host, address, () => reject(new Error("its name has another address now")));
+      const watch = names.watch(
+        host,
+        address,
+        () => reject(new Error("the host name now resolves to a different address")),
+      );
       network.dial(address, port, dialTimeoutMs, open, tls, signal).then(resolve, reject).finally(
         watch.cancel,
       );

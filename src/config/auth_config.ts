@@ -75,14 +75,14 @@ function checkSuperUsers(
   if (superDigest !== undefined && digest?.length !== 4 * Math.ceil(digestBytes[algorithm] / 3)) {
     warn(
       "DigestAuthenticationProvider.superDigest",
-      `it must be a user and the base64 of ${algorithm}, not a password: "zoon shell digest super:PASSWORD" prints it`,
+      `the value must be USER:HASH with a base64 ${algorithm} hash, not a password. Generate it with "zoon shell digest super:PASSWORD"`,
     );
   }
   const subject = values["X509AuthenticationProvider.superUser"];
   if (subject !== undefined && !isSubject(subject)) {
     warn(
       "X509AuthenticationProvider.superUser",
-      'it must be written as Java writes subjects, such as CN=admin,O=Example: "zoon shell whoami" prints a client\'s',
+      'the subject must be in the format that Java uses, such as CN=admin,O=Example. "zoon shell whoami" prints the subject of a client',
     );
   }
   for (const user of sasl?.superUsers ?? []) {

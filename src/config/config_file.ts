@@ -31,7 +31,7 @@ export function readText(path: string, files: ConfigFiles): string | undefined {
 
 function describeReadError(error: unknown): string {
   const { code, message } = error as { code?: string; message?: string };
-  if (code === "EISDIR") return "this is a directory: name the file in it, such as zoo.cfg";
+  if (code === "EISDIR") return "this is a directory: specify a file in it, such as zoo.cfg";
   return `cannot be read: ${message ?? String(error)}`;
 }
 

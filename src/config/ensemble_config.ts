@@ -28,7 +28,7 @@ export function buildEnsemble(
   const hasObservers = membership.servers.length > voters;
   if (voters === 0) {
     if (!standaloneEnabled) {
-      refuse(input, "standaloneEnabled", "needs at least one server.N line of a participant");
+      refuse(input, "standaloneEnabled", "needs at least one server.N line for a participant");
     } else if (hasObservers) refuseList(input, "observers need participants: add server.N lines");
     return undefined;
   }
@@ -44,7 +44,7 @@ export function buildEnsemble(
 
   if (voters === 2) notices.push(makeWarning("Two servers tolerate no failure: use at least three"));
   else if (voters > 2 && voters % 2 === 0) {
-    notices.push(makeWarning("An even number of servers tolerates no more failures than one server fewer"));
+    notices.push(makeWarning("An even number of servers adds no fault tolerance: use an odd number"));
   }
   if ((values.initLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "initLimit", "10"));
   if ((values.syncLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "syncLimit", "5"));
@@ -179,7 +179,7 @@ function checkServerId(input: ConfigInput, membership: Membership): void {
   }
   const own = findOwnMember(input, membership);
   if (own === undefined) {
-    const wrong = `my id ${serverId} is not among the servers ${ids}`;
+    const wrong = `this server's id ${serverId} is not in the server list (${ids})`;
     const right = membership.version > 0
       // A list with a version was written by a reconfiguration.
       ? `to bring a removed server back, add its server.${serverId} line here, start it, and "reconfig -add" it`

@@ -191,7 +191,8 @@ class Tokens {
       const value = name === "/" ? "/" : this.#propertyOf(name);
       if (value !== undefined) return value;
       // Do not print the name: it may be part of a password.
-      const reason = "a string has a ${…} that no -D flag sets: add that JVM flag, or write the value itself";
+      const reason =
+        "a string refers to an undefined property with ${…}: set it with a -D JVM flag, or use a literal value";
       throw new LineError(this.#line, reason);
     });
   }

@@ -49,7 +49,7 @@ export function makeMissingSectionError(input: ConfigInput, key: KnownKey, secti
 export function refuseUnderFips(input: ConfigInput): void {
   if (input.values["fips-mode"] !== true) return;
   const rule =
-    "forbids logins by SASL with passwords, which use MD5: remove one of them, or use certificates";
+    "forbids SASL password logins, which use MD5: remove this key or the passwords, or use certificates";
   throw makeKeyError(input, "fips-mode", rule);
 }
 

@@ -206,7 +206,7 @@ class FlagReader implements JavaFlags {
     // Do not print the value: it may be a password.
     const rule =
       `${text.replace(/=.*/s, "=…")} may supply JVM flags for security, and Zoon cannot evaluate it: ` +
-      `write the flags themselves, ${useShell}`;
+      `write the flags out literally, ${useShell}`;
     addOnce(this.problems, { where, rule });
   }
 

@@ -36,7 +36,7 @@ const rows: Readonly<Record<string, KeyRow<unknown>>> = knownKeys as Record<stri
 const apacheProviders =
   /^org\.apache\.zookeeper\.server\.auth\.(?:Digest|Ensemble|IP|SASL|X509)AuthenticationProvider$/;
 const ownProvider: Refusal = {
-  protection: "authentication by a Java class",
+  protection: "a custom Java authentication provider",
   instead: "users can log in by SASL, x509 and digest",
 };
 
@@ -111,11 +111,15 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       if (meant === undefined) continue;
       misspelt.set(meant, entry);
       if (losesProtection(meant, entry.value)) {
-        problems.push({ ...entry, rule: `is not a key, so it protects nothing: did you mean ${meant}?` });
+        problems.push({
+          ...entry,
+          rule: `is not a known key, so this security setting would have no effect: did you mean ${meant}?`,
+        });
       } else if (isMemberKey(meant)) {
         problems.push({
           ...entry,
-          rule: `is not a key, so this server would be missing: did you mean ${meant}?`,
+          rule:
+            `is not a known key, so that server would be left out of the ensemble: did you mean ${meant}?`,
         });
       }
     }

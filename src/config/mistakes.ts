@@ -24,7 +24,7 @@ export function findMistake(
   { value, raw = value }: ConfigEntry,
   { isPath, isWindows }: { isPath: boolean; isWindows: boolean | undefined },
 ): string | undefined {
-  if (/\s#/.test(raw)) return "has a comment after its value: give the comment a line of its own";
+  if (/\s#/.test(raw)) return "has a comment after its value: move the comment to its own line";
   if (/^(["']).*\1$/.test(raw)) return "must not have quotes, which would be part of the value";
   const [word] = placeholder.exec(isPath ? raw : raw.replace(dollarInName, "")) ?? [];
   if (word !== undefined) return `must be a literal value: ${word} is not expanded in this file`;
@@ -39,7 +39,7 @@ export function findMistake(
     return "is a Windows path, but this system is not Windows";
   }
   if (/(?:^|[\\/])version-2[\\/]*$/.test(value)) {
-    return "must name the directory above version-2, where the server makes its own version-2";
+    return "must be the parent directory of version-2: the server appends version-2 itself";
   }
   return undefined;
 }

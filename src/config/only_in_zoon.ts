@@ -35,7 +35,7 @@ export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[
       notices.push(makeWarning(onlyInZoon, {
         setting: `${isJavaFlag ? "-D" : ""}${key}=${maskIfSecret(key, value)}`,
         line: where,
-        remedy: `remove it, or write it as ${form}, which both read`,
+        remedy: `remove it, or write it as ${form}, which both Zoon and Apache read`,
       }));
     }
   }

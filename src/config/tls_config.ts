@@ -108,7 +108,7 @@ export function buildTls(input: ConfigInput, address: ClientAddress | undefined)
     return undefined;
   }
   const entry = findEntry(input, "secureClientPort", "client.portUnification");
-  const subject = entry.key === undefined ? "the port for TLS in this server's line " : "";
+  const subject = entry.key === undefined ? "the TLS port in this server's server.N line " : "";
   const report = (rule: string) => void input.problems.push({ ...entry, rule: subject + rule });
   const shared = buildTlsSettings(input, "ssl.", report);
   if (shared === undefined) return undefined;
@@ -117,7 +117,7 @@ export function buildTls(input: ConfigInput, address: ClientAddress | undefined)
   const clientAuth = values["ssl.clientAuth"];
   if (trustStore === undefined && clientAuth !== "none") {
     return report(
-      "asks clients for certificates, and would trust none: add ssl.trustStore.location=FILE with the authority that " +
+      "asks clients for certificates, but has no trust store: add ssl.trustStore.location=FILE with the authority that " +
         "signs them, or ssl.clientAuth=none",
     );
   }
@@ -143,7 +143,7 @@ export function buildQuorumTls(input: ConfigInput): QuorumTlsConfig | undefined 
   // which it must check.
   if (settings.trustStore === undefined) {
     return report(
-      "would trust no other server: add ssl.quorum.trustStore.location=FILE with the authority that signs the servers' " +
+      "needs a trust store to verify other servers: add ssl.quorum.trustStore.location=FILE with the authority that signs the servers' " +
         "certificates",
     );
   }
@@ -175,7 +175,7 @@ export function buildHttpTls(
   if (settings === undefined) return undefined;
   if (settings.trustStore === undefined && use.clientAuth !== "none") {
     return report(
-      `asks for certificates, and would trust none: add ${prefix}trustStore.location=FILE with the authority that signs them`,
+      `asks for certificates, but has no trust store: add ${prefix}trustStore.location=FILE with the authority that signs them`,
     );
   }
   return { ...settings, ...use, trustStore: use.clientAuth === "none" ? undefined : settings.trustStore };
@@ -204,7 +204,7 @@ function buildTlsSettings(
   if ((checksRevoked ?? byDefault) && revokedPath === undefined) {
     const key = checksRevoked ? `${prefix}crl` : "com.sun.net.ssl.checkRevocation";
     return report(
-      `has ${key}=true and no list of revoked certificates: add ${prefix}crl.location=FILE. Zoon does not fetch lists from ` +
+      `has ${key}=true but no certificate revocation list: add ${prefix}crl.location=FILE. Zoon does not fetch lists from ` +
         "the addresses in certificates, as Apache does",
     );
   }

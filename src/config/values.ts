@@ -175,7 +175,7 @@ export const size: ValueType<number> = {
       const [unit = " "] = /[kmgt]/.exec(value.toLowerCase()) ?? [];
       return parseInt(value, 10) * 1024 ** " kmgt".indexOf(unit);
     }),
-  expected: "a whole number of bytes, or one followed by k, m or g, such as 512m; 0 for no limit",
+  expected: "a whole number of bytes, or a number followed by k, m or g, such as 512m; 0 for no limit",
 };
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -190,6 +190,6 @@ export const hours: ValueType<number> = {
       const unit = value.replace(/^[+-]?[0-9]+/, "").toLowerCase();
       return parseInt(value, 10) * unitMs[unit === "" ? "h" : unit];
     }),
-  expected: "a whole number of hours, or one followed by ms, s, m, h or d; 0 for never",
+  expected: "a whole number of hours, or a number followed by ms, s, m, h or d; 0 for never",
   format: (value) => `${value / unitMs.h}h`,
 };

@@ -197,7 +197,7 @@ function readDynamicFile(
   const entries = readEntries(path, sources);
   for (const entry of entries) {
     const rule = entry.key === "version"
-      ? "must not be in the dynamic file: its version is the end of the file's name"
+      ? "must not be in the dynamic file: the version is taken from the suffix of the file name"
       : "is not a key of a dynamic file, which has server.N, group.N and weight.N";
     if (!isMemberKey(entry.key)) problems.push({ ...entry, rule });
   }

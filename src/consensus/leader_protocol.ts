@@ -176,7 +176,7 @@ export class LeaderProtocol {
     if (learner.phase !== "hello") return this.#drop(learner, "it introduced itself twice");
     if (serverId === this.#options.self) return this.#drop(learner, "it claims this server's own id");
     if (info.configVersion > this.#configVersion) {
-      return this.#drop(learner, "it knows a newer configuration than its leader");
+      return this.#drop(learner, "it has a newer configuration than the leader");
     }
     if (acceptedEpoch >= epochMax) {
       return this.#drop(learner, `it claims to have accepted epoch ${acceptedEpoch}, which is impossible`);
@@ -319,7 +319,7 @@ export class LeaderProtocol {
     if (this.#phase === "broadcast") return this.checkQuorum(nowMs);
     const step = { epoch: "to connect", history: "to accept the epoch", newLeader: "to be synchronized" };
     this.#giveUp(
-      `no quorum within initLimit, ${this.#initMs} ms: it waited for followers ${step[this.#phase]}`,
+      `no quorum within initLimit (${this.#initMs} ms) while waiting for followers ${step[this.#phase]}`,
     );
   }
 
@@ -492,7 +492,7 @@ export class LeaderProtocol {
   }
 
   #sendUpToDate(learner: LearnerProgress, nowMs: number): void {
-    assert(this.#phase === "broadcast", "a learner serves only under a leader that serves");
+    assert(this.#phase === "broadcast", "a learner serves clients only once its leader does");
     // Reset the timeout: the learner was sent nothing to answer while it waited for the others.
     this.onHeard(learner, nowMs);
     learner.phase = "broadcast";
@@ -510,7 +510,7 @@ export class LeaderProtocol {
     learner.phase = isItsTurn ? "syncing" : "queued";
     assert(
       this.#phase === "newLeader" || this.#phase === "broadcast",
-      "nobody is synchronized before a quorum has accepted the epoch",
+      "no learner is synchronized before a quorum has accepted the epoch",
     );
     if (isItsTurn) this.#effects.synchronize(learner);
   }

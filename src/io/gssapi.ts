@@ -224,7 +224,7 @@ class AcceptingContext extends Context {
       0n,
     );
     const reply = copyAndFreeBuffer(output);
-    checkStatus(status, minor, "Kerberos refuses the client");
+    checkStatus(status, minor, "Kerberos rejected the client");
     this.isEstablished = (status & continueNeeded) === 0;
     if (name[0] !== 0n) this.peer = formatAndFreeName(name);
     return reply;

@@ -200,7 +200,9 @@ export class LineWriter {
 
   #writeWaiting(): void {
     if (this.#dropped > 0) {
-      this.#push(addPriority("warn", `${this.#dropped} log lines were dropped, as stderr was not read\n`));
+      this.#push(
+        addPriority("warn", `${this.#dropped} log lines were dropped because stderr was not being read\n`),
+      );
       this.#dropped = 0;
     }
     if (this.#waitingBytes === 0) return this.#onDrained();

@@ -40,7 +40,7 @@ test("wrong variables leave no files, so that corrected ones have an effect", ()
   expect(start({ ZOO_MY_ID: "9", ZOO_SERVERS: "server.1=a:2888:3888;2181 server.2=b:2888:3888;2181" }))
     .toEqual({
       code: 2,
-      err: expect.stringContaining("my id 9 is not among the servers 1, 2"),
+      err: expect.stringContaining("this server's id 9 is not in the server list (1, 2"),
       files: [],
     });
 });

@@ -126,5 +126,5 @@ test("a store that cannot be read stops the start", async () => {
     ...set({ ...admin, "admin.forceHttps": "true", "ssl.quorum.keyStore.location": "/none.pem" }),
   ]);
   expect((await run.ended).code).not.toBe(0);
-  expect(run.err).toContain("/none.pem: the file of ssl.quorum.keyStore.location cannot be read");
+  expect(run.err).toContain("/none.pem: the file set in ssl.quorum.keyStore.location cannot be read");
 });

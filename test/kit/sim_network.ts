@@ -271,7 +271,8 @@ export class SimNetwork {
         reject(new Error(`Cannot connect to ${address}:${port}: ${why}`));
       });
     const timer = process.setTimer(timeoutMs, () => fail(`no answer within ${Math.round(timeoutMs)} ms`));
-    signal.onabort = () => this.#scheduler.at(process.nowMs, () => fail("its name has another address now"));
+    signal.onabort = () =>
+      this.#scheduler.at(process.nowMs, () => fail("the host name now resolves to a different address"));
     const target = this.#byName.get(address);
     if (target === undefined) return promise;
     const isLocal = target === host;

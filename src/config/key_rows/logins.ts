@@ -27,7 +27,7 @@ const digestAlgorithm = {
 export const loginKeys = {
   skipACL: defineSetting(yesOrNo("yes"), {
     default: false,
-    about: "with `yes`, everybody may do everything",
+    about: "with `yes`, ACLs are not checked",
   }),
   "enforce.auth.enabled": defineSetting(defineSecurityKey(flag, false), {
     default: false,

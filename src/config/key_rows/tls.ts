@@ -124,22 +124,22 @@ function defineCommonTlsKeys<Prefix extends string>(prefix: Prefix, clientKeySto
         about: "check certificates against the revocation lists",
       }),
       "context.supplier.class": defineRefusedKey(text, {
-        protection: "TLS by a Java class",
+        protection: "a custom Java TLS context",
         instead:
           "keyStore.location and trustStore.location, with the same prefix, name the key store and the trust store",
       }, ""),
       ocsp: defineRefusedKey(flag, {
-        protection: "a check of certificates by OCSP",
+        protection: "OCSP certificate checks",
         instead:
           `${prefix}crl.location=FILE refuses the certificates on the authority's revocation list (CRL)`,
       }, false),
-      ...describeApacheOnlyKeys("a choice among Java classes or libraries", {
+      ...describeApacheOnlyKeys("selects a Java class or library", {
         sslProvider: defineNoEffectKey(text, "JDK"),
       }),
       ...describeApacheOnlyKeys("timeout for detecting TLS connections", {
         handshakeDetectionTimeoutMillis: defineNoEffectKey(decimalInteger(), 5000),
       }),
-      ...describeApacheOnlyKeys("looks up the names of addresses. Zoon never does", {
+      ...describeApacheOnlyKeys("allows reverse DNS lookups, which Zoon never makes", {
         allowReverseDnsLookup: defineAlwaysOnKey(flag),
       }),
     }),
@@ -172,12 +172,12 @@ export const clientTlsKeys = {
     about: "the default of `ssl.crl` and `ssl.quorum.crl`, as in Apache 3.10",
   }),
   "ssl.authProvider": defineRefusedKey(text, {
-    protection: "authentication of certificates by a Java class",
+    protection: "a custom Java provider for certificate authentication",
     instead:
-      "ssl.authProvider=x509 lets in every certificate of the authorities in ssl.trustStore.location, and ACLs name " +
+      "ssl.authProvider=x509 accepts every certificate signed by a CA in ssl.trustStore.location, and ACLs identify " +
       "clients by their subject",
   }, "x509"),
-  ...describeApacheOnlyKeys("a setting of clients, not of servers", {
+  ...describeApacheOnlyKeys("applies only to clients", {
     "ssl.hostnameVerification": defineAlwaysOnKey(flag),
   }),
   ...describeApacheOnlyKeys("reloads changed stores. Zoon always does", {

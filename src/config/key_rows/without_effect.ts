@@ -60,7 +60,7 @@ export const keysWithoutEffect = {
   ...describeApacheOnlyKeys("followers check ACLs before they forward a write", {
     enableEagerACLCheck: defineNoEffectKey(flag, false),
   }),
-  ...describeApacheOnlyKeys("a choice among Java classes or libraries", {
+  ...describeApacheOnlyKeys("selects a Java class or library", {
     serverCnxnFactory: connectionFactory,
     watchManagerName: defineNoEffectKey(text, "org.apache.zookeeper.server.watch.WatchManager"),
   }),

@@ -178,8 +178,8 @@ const shared = { reusePort: true } as const;
 
 const reasons = new Map([
   ["EADDRINUSE", "the port is in use (EADDRINUSE)"],
-  ["EACCES", "the port may only be opened by root (EACCES)"],
-  ["EADDRNOTAVAIL", "this machine does not have the address (EADDRNOTAVAIL)"],
+  ["EACCES", "only root can listen on this port (EACCES)"],
+  ["EADDRNOTAVAIL", "the address does not belong to this machine (EADDRNOTAVAIL)"],
 ]);
 
 /**
@@ -231,7 +231,7 @@ function connectTo(
         giveUp(`no ${connected === null ? "answer" : "TLS handshake"} within ${Math.round(timeoutMs)} ms`),
       timeoutMs,
     );
-    signal.onabort = () => giveUp("its name has another address now");
+    signal.onabort = () => giveUp("the host name now resolves to a different address");
     Bun.connect<RawEvents>({
       hostname: address,
       port,

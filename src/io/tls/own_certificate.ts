@@ -18,8 +18,8 @@ export async function findOwnCertificateProblem(
   const certificate = new X509Certificate(pem);
   const side = sides.find((each) => !allowsKeyUsage(certificate, Usage[`${each}Auth`]));
   if (side !== undefined) {
-    return `its extended key usage has no ${side} authentication. ssl.quorum.keyStore needs server ` +
-      "authentication, and client authentication too unless ssl.quorum.client.keyStore has that";
+    return `its extended key usage does not allow ${side} authentication. ssl.quorum.keyStore needs server ` +
+      "authentication, and client authentication too unless ssl.quorum.client.keyStore provides it";
   }
   for (const host of hosts) {
     if (isWildcard(host) || matchesHost(certificate, host)) continue;

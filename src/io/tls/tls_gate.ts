@@ -198,7 +198,7 @@ export class TlsGate {
     this.#options.logger.warn(
       this.#options.peers === undefined
         ? "TLS connection refused"
-        : "TLS connection of another server refused",
+        : "TLS connection from another server refused",
       { address, reason, ...more },
     );
   }

@@ -201,7 +201,7 @@ export class TlsIdentity {
         // Peers can connect until the last CA certificate expires, so warn only about that certificate.
         ...(trustedEndMs === undefined
           ? []
-          : [{ what: "The last trusted authority", path: trustStore!.path, endsMs: trustedEndMs }]),
+          : [{ what: "The last trusted CA certificate", path: trustStore!.path, endsMs: trustedEndMs }]),
         ...revoked.flatMap(({ nextUpdateMs: endsMs }) =>
           endsMs === undefined ? [] : [{ what: "A list of revoked certificates", path: revokedPath!, endsMs }]
         ),
@@ -294,14 +294,14 @@ function read(path: string, key: string): Uint8Array {
   } catch (error) {
     const { code } = error as { readonly code: DiskErrorCode };
     const reason = code === "EACCES"
-      ? `the user who runs this server, ${userName()}, has no permission`
+      ? `permission denied for ${userName()}, the user that runs this server`
       : new DiskError(code, path, "read").reason;
     throw makeFileError(path, key, `cannot be read: ${reason}`);
   }
 }
 
 function makeFileError(path: string, key: string, rule: string): ConfigError {
-  return new ConfigError([{ where: path, rule: `the file of ${key} ${rule}` }]);
+  return new ConfigError([{ where: path, rule: `the file set in ${key} ${rule}` }]);
 }
 
 /** @returns The message for a certificate that TLS found invalid. */

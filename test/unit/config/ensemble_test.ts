@@ -99,8 +99,8 @@ describe("the server list", () => {
       "zoo.cfg:6: server.3=A:2:3 has A:2, which server.1 already uses (zoo.cfg:4)",
     );
     expect(refusal({ cfg: `${base}server.1=a:1:2\nserver2=b:1:2\nServer.3=c:1:2\n` })).toBe(
-      "zoo.cfg:5: server2=b:1:2 is not a key, so this server would be missing: did you mean server.2?\n" +
-        "zoo.cfg:6: Server.3=c:1:2 is not a key, so this server would be missing: did you mean server.3?",
+      "zoo.cfg:5: server2=b:1:2 is not a known key, so that server would be left out of the ensemble: did you mean server.2?\n" +
+        "zoo.cfg:6: Server.3=c:1:2 is not a known key, so that server would be left out of the ensemble: did you mean server.3?",
     );
   });
 
@@ -246,7 +246,7 @@ describe("standalone or ensemble", () => {
 
   test("no voter with standaloneEnabled=false is refused", () => {
     expect(refusal({ cfg: "dataDir=/data\nstandaloneEnabled=false\n" })).toBe(
-      "zoo.cfg:2: standaloneEnabled=false needs at least one server.N line of a participant",
+      "zoo.cfg:2: standaloneEnabled=false needs at least one server.N line for a participant",
     );
   });
 
@@ -267,7 +267,7 @@ describe("standalone or ensemble", () => {
         "/data/myid: is missing: write this server's id (1, 2, 10) into it, or pass --id",
     );
     expect(refusal({ cfg: base + three, files: withId("4") })).toBe(
-      "zoo.cfg: my id 4 is not among the servers 1, 2, 10: add its server.4 line, or give it another id",
+      "zoo.cfg: this server's id 4 is not in the server list (1, 2, 10): add its server.4 line, or give it another id",
     );
     expect(load({ cfg: base + three, serverId: 10 }).config.ensemble).toBeDefined();
   });
@@ -281,7 +281,7 @@ describe("standalone or ensemble", () => {
       }).notices.map(({ message }) => message);
     expect(voters(2)).toEqual(["Two servers tolerate no failure: use at least three"]);
     expect(voters(3)).toEqual([]);
-    expect(voters(4)).toEqual(["An even number of servers tolerates no more failures than one server fewer"]);
+    expect(voters(4)).toEqual(["An even number of servers adds no fault tolerance: use an odd number"]);
   });
 
   test("the server list wins over peerType, with a warning", () => {
@@ -352,7 +352,7 @@ describe("the dynamic file", () => {
     expect(config.ensemble?.membership.version).toBe(0x1a0000000b);
     expect(config.ensemble?.dynamicFile).toBe(name);
     expect(refusal({ cfg, files: { [name]: three }, serverId: 4 })).toBe(
-      `${name}: my id 4 is not among the servers 1, 2, 10: to bring a removed server back, ` +
+      `${name}: this server's id 4 is not in the server list (1, 2, 10): to bring a removed server back, ` +
         'add its server.4 line here, start it, and "reconfig -add" it',
     );
   });
@@ -375,7 +375,7 @@ describe("the dynamic file", () => {
     expect(config.ensemble?.membership.servers).toHaveLength(3);
     expect(config.client).toMatchObject({ port: 2184 });
     expect(refusal({ cfg: switchedOn, files, serverId: 5 })).toContain(
-      "my id 5 is not among the servers 1, 2, 10:",
+      "this server's id 5 is not in the server list (1, 2, 10):",
     );
   });
 
@@ -431,7 +431,7 @@ describe("the dynamic file", () => {
     );
     expect(refusal({ cfg, files: { [name]: `${three}tickTime=1\nversion=5\n` }, serverId: 1 })).toBe(
       `${name}:4: tickTime=1 is not a key of a dynamic file, which has server.N, group.N and weight.N\n` +
-        `${name}:5: version=5 must not be in the dynamic file: its version is the end of the file's name`,
+        `${name}:5: version=5 must not be in the dynamic file: the version is taken from the suffix of the file name`,
     );
   });
 });

@@ -32,7 +32,7 @@ describe("what Java refuses is refused, with line and reason", () => {
     ["Server { M required port=12; };", 1, "values with digits or signs must be in double quotes"],
     ['Server { M required a="b\n"; };', 1, "a string is not closed"],
     ["A { M required; };\nA { M required; };", 2, "section A appears twice"],
-    ['A { M required a="${no.such}"; };', 1, "write the value itself"],
+    ['A { M required a="${no.such}"; };', 1, "use a literal value"],
     ["A { };", 1, "section A has no login module"],
     ["/* A", 1, "a comment is not closed"],
   ])("%j", (text, line, message) => {

@@ -6,7 +6,7 @@ const dirOf = (dataDir: string) => ({ cfg: `clientPort=1\ndataDir=${dataDir}\n`,
 describe("a data directory that Apache would create with an odd name", () => {
   for (
     const [written, rule] of [
-      ["/data   # the SSD", "has a comment after its value: give the comment a line of its own"],
+      ["/data   # the SSD", "has a comment after its value: move the comment to its own line"],
       ['"/data"', "must not have quotes, which would be part of the value"],
       ["'/data'", "must not have quotes, which would be part of the value"],
       ["${ZOO_DATA_DIR}", "must be a literal value: ${ZOO_DATA_DIR} is not expanded in this file"],
@@ -20,11 +20,11 @@ describe("a data directory that Apache would create with an odd name", () => {
       ["D:/zk/data", "is a Windows path, but this system is not Windows"],
       [
         "/data/version-2",
-        "must name the directory above version-2, where the server makes its own version-2",
+        "must be the parent directory of version-2: the server appends version-2 itself",
       ],
       [
         "/data/version-2/",
-        "must name the directory above version-2, where the server makes its own version-2",
+        "must be the parent directory of version-2: the server appends version-2 itself",
       ],
     ]
   ) {
@@ -49,8 +49,8 @@ describe("a data directory that Apache would create with an odd name", () => {
 
 test("a comment after another value is reported as a comment", () => {
   expect(refusal({ cfg: "dataDir=/d\nclientPort=2181 # clients\n4lw.commands.whitelist=* # all\n" })).toBe(
-    "zoo.cfg:2: clientPort=2181 # clients has a comment after its value: give the comment a line of its own\n" +
-      "zoo.cfg:3: 4lw.commands.whitelist=* # all has a comment after its value: give the comment a line of its own",
+    "zoo.cfg:2: clientPort=2181 # clients has a comment after its value: move the comment to its own line\n" +
+      "zoo.cfg:3: 4lw.commands.whitelist=* # all has a comment after its value: move the comment to its own line",
   );
 });
 

@@ -9,7 +9,7 @@ describe("a key that demands protection which Zoon lacks", () => {
     ["ssl.ocsp=true", "ssl.crl.location=FILE refuses the certificates"],
     ["ssl.quorum.ocsp=TRUE", "ssl.quorum.crl.location=FILE refuses the certificates"],
     ["zookeeper.ssl.ocsp=true", "ssl.crl.location=FILE"],
-    ["ssl.authProvider=own", "ssl.authProvider=x509 lets in every certificate"],
+    ["ssl.authProvider=own", "ssl.authProvider=x509 accepts every certificate"],
     ["ssl.context.supplier.class=com.example.Tls", "keyStore.location and trustStore.location"],
     ["authProvider.1=com.example.Own", "users can log in by SASL, x509 and digest"],
   ])("stops the start, and says what to write instead: %s", (line, instead) => {
@@ -37,7 +37,7 @@ describe("a key that demands protection which Zoon lacks", () => {
 
   test("stops the start if it is misspelt, as it would protect nothing", () => {
     expect(refusal({ cfg: `${minimal}sslquorum=true\n` })).toBe(
-      "zoo.cfg:3: sslquorum=true is not a key, so it protects nothing: did you mean sslQuorum?",
+      "zoo.cfg:3: sslquorum=true is not a known key, so this security setting would have no effect: did you mean sslQuorum?",
     );
     expect(load({ cfg: `${minimal}sslquorum=false\n` }).notices).toHaveLength(1);
     expect(refusal({ cfg: `${minimal}sessionRequireClientSaslAuth=true\n` })).toContain(
@@ -64,12 +64,12 @@ test("a super user that nobody can be is named in the log", () => {
   expect(warned(good)).toEqual([]);
   const clear = warned(`${superDigest}=super:secret\n`);
   expect(clear).toEqual([
-    expect.stringContaining(`${superDigest}: it must be a user and the base64 of SHA1`),
+    expect.stringContaining(`${superDigest}: the value must be USER:HASH with a base64 SHA1 hash`),
   ]);
   expect(clear[0]).not.toContain("secret");
   expect(warned(`DigestAuthenticationProvider.digestAlg=MD5\n${good}`)).toHaveLength(1);
   expect(warned("X509AuthenticationProvider.superUser=cn=admin, o=x\n")[0]).toContain(
-    "as Java writes subjects",
+    "in the format that Java uses",
   );
   expect(
     warned("java.security.auth.login.config=/jaas\nsuperUser=bob\nsuperUser.1=eve\n", {
@@ -168,7 +168,7 @@ describe("TLS for clients", () => {
       "zoo.cfg:3: secureClientPort=2281 needs this server's key and certificate: add ssl.keyStore.location=FILE",
     );
     expect(refusal({ cfg: `${minimal}secureClientPort=2281\n${store}` })).toContain(
-      "and would trust none: add ssl.trust",
+      "but has no trust store: add ssl.trust",
     );
   });
 
@@ -253,7 +253,7 @@ describe("TLS between servers", () => {
       "zoo.cfg:8: sslQuorum=true needs this server's key and certificate: add ssl.quorum.keyStore.location=FILE",
     );
     expect(problem(`portUnification=true\n${key}ssl.quorum.clientAuth=none\n`)).toContain(
-      "portUnification=true would trust no other server: add ssl.quorum.trustStore.location=FILE",
+      "portUnification=true needs a trust store to verify other servers: add ssl.quorum.trustStore.location=FILE",
     );
   });
 
@@ -385,7 +385,7 @@ describe("logins between servers", () => {
       '/jaas.conf: section QuorumLearner has no username="',
     ],
     [enable, `${learner}QuorumServer { Krb5LoginModule required; };`, 'QuorumServer has no principal="'],
-    [`${enable}fips-mode=true\n`, undefined, "fips-mode=true forbids logins by SASL with passwords"],
+    [`${enable}fips-mode=true\n`, undefined, "fips-mode=true forbids SASL password logins"],
   ])("stop the start if something is missing: %s", (lines, text, message) => {
     expect(problem(lines, text)).toContain(message);
     expect(problem(lines, text)).not.toContain("secret");

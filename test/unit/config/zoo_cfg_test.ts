@@ -530,7 +530,7 @@ describe("the HTTP ports", () => {
     expect(problem("admin.needClientAuth=true")).toContain("add admin.forceHttps=true");
     expect(
       problem("admin.forceHttps=true\nadmin.needClientAuth=true\nssl.quorum.keyStore.location=/k"),
-    ).toContain("and would trust none: add ssl.quorum.trustStore.location=FILE");
+    ).toContain("but has no trust store: add ssl.quorum.trustStore.location=FILE");
     const { notices } = load({
       cfg: `${minimal}\n${stores}admin.portUnification=true\nadmin.needClientAuth=true`,
     });

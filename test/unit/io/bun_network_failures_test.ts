@@ -60,7 +60,7 @@ describe("a dial", () => {
     expect((await failure(dialed)).message).toBe("Cannot connect to 127.0.0.1:1: ECONNREFUSED");
   });
 
-  test.each(["no answer within 1000 ms", "its name has another address now"])(
+  test.each(["no answer within 1000 ms", "the host name now resolves to a different address"])(
     "that is given up drops a connection that comes late: %s",
     async (reason) => {
       const { dialed, owner, addressChange, isArmed, handlers, raw } = await beginDial();

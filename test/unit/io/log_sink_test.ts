@@ -166,10 +166,10 @@ describe("LineWriter", () => {
     file.finish();
     file.finish();
     expect(file.busy).toBe(false);
-    expect(file.text).toEndWith(`${kilobyte}7 log lines were dropped, as stderr was not read\n`);
+    expect(file.text).toEndWith(`${kilobyte}7 log lines were dropped because stderr was not being read\n`);
     lines.writeLine("next\n");
     file.finish();
-    expect(file.text).toEndWith("stderr was not read\nnext\n");
+    expect(file.text).toEndWith("stderr was not being read\nnext\n");
   });
 
   test("gives up quietly when nobody can ever read it", async () => {

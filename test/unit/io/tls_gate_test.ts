@@ -216,7 +216,8 @@ describe("a server's certificate", () => {
       await Bun.sleep(1100);
       expect(identity.options).toBeDefined();
     }
-    const own = "This server's certificate expires soon", trusted = "The last trusted authority expires soon";
+    const own = "This server's certificate expires soon",
+      trusted = "The last trusted CA certificate expires soon";
     expect(warnings).toEqual([[own, 20], [trusted, 20], [own, 6], [trusted, 6]]);
   });
 
@@ -225,7 +226,7 @@ describe("a server's certificate", () => {
       [
         "a missing file",
         { keyStore: file("/none.p12") },
-        "/none.p12: the file of ssl.keyStore.location cannot be read: there is no such file",
+        "/none.p12: the file set in ssl.keyStore.location cannot be read: there is no such file",
       ],
       [
         "a wrong password",

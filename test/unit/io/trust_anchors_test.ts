@@ -157,7 +157,7 @@ test("a damaged trust store is not blamed on the key store", () => {
     trustStore: { ...storeOf("ca.pem"), key: "ssl.trustStore", path },
   };
   expect(() => new TlsIdentity(settings, silentLogger)).toThrow(
-    `${path}: the file of ssl.trustStore.location cannot be used`,
+    `${path}: the file set in ssl.trustStore.location cannot be used`,
   );
 });
 

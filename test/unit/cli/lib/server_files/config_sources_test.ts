@@ -100,7 +100,7 @@ describe("the file", () => {
     const nested = join(directory, "dir.cfg");
     mkdirSync(nested);
     expect(() => loadServerConfig(collectConfigSources(nested, defaults))).toThrow(
-      `${nested}: this is a directory: name the file in it, such as zoo.cfg`,
+      `${nested}: this is a directory: specify a file in it, such as zoo.cfg`,
     );
   });
 });
