@@ -16,7 +16,7 @@ export function makeAdminOptions(
   const common = {
     nowMs: () => world.clock.monotonicMs(),
     authenticate: (scheme: string, credential: string, certificate?: Uint8Array) => {
-      // Clients of this port may have certificates, even if those of the client port have none.
+      // HTTP clients may present certificates even if the client port does not use x509 authentication.
       const provider = access.provider(scheme) ??
         (scheme === "x509" ? new X509Auth(auth.superSubject) : undefined);
       return provider?.authenticate(new TextEncoder().encode(credential), "", certificate) ?? null;

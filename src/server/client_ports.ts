@@ -24,7 +24,7 @@ export class ClientPorts {
    * {@link listen}.
    */
   address: string | undefined;
-  /** Port number of {@link address}. The system chose it if 0 was asked for. */
+  /** Port number of {@link address}. If port 0 was requested, this is the port that the system chose. */
   port: number | undefined;
   readonly #options: ClientPortsOptions;
   #ordinary: Listener | null = null;
@@ -51,7 +51,7 @@ export class ClientPorts {
     await this.#options.workers?.serveAt(client && { host: client.host, port: this.port! });
   }
 
-  /** Closes the ports. Connections stay, and {@link listen} opens the ports again. */
+  /** Closes the ports, but not the open connections. {@link listen} reopens the ports. */
   close(): void {
     this.#closeClientPort();
     this.#secure?.close();

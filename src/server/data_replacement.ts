@@ -1,7 +1,7 @@
 import type { Clock } from "../base/clock.ts";
 import type { LogFields, Logger } from "../base/log.ts";
 
-/** A server replaces its data at most once in this time, ms. */
+/** Minimum time between two replacements of a server's data, in ms. */
 const intervalMs = 3_600_000;
 
 /**
@@ -12,7 +12,11 @@ export class DataReplacement {
   /** Earliest time of the next replacement, monotonic ms. */
   #notBeforeMs = 0;
 
-  /** @param fields For the log. @returns False if the data came from the leader a short time ago. */
+  /**
+   * Records the start of a replacement.
+   * @param fields Extra fields for the error that is logged on refusal.
+   * @returns False if the last replacement was too recent.
+   */
   begin(
     { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
     fields: LogFields = {},

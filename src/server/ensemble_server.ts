@@ -32,7 +32,7 @@ export class EnsembleServer implements RunningServer {
   readonly #names: MemberNames | undefined;
   readonly #recovered: Recovered;
   #stopped: Promise<void> | null = null;
-  /** Set while a stop waits for the disk. */
+  /** Callback that completes a stop; set only while the stop is waiting for the disk. */
   #endStop: (() => void) | null = null;
 
   /** @throws {RecoveryError | CorruptLogError | DiskError} */

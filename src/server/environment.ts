@@ -48,7 +48,7 @@ export interface WorkerSupport {
   }): ServerWorkers;
 }
 
-/** Everything outside of a server: its machine, or the simulator. */
+/** A server's clock, disk, network and other external dependencies: real or simulated. */
 export interface ServerEnvironment {
   readonly clock: Clock;
   readonly disk: Disk;
@@ -69,14 +69,14 @@ export interface ServerEnvironment {
    * @throws {GssError} If the system's library or the key is missing.
    */
   readonly kerberos?: (server: Pick<KerberosConfig, "principal" | "keyTab">) => () => GssContext;
-  /** Begins a login to another server by Kerberos, without blocking. Absent if that is not supported. */
+  /** Starts a non-blocking Kerberos login to another server. Absent if Kerberos is not supported. */
   readonly kerberosClient?: (target: string, own: KerberosSection) => GssClientContext;
   readonly random: Random;
   readonly logger: Logger;
   readonly process: ProcessStatus;
   /** Bytes of memory for each process of this server; absent if that is not known. */
   readonly memoryBytes?: number;
-  /** Makes the runtime free its garbage before the memory runs out. */
+  /** Makes the runtime collect garbage before the process runs out of memory. */
   readonly limitGarbage?: (budget: MemoryBudget) => void;
   /** Replaces the memory budget, so that tests can reach the limits with little data. */
   readonly changeBudget?: (budget: MemoryBudget) => MemoryBudget;
@@ -102,7 +102,7 @@ export interface RunningServer {
   /** Address of the client port; undefined without one. */
   readonly address: string | undefined;
   readonly port: number | undefined;
-  /** What the HTTP commands use of this server. */
+  /** The parts of this server that the HTTP admin commands use. */
   readonly admin: AdminServiceOptions;
   /** Resolves when the server serves clients for the first time, with its role. */
   readonly serving: Promise<ServerMode>;

@@ -14,7 +14,7 @@ import { discardFile } from "../storage/small_files.ts";
 export interface OnlineRestore {
   readonly disk: AsyncDisk;
   readonly dirs: DataDirs;
-  /** An empty tree for the new data. The server uses its old tree until the snapshot was checked. */
+  /** An empty tree for the new data. The server keeps its old tree until the snapshot is verified. */
   readonly tree: DataTree;
   readonly wallMs: number;
 }

@@ -32,12 +32,12 @@ import { RequestNumbers } from "../replication/request_numbers.ts";
 import { assert } from "../base/assert.ts";
 import { type DiskWork, runNow } from "../storage/disk_work.ts";
 
-/** What the kinds of server (standalone, member of an ensemble, worker) do differently. */
+/** The options that differ between a standalone server, an ensemble member and a worker. */
 export interface ServerCoreOptions {
   readonly config: ServerConfig;
   readonly world: ServerEnvironment;
   readonly dirs: DataDirs;
-  /** Top byte of its session ids. */
+  /** The server's id, which is the top byte of the session ids that it issues. */
   readonly serverId: number;
   /** The session ids that this process may issue. Set only if the server has several processes. */
   readonly sessionIdShare?: SessionIdShare;
@@ -51,7 +51,7 @@ export interface ServerCoreOptions {
   ensembleStatus?(): EnsembleStatus;
   /** The tree's digest differs from that of a txn. Called after each check that finds a new difference. */
   onDigestMismatch?(): void;
-  /** All input of this event-loop turn is handled. */
+  /** Called when all input of this event-loop turn has been handled. */
   onTurnEnd?(): void;
   /** Called on an error that the process cannot survive. */
   onFatal(error: Error): void;
@@ -212,7 +212,7 @@ export class ServerCore {
   }
 
   #onLoaded(recovered: Recovered): Recovered {
-    // Marks the digest mismatches so far as known: recovery has already decided what they mean.
+    // Ignore the digest mismatches found so far: recovery has already handled them.
     this.hasNewDigestMismatch();
     recordStart(recovered, this.metrics, this.world.logger);
     const { ttlCreation } = this.config.tree;
@@ -271,7 +271,7 @@ export class ServerCore {
     return this.#knownMismatches > before;
   }
 
-  /** Closes the ports for clients and ends the tasks: the process is about to end. */
+  /** Closes the client ports and stops the periodic tasks before the process exits. */
   closePorts(): void {
     this.ports.close();
     this.#periodicTasks?.stop();
@@ -288,7 +288,7 @@ export class ServerCore {
     });
   }
 
-  /** Like {@link stop}, for when other data is about to replace the files. */
+  /** Stops the server like {@link stop}, but abandons its files because they are about to be replaced. */
   abandon(): Promise<void> {
     this.#isAbandoned = true;
     this.closePorts();

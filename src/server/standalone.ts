@@ -29,7 +29,7 @@ export class StandaloneServer implements RunningServer {
   readonly #world: ServerEnvironment;
   readonly #dirs: DataDirs;
   readonly #failed = Promise.withResolvers<Error>();
-  /** Replaced by a restore. */
+  /** The running server core. A restore replaces it with a new one. */
   #core: ServerCore;
   #stopped: Promise<void> | null = null;
   #isRestoring = false;
@@ -145,7 +145,7 @@ export class StandaloneServer implements RunningServer {
     }
   }
 
-  /** File changes do not block, so the HTTP ports keep answering. @throws {RestoreError} */
+  /** Replaces the data files without blocking, so the HTTP ports keep answering. @throws {RestoreError} */
   async #replace(data: Omit<NewData, "old">): Promise<void> {
     const { disk, logger } = this.#world;
     const { port } = this;

@@ -31,7 +31,7 @@ export interface StatusOptions {
   readonly startedMs: number;
 }
 
-/** Deadlines of connections are shown rounded up to this, in ms (NIOServerCnxnFactory's expiry queue). */
+/** Connection deadlines are shown rounded up to a multiple of this many ms, as in NIOServerCnxnFactory. */
 const connectionExpiryStepMs = 10_000;
 const dayMs = 86_400_000;
 

@@ -24,7 +24,7 @@ export class TreeSize implements PeriodicTask {
   readonly #tree: DataTree;
   readonly #log: Pick<Logger, "warn">;
   #search: SubtreeSearch | null = null;
-  /** The result of the last search; undefined while the tree is far from the limit. */
+  /** The largest subtree found by the last search; undefined while the tree is far from the limit. */
   #largest: Subtree | undefined;
   #searchedMs = 0;
   #searchedBytes = 0;
@@ -73,7 +73,7 @@ export class TreeSize implements PeriodicTask {
     this.#isWarned = true;
   }
 
-  /** This server, as leader, has refused a write. */
+  /** Counts and logs a write that this leader refused because the tree is full. */
   onRefused(path: string, session: SessionId): void {
     this.#refusedWrites++;
     const logged = this.#logged;

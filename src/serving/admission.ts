@@ -130,7 +130,10 @@ export class Admission {
     return false;
   }
 
-  /** A request was received (1) or answered (-1). Only large ones count (`largeRequestThreshold`). */
+  /**
+   * Tracks the bytes of pending requests over `largeRequestThreshold`.
+   * @param sign 1 when a request is received, -1 when it is answered.
+   */
   onPendingBytes(bytes: number, sign: 1 | -1): void {
     if (bytes > this.#largeFrom) this.#largeBytes += sign * bytes;
   }

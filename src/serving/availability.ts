@@ -19,7 +19,7 @@ export class Availability {
     this.#lookingSinceMs = nowMs;
   }
 
-  /** A leader is elected, or designated by a reconfiguration without an election. */
+  /** Records the election time once a leader is elected, or designated by a reconfiguration. */
   onElected(nowMs: number): void {
     if (this.#lookingSinceMs !== null) this.#metrics.electionTime.record(nowMs - this.#lookingSinceMs);
     this.#lookingSinceMs = null;
@@ -34,7 +34,7 @@ export class Availability {
     this.#unavailableSinceMs = null;
   }
 
-  /** The server has left its leader, or leads no longer. */
+  /** Starts counting downtime: the server has stopped following or leading. */
   onRoleEnded(nowMs: number): void {
     this.#unavailableSinceMs ??= nowMs;
   }

@@ -77,15 +77,15 @@ const smallInputBytesMax = 1024;
  * The waiting connections of one server. In each queue, the connection that has waited longest comes first.
  */
 export class WaitQueues {
-  /** This queue is served in each event-loop turn. */
+  /** Connections waiting for a time slice. This queue is served in each event-loop turn. */
   readonly time = new Set<BackPressure>();
   /**
    * All in this queue are tried in each event-loop turn, since a commit may have made room for any of them.
    */
   readonly commits = new Set<BackPressure>();
-  /** The order in which large writes pass: see `BulkWrites`. */
+  /** Connections waiting to submit a large write, in order; see `BulkWrites`. */
   readonly bulk = new Set<BackPressure>();
-  // Each of these queues is served while its kind of memory has room.
+  // Connections waiting for memory. Each queue is served while that kind of memory is available.
   readonly requestMemory = new Set<BackPressure>();
   readonly replyMemory = new Set<BackPressure>();
   readonly kernelMemory = new Set<BackPressure>();
@@ -132,7 +132,7 @@ function serveQueue(queue: ReadonlySet<BackPressure>, flow: FlowControl, hasRoom
 
 /** Tracks why one connection is waiting. */
 export class BackPressure {
-  /** Null while requests are taken. */
+  /** Why the connection is waiting; null while it is handling requests. */
   #reason: WaitReason | null = null;
   /** The queues of the current wait reason. During a {@link retry}, the queues of the last reason. */
   #queues = noQueues;
@@ -158,7 +158,7 @@ export class BackPressure {
     return this.#awaitsEarlierWrite;
   }
 
-  /** True if the socket is paused, although the client has taken all its replies. */
+  /** True if the socket is paused even though the client has no unsent replies. */
   get waitsForServer(): boolean {
     return this.#isSocketPaused && this.#connection.memory.unsent === 0;
   }
@@ -222,7 +222,7 @@ export class BackPressure {
     return reason === null;
   }
 
-  /** A request was taken. @returns False if the next one has to wait. */
+  /** Called after each request is handled. @returns False if the next request has to wait. */
   afterRequest(requestBytes: number): boolean {
     const { requests, memory } = this.#connection;
     if (this.#slice.isOver(this.#host.flow, requestBytes)) this.waitFor("timeSlice");
@@ -337,7 +337,7 @@ export class BackPressure {
     return this.#host.flow.isOverLimit(requests.pendingCount) ? "serverLimit" : null;
   }
 
-  /** True if the client has to read its replies before it gets more. */
+  /** True if the client must read its outstanding replies before it gets any more. */
   get #isSlow(): boolean {
     const { unsent } = this.#connection.memory;
     return unsent > 0 && (unsent > limits.outboundBytesPause || this.#host.memory.areRepliesScarce);
@@ -399,7 +399,7 @@ export class BackPressure {
   }
 }
 
-/** May be wrong for a chunk that begins within a frame. */
+/** A heuristic: the result may be wrong if the chunk begins in the middle of a frame. */
 function beginsWithSmallRead(chunk: Uint8Array): boolean {
   return int32At(chunk, 0) <= smallInputBytesMax && findOp(int32At(chunk, 8))?.kind !== "write";
 }

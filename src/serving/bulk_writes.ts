@@ -52,7 +52,7 @@ export class BulkWrites {
     return true;
   }
 
-  /** The client's connection ends. */
+  /** Discards the state kept for a client whose connection is closing. */
   forget(client: unknown): void {
     this.#shares.delete(client);
   }

@@ -86,12 +86,12 @@ export class ClientHub implements DatabaseEffects {
   readonly eventFrames: EventFrames = new EventFrames();
   readonly memory: ClientMemory;
   readonly watchLimit: WatchLimit;
-  /** Reads the present frame. */
+  /** Shared reader for the frame that is being handled. */
   readonly frameReader: JuteReader = new JuteReader();
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
   workers: HubWorkers | undefined = undefined;
-  /** Null on a standalone server without `audit.enable`: it never reads the body of a write again. */
+  /** Copies of pending writes. Null on a standalone server without `audit.enable`, which never needs them. */
   writeBodies: WriteBodies | null = null;
   /**
    * Called when a client is refused because the server has no role. Gets the newest zxid that it has seen.
@@ -218,7 +218,7 @@ export class ClientHub implements DatabaseEffects {
     return connection;
   }
 
-  /** Unlike in Apache, no session expires because of a pause: the clients' pings are still in the sockets. */
+  /** Handles a process pause. Unlike in Apache, no session expires: the pings are still in the sockets. */
   onPause(ms: number): void {
     this.workers?.onPause(ms);
     if (ms <= timeouts.health.longPauseMs) return;
@@ -346,7 +346,7 @@ export class ClientHub implements DatabaseEffects {
    * @param sinceMs When the first of these txns was applied.
    */
   mustStopApplying(sinceMs: number): boolean {
-    // Without a role no onTurnEnd() would follow.
+    // Without a role, onTurnEnd() would not be called to resume applying.
     if (this.#role === null) return false;
     this.turn.begin();
     return this.flow.isSliceOver(this.turn.nowMs - sinceMs);

@@ -74,7 +74,7 @@ export class ClientLogin {
     const { access, authIds } = this.#connection;
     const provider = access.provider("sasl");
     if (!(provider instanceof SaslAuth)) {
-      // An empty token makes some clients, such as kazoo, try again without end.
+      // Limit the rounds: an empty token makes some clients, such as kazoo, retry forever.
       const isEndless = ++this.#saslRounds > saslRoundsMax;
       return { error: isEndless ? ErrorCode.authFailed : ErrorCode.ok, token: null };
     }

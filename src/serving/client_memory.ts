@@ -46,9 +46,9 @@ export class ClientMemory {
   requests = 0;
   /** Total bytes reserved for large requests that are arriving. Included in {@link requests}. */
   admitted = 0;
-  /** Replies and watch events, without the bytes that they share. */
+  /** Bytes of replies and watch events, excluding buffers shared between connections. */
   unsharedReplies = 0;
-  /** Replies in the kernel's queues. A container is charged for them. */
+  /** Bytes of replies in the kernel's send queues. They count toward a container's memory limit. */
   kernel = 0;
   longReads = 0;
   /** Requests and connections that were refused or closed at each limit. */
@@ -57,7 +57,7 @@ export class ClientMemory {
   readonly #store: ZnodeStore;
   /** While replies take fewer bytes than this, no read waits, however much other memory is in use. */
   readonly #fewReplyBytes: number;
-  /** When the last pause of the process ended. No client could show progress during it. */
+  /** When the last process pause ended. Clients could not make progress during the pause. */
   #pauseEndMs = -Infinity;
   /** For each kind of memory: the lowest usage in bytes since it was last within its limit. */
   readonly #bytesWithinBound = { requests: 0, replies: 0 };

@@ -11,11 +11,11 @@ import type { BodyBuffer } from "./write_bodies.ts";
 export class ClientRequest {
   readonly xid: number;
   readonly code: number;
-  /** Null if the connection answers it without an operation: ping, auth, sasl, or a refused request. */
+  /** The operation; null for ping, auth, sasl and refused requests, which the connection answers itself. */
   op: Op | null;
   /** The body of a read that waits for earlier requests, or the token that answers a SASL request. */
   body: Uint8Array | null;
-  /** Set by `WriteBodies`. */
+  /** The buffer that holds a copy of this write's body. Set by `WriteBodies`. */
   keptIn: BodyBuffer | null = null;
   keptAt = 0;
   keptBytes = 0;
@@ -29,9 +29,9 @@ export class ClientRequest {
   forwardedAs = 0;
   /** A `sync` that the leader has not answered, or a read that is answered in portions. */
   isAwaited = false;
-  /** Size of the request. */
+  /** Size of the request in bytes. */
   bytes = 0;
-  /** Estimated size of the reply to a read. */
+  /** Estimated size of the reply to a read, in bytes. */
   replyBytes = 0;
 
   constructor(
@@ -63,7 +63,7 @@ export class ClientRequest {
   }
 }
 
-/** @returns A `sync` of the root, which the server sends for itself. */
+/** @returns A `sync` request for "/" that the server issues itself, without a client. */
 export function makeInternalSync(): ClientRequest {
   return new ClientRequest(0, OpCode.sync, null, Uint8Array.of(0, 0, 0, 1, 0x2f), [], 0, ErrorCode.ok);
 }

@@ -74,7 +74,7 @@ export class ClientSessions {
     }
   }
 
-  /** Before a server follows: it learns of each session when its client connects here. */
+  /** Forgets all global sessions before following. A follower loads a session when its client connects. */
   clear(): void {
     this.global = new SessionTracker(this.#options.config.tickMs);
   }
@@ -89,7 +89,7 @@ export class ClientSessions {
     for (const { id } of [...this.local.sessions()]) this.local.remove(id);
   }
 
-  /** @returns The session with these signed halves of its id, if it is known here. */
+  /** @returns The session with this id (given as two signed 32-bit halves), if this server knows it. */
   find(idHigh: number, idLow: number): Session | undefined {
     return this.global.find(idHigh, idLow) ?? this.local.find(idHigh, idLow);
   }
@@ -129,7 +129,7 @@ export class ClientSessions {
     if (local === undefined) return role.revalidate(connection, request.sessionId, timeoutMs);
     this.local.setTimeout(local, timeoutMs, nowMs);
     if (!role.asksForSync) return this.#attach(connection, local);
-    // A write of the old connection may be in flight, and the next read must show it.
+    // A write from the old connection may still be in flight, and the next read must reflect it.
     const onSyncDone = connection.awaitEarlierWrite();
     this.#attach(connection, local);
     role.sync({ sessionId: local.id, authIds: [], onSyncDone }, makeInternalSync());
@@ -196,7 +196,7 @@ export class ClientSessions {
     claimant.onSessionReady(session, session.moveZxid);
   }
 
-  /** The client cannot continue the session. */
+  /** Rejects a client's attempt to resume a session, and logs the reason. */
   refuseSession(claimant: SessionClaimant, id: SessionId, reason: string): void {
     this.#options.logger.info("Client cannot continue its session and has to open a new one", {
       address: claimant.remoteAddress,
@@ -305,7 +305,7 @@ export class ClientSessions {
     this.global.remove(session.id);
     const connection = session.owner;
     if (!(connection instanceof Connection)) return;
-    // If requests are pending, the client did not close the session itself. They get no replies.
+    // If requests are pending, the client did not close the session itself. Those requests get no replies.
     if (connection.pendingCount === 0) connection.end();
     else connection.close();
   }

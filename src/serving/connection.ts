@@ -79,13 +79,13 @@ export class Connection
   leaseUntilMs = Infinity;
 
   #phase: Phase = "fresh";
-  /** The first bytes, while they are fewer than four. */
+  /** The first bytes received, kept until there are at least four. */
   #head: Uint8Array | null = null;
   readonly #splitter: FrameSplitter;
   readonly #slice = new TimeSlice();
   readonly #output: ConnectionOutput;
   #connectRequest: ConnectRequest | null = null;
-  /** The request that is arriving, if it is larger than a frame may be. */
+  /** The request being received, if it exceeds the maximum frame size. */
   #longRequest: LongRequest | null = null;
   /** Destroys a socket that is still ending when the lease runs out. */
   #resetTimer: Timer | null = null;
@@ -320,7 +320,7 @@ export class Connection
     this.#phase = "connecting";
     this.#connectRequest = request;
     this.host.onConnectRequest(this, request);
-    // Not reading limits what the client can send before it has a session.
+    // Stop reading, to limit what the client can send before it has a session.
     if (this.isConnecting) this.backPressure.waitFor("session");
   }
 
@@ -342,7 +342,7 @@ export class Connection
     this.backPressure.retry();
   }
 
-  /** The client cannot continue its session: says so and ends the connection. */
+  /** Tells the client that its session is invalid, and ends the connection. */
   onSessionInvalid(): void {
     if (this.#phase !== "connecting") return;
     this.#output.writeConnectResponse(makeInvalidSessionResponse(this.#connectRequest!.readOnly));
@@ -373,7 +373,7 @@ export class Connection
     return ErrorCode.systemError;
   }
 
-  /** setWatches has added watches. If they do not fit, the connection is closed. */
+  /** Closes the connection if the watches added by setWatches exceed the memory limit. */
   onWatchesRestored(): void {
     const { watchLimit, watches, admission } = this.host;
     if (watchLimit.admitsRestoredWatches(this.watches!, watches.bytes)) return;
@@ -386,7 +386,7 @@ export class Connection
   onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void {
     if (this.#phase !== "connected") return;
     this.#sendIfReadable(type, path, aclKey, zxid, isStandard);
-    // One txn may fire a million events, for thousands of clients.
+    // Flush early: one txn may fire a million events for thousands of clients.
     if (this.#output.hasManyEvents) this.flush();
   }
 
@@ -394,14 +394,14 @@ export class Connection
     this.#sendIfReadable(type, path, aclKey, -1, true);
   }
 
-  /** Sends an event if the ACL allows. If not, it is withheld for a standard watch, and otherwise dropped. */
+  /** Sends an event if the ACL allows. Otherwise withholds it for a standard watch, or drops it. */
   #sendIfReadable(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void {
     const acl = this.tree.acls.get(aclKey);
     if (this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, zxid);
     else if (isStandard) this.watchManager.withhold(this, { type, path }, aclKey, acl);
   }
 
-  /** Sends the watch events that waited for one of these ids. */
+  /** Sends the withheld watch events that the identities `ids` are allowed to read. */
   sendWithheldEvents(ids: readonly AuthId[]): void {
     const events = this.watchManager.takeWithheld(this, (acl) => this.access.allows(acl, Perms.read, ids));
     for (const { type, path } of events) if (this.isConnected) this.#sendEvent(type, path, -1);
@@ -482,7 +482,7 @@ export class Connection
     this.end();
   }
 
-  /** Answers nothing more and ends the connection. Replies that are written already are sent first. */
+  /** Closes the connection without answering further requests. Buffered replies are sent first. */
   close(): void {
     if (this.#phase === "closed") return;
     if (this.#output.length > 0 && !this.isHeld) this.#output.writeTo(this.socket);

@@ -4,7 +4,7 @@ import type { SharedBytes } from "../base/shared_bytes.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 
-/** Most bytes in a kernel send queue: it may exceed its limit by one packet of 64 KiB. */
+/** Maximum size of a kernel send queue in bytes: it may exceed its limit by one 64 KiB packet. */
 const kernelBytes = limits.socketUnsentBytesMax + 64 * 1024;
 
 /** Counts the bytes that one connection holds, and keeps the sums of {@link ClientMemory} up to date. */
@@ -59,7 +59,7 @@ export class ConnectionMemory {
     this.admitted = bytes;
   }
 
-  /** The output waits for a lease or a leader. May close this connection. */
+  /** Records the size of output that is waiting for a lease or a leader. May close this connection. */
   onWithheld(unsharedBytes: number): void {
     this.#withheld = unsharedBytes;
     this.#countReplies(this.unsent);
@@ -82,13 +82,13 @@ export class ConnectionMemory {
     this.#countReplies(unsent);
   }
 
-  /** The socket has `unsent` bytes left now. */
+  /** Records that the socket now has `unsent` bytes left to send. */
   onSent(unsent: number, nowMs: number): void {
     if (unsent < this.unsent) this.progressMs = nowMs;
     this.#countReplies(unsent);
   }
 
-  /** The connection is closed. */
+  /** Releases all memory counted for the connection when it closes. */
   release(): void {
     this.setRequests(0);
     this.setAdmitted(0);

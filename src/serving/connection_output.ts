@@ -28,7 +28,7 @@ const replyHeaderBytes = 20;
  * one frame, and not 20,000 buffers.
  */
 export class ConnectionOutput {
-  /** True if the connection is flushed at the end of the event-loop turn. */
+  /** True if a flush is scheduled for the end of the event-loop turn. */
   isQueued = false;
   readonly #connection: Flushable;
   readonly #turn: EventLoopTurn;
@@ -69,7 +69,7 @@ export class ConnectionOutput {
     return (this.#buffer?.length ?? 0) + this.#eventBytes;
   }
 
-  /** True if the output is to be sent at once. */
+  /** True if the output is large enough to be sent immediately. */
   get isLarge(): boolean {
     const { length } = this;
     return this.#buffers.isLarge(length) || (length >= earlyBytes && this.#memory.areRepliesScarce);
@@ -149,7 +149,7 @@ export class ConnectionOutput {
     return at;
   }
 
-  /** Drops the body that was begun and makes the reply an error. */
+  /** Discards the partly written body, and turns the reply into an error reply. */
   failReply(at: number, error: number): void {
     const out = this.#buffer!;
     out.rewind(at + replyHeaderBytes);
@@ -182,7 +182,7 @@ export class ConnectionOutput {
     this.#onMessage();
   }
 
-  /** @param frame From `EventFrames`. */
+  /** Queues a watch event for sending. @param frame The event as encoded by `EventFrames`. */
   queueWatchEvent(frame: Uint8Array): void {
     this.#eventBytes += frame.length;
     this.#metrics.watchBytes.add(frame.length);
@@ -192,7 +192,7 @@ export class ConnectionOutput {
     if (!this.isQueued) this.#turn.onWatchEvent(this.#connection);
   }
 
-  /** Keeps later watch events back until {@link releaseEvents}. */
+  /** Holds back further watch events until {@link releaseEvents} is called. */
   holdEvents(): void {
     this.#writeEvents();
     this.#holdsEvents = true;

@@ -20,7 +20,7 @@ import type { Connection } from "./connection.ts";
 import type { ConnectionOutput } from "./connection_output.ts";
 import { LongRead, longReadFromBytes, type LongRequest } from "./long_read.ts";
 
-/** Memory that an auth id takes, without its text. */
+/** Memory used by an auth id in bytes, excluding its text. */
 const authIdBytes = 128;
 
 /**
@@ -28,11 +28,11 @@ const authIdBytes = 128;
  * earlier write of the same client is pending: then it waits for that.
  */
 export class ConnectionRequests {
-  /** A request has come that ends the connection: later ones are ignored. */
+  /** True after a request that ends the connection. Later requests are ignored. */
   isOver = false;
   /** Bytes of the reads that wait for an earlier write, and of the ids that the client has added. */
   heldBytes = 0;
-  /** Estimated size of the replies to those reads. */
+  /** Estimated total size of the replies to the waiting reads, in bytes. */
   pendingReplyBytes = 0;
   readonly #connection: Connection;
   readonly #host: ClientHub;
@@ -46,7 +46,7 @@ export class ConnectionRequests {
   #pending: Deque<ClientRequest> | null = null;
   /** Number of reads in {@link #pending}. */
   #pendingReads = 0;
-  /** Size of the present request. */
+  /** Size of the request being handled, in bytes. */
   #requestBytes = 0;
   /** Result of the last {@link estimateReply}. */
   #replyBytes = 0;
@@ -122,7 +122,7 @@ export class ConnectionRequests {
     return estimateReplyBytes(this.#host.tree.store, int32At(bytes, start + 4), this.#reader, skipsShared);
   }
 
-  /** Takes the request `bytes[start, end)`. */
+  /** Handles the request in `bytes[start, end)`. */
   handleRequest(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.#reader;
     reader.reset(bytes, start, end);
@@ -159,7 +159,7 @@ export class ConnectionRequests {
     this.#wait(request);
   }
 
-  /** Takes a request of ClickHouse that is larger than a frame may be. Only a multiRead is answered. */
+  /** Handles a ClickHouse request that exceeds the maximum frame size. Only a multiRead is executed. */
   handleLongRequest({ xid, code, body, length }: LongRequest): void {
     this.#requestBytes = 0;
     if (code === OpCode.multiRead && body !== null) return this.#onLongRead(xid, body);
@@ -170,7 +170,7 @@ export class ConnectionRequests {
         }`
         : `it has ${length} bytes, and jute.maxbuffer is ${this.#host.frameBytesMax}`,
     );
-    // ClickHouse looks for the error of a multi in its results.
+    // ClickHouse expects the error of a multi in the per-operation results.
     const results = body && encodeRefusedMulti(body, ErrorCode.badArguments);
     this.#answer(xid, code, results === null ? ErrorCode.badArguments : ErrorCode.ok, results);
   }
@@ -180,7 +180,7 @@ export class ConnectionRequests {
     return this.#long !== null && this.pendingCount === 1;
   }
 
-  /** Makes or sends one portion of the long read's reply. */
+  /** Builds or sends the next portion of the reply to a long read. */
   continueLongRead(): void {
     const { request, read } = this.#long!;
     const connection = this.#connection;
@@ -223,7 +223,7 @@ export class ConnectionRequests {
     // Audit first: the change counts even if the client has disconnected.
     this.#host.audit?.onWriteDone(connection, request, error, body.view());
     this.#host.writeBodies?.release(request);
-    // The connection ends. Replies must not skip a request.
+    // The connection is closing. Send nothing, since replies must not skip a request.
     if (!connection.isConnected) return;
     const oldest = this.#pending?.shift();
     assert(oldest === request, "a connection's writes are applied in the order they came");
@@ -238,7 +238,7 @@ export class ConnectionRequests {
     this.#answerPending();
   }
 
-  /** All txns that were committed when the `sync` came are applied. */
+  /** Completes a `sync`: all txns that were committed when it arrived have been applied. */
   onSyncDone(request: ClientRequest): void {
     if (!this.#connection.isConnected) return;
     request.isAwaited = false;
@@ -271,7 +271,7 @@ export class ConnectionRequests {
       if (request.code === OpCode.sync && request.isAwaited) this.#host.submitSync(connection, request);
       if (request.op?.kind !== "write") continue;
       count++;
-      // A later addauth must not count for this write.
+      // Use the identities that the write arrived with, not those added by a later addauth.
       connection.authIds = request.authIds;
       const error = this.#submit(request.op, request, new JuteReader(request.keptBody));
       connection.authIds = authIds;
@@ -292,7 +292,7 @@ export class ConnectionRequests {
     this.#pending = null;
   }
 
-  /** Detects ClickHouse: its first request on each connection asks what the server can do. */
+  /** Detects ClickHouse, whose first request on each connection queries the server's capabilities. */
   #onFirstRequest(code: number): void {
     this.#isNew = false;
     const { bytes, dataView, position, remaining } = this.#reader;
@@ -445,7 +445,7 @@ export class ConnectionRequests {
     const zxid = this.#connection.tree.lastProcessedZxid;
     let latencyMs: number;
     if (op.code === OpCode.setWatches || op.code === OpCode.setWatches2) {
-      // The missed events come before the reply, which has no body.
+      // Missed watch events are sent before the reply, which has no body.
       const bytesBefore = this.#host.watches.bytes;
       const error = this.#execute(op, out);
       if (this.#host.watches.bytes > bytesBefore) this.#connection.onWatchesRestored();

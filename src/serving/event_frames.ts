@@ -7,7 +7,7 @@ export class EventFrames {
   readonly #out = new JuteWriter();
   #last = { type: -1, path: "", zxid: 0, frame: new Uint8Array(0) as Uint8Array };
 
-  /** @returns The frame, which nobody may change. */
+  /** @returns The encoded event. The bytes are shared, and must not be modified. */
   getFrame(type: EventType, path: string, zxid: Zxid): Uint8Array {
     const last = this.#last;
     if (last.zxid === zxid && last.type === type && last.path === path) return last.frame;

@@ -21,7 +21,7 @@ export interface Flushable {
  * its output in one piece, and the log is fsynced once. So many requests share one packet and one fsync.
  */
 export class EventLoopTurn {
-  /** Monotonic time, read whenever input comes. */
+  /** Monotonic time in ms, updated whenever input arrives. */
   nowMs: number;
   /** Wall time at the beginning of the turn. */
   wallMs: number;
@@ -31,7 +31,7 @@ export class EventLoopTurn {
   #beganMs = 0;
   #isRunning = false;
   #connections: Flushable[] = [];
-  /** Connections with watch events only. */
+  /** Connections whose only output is watch events. */
   readonly #watchers = new Deque<Flushable>();
   #links: Flushable[] = [];
   readonly #end: () => void;
@@ -77,7 +77,7 @@ export class EventLoopTurn {
     this.continue();
   }
 
-  /** The connection has a watch event. It is sent in this turn, unless very many others have events, too. */
+  /** Schedules a flush of watch events: in this turn, or later if too many connections have events. */
   onWatchEvent(connection: Flushable): void {
     this.#watchers.push(connection);
     this.continue();

@@ -2,7 +2,7 @@ import { limits } from "../base/limits.ts";
 import { BulkWrites } from "./bulk_writes.ts";
 import type { ClientHubOptions } from "./client_hub_options.ts";
 
-/** Longest time for which one client is served before the next has its turn, ms. */
+/** Maximum time for which one client is served before the server moves to the next, in ms. */
 const sliceMs = 10;
 
 /**
@@ -17,7 +17,7 @@ const sliceMs = 10;
 export class FlowControl {
   readonly bulk: BulkWrites;
   readonly #options: ClientHubOptions;
-  /** Requests without a reply in the whole server (`globalOutstandingLimit`). */
+  /** Maximum number of pending requests in the whole server (`globalOutstandingLimit`). */
   readonly #pendingMax: number;
   #pendingCount = 0;
   /** The number of pending requests at the end of the last event-loop turn. */
@@ -40,7 +40,7 @@ export class FlowControl {
     this.#pendingBefore = this.#pendingCount;
   }
 
-  /** Reads the clock, which the hub otherwise does only once for requests that arrive together. */
+  /** Reads the clock now. The hub's cached time is read only once for requests that arrive together. */
   nowMs(): number {
     return this.#options.clock.monotonicMs();
   }
@@ -50,7 +50,7 @@ export class FlowControl {
     return usedMs >= sliceMs;
   }
 
-  /** Requests were taken or answered. */
+  /** Adjusts the number of pending requests when requests are received or answered. */
   adjustPendingCount(change: number): void {
     this.#pendingCount += change;
   }

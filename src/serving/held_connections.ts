@@ -41,7 +41,7 @@ export class HeldConnections {
   readonly #clients: ClientSessions;
   /** Each held connection, and when it is closed, monotonic ms. */
   readonly #held = new Map<Connection, number>();
-  /** Epoch of the role that ended last. Its leader marked every move of a session. */
+  /** Epoch of the most recently ended role. Its leader wrote a move mark for every session that moved. */
   #epoch = 0;
   /** The new role, while its `sync` is pending. */
   #syncing: Role | null = null;
@@ -64,7 +64,7 @@ export class HeldConnections {
       return this.#disconnect([...connections].filter(({ isConnected }) => isConnected), held.reason);
     }
     const { heardMs } = held;
-    // The client may be served sooner by another server.
+    // Limit the hold, since another server may be able to serve the client sooner.
     const { holdClientsMs } = this.#options.config;
     if (this.#held.size === 0) this.#sinceMs = heardMs;
     this.#epoch = epochOf(this.#options.tree.lastProcessedZxid);
@@ -83,7 +83,7 @@ export class HeldConnections {
   onServing(role: Role): void {
     if (this.#held.size === 0) return;
     const epoch = epochOf(this.#options.tree.lastProcessedZxid);
-    // The leader of an epoch between the two may have moved sessions without a mark.
+    // If an epoch was skipped, its leader may have moved sessions without writing move marks.
     if (epoch !== this.#epoch && epoch !== this.#epoch + 1) {
       return this.closeAll("the leader changed more than once meanwhile");
     }

@@ -27,7 +27,7 @@ import type { ClientMemory } from "./client_memory.ts";
  * once.
  */
 export const longReadFromBytes = 1024;
-/** A portion ends after this many bytes of the reply, or this many parts. */
+/** Limits for one portion of a reply: its size in bytes, and its number of operations. */
 const portionBytes = 1024 * 1024;
 const portionParts = 2048;
 /** Size of a request's header: xid and operation. */
@@ -108,7 +108,7 @@ export class LongRead {
   replyBytes = 0;
   /** True when the reply is complete, or there is a {@link problem}. */
   isComplete = false;
-  /** Why there is no reply. */
+  /** Why the read failed; null if it has not failed. */
   problem: string | null = null;
   readonly #memory: ClientMemory;
   readonly #reader = new JuteReader();

@@ -20,12 +20,12 @@ export class OutBuffers {
   #bytes = 0;
   #inUse = 0;
 
-  /** @param bytesMax Memory of unused buffers; enough for a busy event-loop turn. */
+  /** @param bytesMax Maximum total size of the pooled buffers; enough for a busy event-loop turn. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** Memory of unused buffers. */
+  /** Total size of the unused buffers in the pool, in bytes. */
   get freeBytes(): number {
     return this.#bytes;
   }

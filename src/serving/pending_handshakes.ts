@@ -20,7 +20,7 @@ export class PendingHandshakes {
     this.#answer = answer;
   }
 
-  /** Lets clients wait during the next `ms`. */
+  /** Starts queuing connect requests, for at most `ms` milliseconds. */
   begin(ms: number): void {
     this.#timer ??= this.#clock.setTimer(ms, () => this.end());
   }

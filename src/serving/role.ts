@@ -32,11 +32,11 @@ export interface HubWorkers {
    * @param heardMs See `ClientHub.becomeIdle`.
    */
   onIdle(heardMs: number | null): void;
-  /** The content of /zookeeper/config, which no txn carries. */
+  /** Passes on the content of /zookeeper/config, which is not replicated through txns. */
   setConfig(config: ConfigZnode): void;
   /** See `ClientHub.onBacklog`. */
   onBacklog(isFull: boolean): void;
-  /** This process did not run for `ms`. */
+  /** Reports that this process was paused for `ms` milliseconds. */
   onPause(ms: number): void;
   tick(): void;
   close(): void;
@@ -92,7 +92,7 @@ export interface Role extends Renewer {
 
   /** Called about once a tick: ends expired sessions. */
   tick?(): void;
-  /** Ends an expired session. @returns False if not possible now. */
+  /** Closes an expired session. @returns False if the session cannot be closed right now. */
   closeSession?(session: Session): boolean;
   /**
    * Takes a write of the server itself, such as the deletion of an empty container.

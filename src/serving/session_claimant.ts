@@ -21,13 +21,16 @@ export interface SessionClaimant {
   /** True if the client disconnected before the answer. */
   readonly isClosed: boolean;
   readonly remoteAddress: string;
-  /** The owner that the session gets. */
+  /** The object that will own the session once it is open. */
   readonly sessionOwner: SessionOwner;
-  /** The session is open and belongs to {@link sessionOwner}. @param moveZxid The mark of this move. */
+  /**
+   * Called when the session is open and belongs to {@link sessionOwner}.
+   * @param moveZxid The zxid of the move mark.
+   */
   onSessionReady(session: Session, moveZxid?: number): void;
   /** See `Connection.awaitEarlierWrite`. Absent for a worker: its client's connect response waits instead. */
   awaitEarlierWrite?(): () => void;
-  /** The session has expired, or the client may not have it. */
+  /** Called if the session has expired, or the client is not allowed to resume it. */
   onSessionInvalid(): void;
   /** Disconnects the client, which then tries another server. */
   close(): void;

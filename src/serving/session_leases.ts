@@ -53,7 +53,7 @@ export interface Renewer {
   renew?(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void;
 }
 
-/** As fractions of the session timeout: the length of a lease, and the ping interval of an idle client. */
+/** The lease length and an idle client's ping interval, as fractions of the session timeout. */
 const leasePart = 0.3;
 const pingPart = 1 / 3;
 /** A connection stays open for at most this fraction of the session timeout after its lease has ended. */
@@ -89,7 +89,7 @@ export class SessionLeases {
   /** When the next regular renewal begins; Infinity while none is planned. */
   #dueMs = Infinity;
   #timer: Timer | null = null;
-  /** Regular renewals in a row that found connections waiting. */
+  /** Number of consecutive regular renewals that found connections waiting for a lease. */
   #lateRenewals = 0;
 
   constructor(options: ClientHubOptions, host: ClientHub) {
@@ -97,14 +97,17 @@ export class SessionLeases {
     this.#host = host;
   }
 
-  /** The server has a new role. Earlier leases stay valid, since they bind every later leader. */
+  /** Starts renewing under a new role. Earlier leases stay valid, since every later leader honors them. */
   onServing(role: Renewer): void {
     // No other server can end the sessions of a standalone server.
     if (role.mode === "standalone") this.#followedMs = Infinity;
     else this.#queueRenewal();
   }
 
-  /** @param askedMs A time before the leader was asked to create or continue the session. */
+  /**
+   * Grants a connection its first lease.
+   * @param askedMs A time before the leader was asked to create or resume the session.
+   */
   onSession(connection: Connection, askedMs: number): void {
     connection.leaseUntilMs = computeLeaseEnd(connection.session!, askedMs);
     this.#planRenewal(connection.session!.timeoutMs);
@@ -161,7 +164,9 @@ export class SessionLeases {
     this.#extend(connection, Math.min(session.heardMs, this.#lastFollowedMs(session)));
   }
 
-  /** @returns `followed` of the lease rule; Infinity for a local session, which no leader can end. */
+  /**
+   * @returns The time `followed` in the lease rule; Infinity for a local session, which no leader can end.
+   */
   #lastFollowedMs(session: Session): number {
     return session.isLocal ? Infinity : this.#followedMs;
   }
@@ -244,7 +249,7 @@ export class SessionLeases {
       const { session } = connection;
       if (session === null || session.isLocal) continue;
       this.#extendWithoutRenewal(connection);
-      // While renewals are answered, only a silent client has an old lease. It gets its full timeout.
+      // While renewals succeed, only a silent client has an old lease. That client keeps its full timeout.
       if (nowMs <= computeLeaseEnd(session, this.#followedMs)) continue;
       if (nowMs + intervalMs > connection.leaseUntilMs + gracePart * session.timeoutMs) {
         unconfirmed.push(connection);

@@ -14,7 +14,7 @@ const muchMs = 1;
  * costs too much.
  */
 export class TimeSlice {
-  /** True if the last requests took long, or there were none yet. */
+  /** True if the client's last requests were slow to handle, or it has not sent any yet. */
   isExpensive = true;
   #beganMs = 0;
   /** Work done since the clock was last read. */
@@ -31,7 +31,7 @@ export class TimeSlice {
     this.#work += bytes;
   }
 
-  /** A request was taken. @returns True if other clients should have their turn. */
+  /** Accounts for a handled request. @returns True if the client has used up its time slice. */
   isOver(flow: FlowControl, requestBytes: number): boolean {
     this.#work += requestBytes + requestWork;
     if (this.#work <= workPerClockRead) return false;

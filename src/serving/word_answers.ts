@@ -36,7 +36,7 @@ export class WordAnswers {
     else this.#collect(reply[Symbol.iterator](), "", done);
   }
 
-  /** Puts a long reply together, over several event-loop turns if it takes longer than 10 ms. */
+  /** Assembles a long reply, spread over several event-loop turns if that takes longer than 10 ms. */
   #collect(pieces: Iterator<string>, begun: string, done: (text: string) => void): void {
     const { flow, turn } = this.#host;
     const beganMs = flow.nowMs();

@@ -6,11 +6,11 @@ import type { ClientRequest } from "./client_request.ts";
 /** Minimum size of a buffer in bytes: enough for the writes of a few event-loop turns. */
 const bufferBytes = 128 * 1024;
 
-/** Bodies of several writes. */
+/** A buffer that holds the bodies of several pending writes. */
 export class BodyBuffer {
   readonly chunk: Chunk;
   length = 0;
-  /** Number of bodies in it that are still needed. */
+  /** Number of bodies in this buffer that are still needed. */
   inUse = 0;
 
   constructor(bytes: number) {
@@ -45,7 +45,7 @@ export class WriteBodies {
     buffer.length += remaining;
   }
 
-  /** The write is answered. */
+  /** Frees the stored body of a write that has been answered. */
   release(request: ClientRequest): void {
     const buffer = request.keptIn!;
     request.keptIn = null;

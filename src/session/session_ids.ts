@@ -1,6 +1,6 @@
 import { containerOwner, firstSessionId, noSession, type SessionId } from "../protocol/session_id.ts";
 
-/** Which session ids a process may give out. A server of several processes (`--workers`) divides them. */
+/** The subset of session ids that one process may issue. With `--workers`, each has its own subset. */
 export interface SessionIdShare {
   /** Number of the process, less than {@link step}. */
   readonly index: number;
@@ -25,7 +25,7 @@ const allIds: SessionIdShare = { index: 0, step: 1 };
 export class SessionIds {
   readonly #first: SessionId;
   readonly #step: bigint;
-  /** Distance of the next id from the first one. */
+  /** Offset of the next id from the first id. */
   #offset = 0n;
 
   /**

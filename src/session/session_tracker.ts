@@ -8,7 +8,7 @@ export class Session {
   readonly idHigh: number;
   /** Low 32 bits of the id, signed. */
   readonly idLow: number;
-  /** Granted by the server. Changed by {@link SessionTracker.setTimeout} only. */
+  /** The negotiated session timeout. Change it only through {@link SessionTracker.setTimeout}. */
   timeoutMs: number;
   /** At the leader: the timeout in the newest createSession txn. The next leader knows only this timeout. */
   recordedTimeoutMs: number;
@@ -16,9 +16,9 @@ export class Session {
    * When the last request or ping came, in monotonic ms. Connections set it directly. It must never go back.
    */
   heardMs: number;
-  /** A closeSession txn is proposed for it: requests of its client are ignored. */
+  /** True once a closeSession txn is proposed. The client's requests are then ignored. */
   closing = false;
-  /** The value that {@link SessionTracker.retryClosing} last gave {@link heardMs}; -1 if it never ran. */
+  /** The value that {@link SessionTracker.retryClosing} last assigned to {@link heardMs}; -1 if none. */
   retriedMs = -1;
   /** True if only this server knows the session (`localSessionsEnabled`). */
   isLocal = false;
@@ -56,7 +56,7 @@ export function listClosingIds(sessions: readonly Session[]): Set<SessionId> {
   return new Set(sessions.filter(({ closing }) => closing).map(({ id }) => id));
 }
 
-/** Sessions that are checked at the same time. */
+/** Sessions that are checked for expiry at the same time. */
 export interface SessionBucket {
   readonly timeMs: number;
   first: Session | null;
@@ -199,7 +199,7 @@ export class SessionTracker {
     return heardMs === retriedMs;
   }
 
-  /** When to call {@link expire} next; Infinity without sessions. It may find that none has expired. */
+  /** @returns When to call {@link expire} next, though nothing may expire then; Infinity without sessions. */
   nextDeadlineMs(): number {
     return this.#earliestMs;
   }

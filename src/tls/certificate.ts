@@ -45,7 +45,7 @@ export function readSubject(certificate: Uint8Array): string {
   return formatDistinguishedName(readCertificateFields(certificate).subject);
 }
 
-/** @returns A name as Java writes it. @throws {DerError} */
+/** @returns An X.500 distinguished name, formatted as Java does. @throws {DerError} */
 export function formatDistinguishedName(name: DerValue): string {
   return name.children.reverse().map((parts) => parts.children.map(formatAttribute).join("+")).join(",");
 }

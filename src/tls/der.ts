@@ -24,7 +24,7 @@ export const Tag = {
   set: 0x31,
 } as const;
 
-/** One value, which may contain others. */
+/** A DER-encoded value, which may contain nested values. */
 export class DerValue {
   readonly tag: number;
   /** The value without tag and length. */
@@ -65,7 +65,7 @@ export class DerValue {
     return [top, first - 40 * top, ...rest].join(".");
   }
 
-  /** A whole number of at most 32 bits. @throws {DerError} */
+  /** The value as a non-negative integer. @throws {DerError} If it is not one, or is too large. */
   get integer(): number {
     const { content } = this.as(Tag.integer, "a number");
     if (content.length === 0 || content.length > 5 || content[0] > 0x7f) {
@@ -75,7 +75,7 @@ export class DerValue {
   }
 }
 
-/** @returns The value at the start of `bytes`. @throws {DerError} If they are cut off, or not DER. */
+/** @returns The value at the start of `bytes`. @throws {DerError} If it is truncated or not valid DER. */
 export function readDer(bytes: Uint8Array): DerValue {
   if (bytes.length < 2) throw new DerError("the data ends too early");
   let length = bytes[1];

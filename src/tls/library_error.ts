@@ -30,7 +30,7 @@ export function describeTlsError(error: unknown): string {
   const words = `${code} ${message}`.toLowerCase().replaceAll("_", " ");
   const known = reasons.find(([pattern]) => pattern.test(words));
   if (known !== undefined) return known[1];
-  // Such as "error:10000410:SSL routines:OPENSSL_internal:SSLV3_ALERT_HANDSHAKE_FAILURE".
+  // An example message: "error:10000410:SSL routines:OPENSSL_internal:SSLV3_ALERT_HANDSHAKE_FAILURE".
   const [, reason = message] = /routines:[^:]*:([^:\n]+)/.exec(message) ?? [];
   return `TLS fails: ${reason.toLowerCase().replaceAll("_", " ")}`;
 }

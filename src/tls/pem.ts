@@ -2,7 +2,7 @@ import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
 
 /** A part of a PEM file, between `-----BEGIN label-----` and `-----END label-----`. */
 export interface PemBlock {
-  /** Such as `CERTIFICATE` or `PRIVATE KEY`. */
+  /** The block's type, such as `CERTIFICATE` or `PRIVATE KEY`. */
   readonly label: string;
   readonly text: string;
   /** The decoded content. Header lines, which old encrypted keys have, are left out. */
@@ -30,7 +30,7 @@ export function parsePemBlocks(file: string): PemBlock[] {
   });
 }
 
-/** @returns Bytes as a PEM block. */
+/** @returns The DER bytes encoded as a PEM block. */
 export function toPem(label: string, der: Uint8Array, headers: readonly string[] = []): string {
   const lines = encodeBase64(der).match(/.{1,64}/g) ?? [];
   const head = headers.length === 0 ? [] : [...headers, ""];

@@ -208,7 +208,10 @@ function readIterationCount(value: DerValue): number {
   return iterations;
 }
 
-/** Derives a key from a password (RFC 7292, appendix B). Purpose 1 is a key, 2 an initial vector, 3 a MAC. */
+/**
+ * Derives key material from a password (RFC 7292, appendix B). `purpose` is 1 for an encryption key, 2 for an
+ * initialization vector, and 3 for a MAC key.
+ */
 function deriveKey(
   { hash, purpose, password, salt, iterations, length }: {
     readonly hash: string;

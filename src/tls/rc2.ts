@@ -41,7 +41,7 @@ export function decryptRc2(key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): 
   return output.subarray(0, -padding);
 }
 
-/** @returns 64 words of 16 bits. All bits of the key count. */
+/** @returns The key schedule: 64 words of 16 bits. The effective key length is the key's full length. */
 function expandKey(key: Uint8Array): Uint16Array {
   const bytes = new Uint8Array(128);
   bytes.set(key);

@@ -19,7 +19,7 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
     if (isPkcs12(file)) return readPkcs12(file, password, functions);
     return readPem(decodeToPem(file), password);
   } catch (error) {
-    // A TypeError comes from a part that is missing in a damaged file.
+    // A damaged file with a missing part causes a TypeError.
     const isDamaged = error instanceof DerError || error instanceof JuteError || error instanceof TypeError;
     throw isDamaged ? new StoreError("the file is damaged") : error;
   }

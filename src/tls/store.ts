@@ -36,7 +36,7 @@ export interface StoreCrypto {
     salt: Uint8Array,
     options: { readonly iterations: number; readonly length: number },
   ): Uint8Array;
-  /** @throws {Error} If the padding is wrong, which a wrong key causes. */
+  /** @throws {Error} If the padding is invalid, which usually means that the key is wrong. */
   decrypt(algorithm: string, key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array;
 }
 

@@ -14,7 +14,7 @@ const slash = 0x2f;
 export class PathFilter {
   readonly #counts = new Uint8Array(2 ** hashBits);
 
-  /** @param hash From {@link hashPath}. @param change 1 for a new path, -1 for a removed one. */
+  /** Adds a path to the filter (`change` is 1) or removes it (-1). @param hash From {@link hashPath}. */
   count(hash: number, change: 1 | -1): void {
     const place = hashToIndex(hash);
     if (this.#counts[place] < countMax) this.#counts[place] += change;
@@ -45,7 +45,7 @@ export function hashPath(path: string): number {
   return hash;
 }
 
-/** A slash counts as 0, so that the root has the same hash as "/" and as "". */
+/** Adds a character to a hash. A slash counts as 0, so that "/" and "" have the same hash. */
 function extendHash(hash: number, unit: number): number {
   return unit < 0x80 ? (Math.imul(hash, 131) + unit - slash) | 0 : hash;
 }

@@ -12,7 +12,7 @@ export class PathMap<Value> {
   /** A filter over this map's paths. Null until the first path is set, as the filter takes a megabyte. */
   filter: PathFilter | null = null;
   readonly #first = new Map<string, Value>();
-  /** Empty until the first map is full. */
+  /** Overflow maps, used only once the first map is full. */
   #parts: Map<string, Value>[] = [];
 
   get size(): number {
@@ -33,7 +33,7 @@ export class PathMap<Value> {
     if (map.set(path, value).size > size) (this.filter ??= new PathFilter()).count(hashPath(path), 1);
   }
 
-  /** @returns False if it did not have the path. */
+  /** @returns False if the path was not in the map. */
   delete(path: string): boolean {
     const had = this.#first.delete(path) || this.#findPart(path)?.delete(path) === true;
     if (had) this.filter!.count(hashPath(path), -1);

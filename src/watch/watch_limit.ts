@@ -46,7 +46,7 @@ export class WatchLimit {
    * Judges the watches that a client has set again after a reconnect. They may take half of the reserve:
    * while the client was away, a leaking one may have taken their place.
    *
-   * @param allBytes Of all watches, with these. @returns False if they do not fit.
+   * @param allBytes Bytes of all watches, including these. @returns False if they do not fit.
    */
   admitsRestoredWatches(own: WatcherPaths, allBytes: number): boolean {
     const isWithinLimit = this.#isWithinLimit(allBytes);

@@ -85,7 +85,7 @@ export class WatchManager {
   #dataWatches = 0;
   #childWatches = 0;
   #dataWatchers = 0;
-  /** Number of the change that is being reported, and {@link eventCount} before it. */
+  /** Sequence number of the change being reported, and the value of {@link eventCount} before that change. */
   #change = 1;
   #eventsBefore = 0;
 
@@ -98,7 +98,7 @@ export class WatchManager {
     return this.#dataWatches === 0 && this.#childWatches === 0;
   }
 
-  /** Number of watches as `zk_watch_count` has it: one per watcher, path and table. */
+  /** Number of watches as `zk_watch_count` reports it: one per watcher, path and table. */
   get watchCount(): number {
     return this.#dataWatches + this.#childWatches;
   }
@@ -118,7 +118,7 @@ export class WatchManager {
     return this.#dataWatchers;
   }
 
-  /** Sets a watch, unless the limit refuses it. @returns False in that case. */
+  /** Sets a watch. @returns False if the memory limit does not allow it. */
   addWithinLimit(limit: WatchLimit, watcher: Watcher, kind: AskedWatch, path: string): boolean {
     return this.#addModes(watcher, path, askedModes[kind], limit);
   }
@@ -143,7 +143,10 @@ export class WatchManager {
     (watcher.watches ??= new WatcherPaths(watcher)).withheld ??= new WithheldEvents();
   }
 
-  /** Keeps an event that the client may not read yet, if it has sent setWatches. It counts in `bytes`. */
+  /**
+   * Stores an event that the client is not yet allowed to read, provided that the client has sent setWatches.
+   * The event counts toward {@link bytes}.
+   */
   withhold({ watches: paths }: Watcher, event: WithheldEvent, aclKey: number, acl: readonly Acl[]): void {
     if (!paths?.withheld) return;
     const before = paths.withheld.bytes;
@@ -323,7 +326,7 @@ export class WatchManager {
     }
     let staying = 0;
     for (const paths of watchers) if (this.#removeFiredWatch(paths, table, standard, path)) staying++;
-    // Nearly always all watchers leave the table, or all stay.
+    // Usually either all watchers are removed from the table or none is.
     if (staying === 0) table.delete(path);
     else if (staying < watchers.size) {
       const stays = listRemainingWatchers(watchers, path, table === this.#data ? inData : inChild);
@@ -342,7 +345,7 @@ export class WatchManager {
     standard: number,
     path: string,
   ): boolean {
-    // Removed by sweep() later.
+    // A disconnected watcher stays in the table until sweep() removes it.
     if (paths.isRemoved) return true;
     const before = paths.modesAt(path);
     if ((before & standard) !== 0) {

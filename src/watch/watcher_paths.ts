@@ -40,7 +40,7 @@ export class WatcherPaths {
   withheld: WithheldEvents | null = null;
   /** True once the watcher is disconnected. The manager's tables may still list it for a while. */
   isRemoved = false;
-  /** The only path, while {@link #modes} is null. */
+  /** The single watched path; used only while {@link #modes} is null. */
   #path: string | null = null;
   #pathModes = 0;
   #modes: Map<string, number> | null = null;
@@ -76,7 +76,7 @@ export class WatcherPaths {
     else if (this.#modes.delete(path) && this.#modes.size === 0) this.#modes = null;
   }
 
-  /** Pairs of path and modes. */
+  /** Yields each watched path with its modes. */
   *entries(): IterableIterator<[string, number]> {
     if (this.#modes !== null) yield* this.#modes;
     else if (this.#path !== null) yield [this.#path, this.#pathModes];

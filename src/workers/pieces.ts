@@ -4,7 +4,7 @@ import { JuteWriter } from "../jute/writer.ts";
 import { WorkerPacketType } from "../protocol/worker_packet.ts";
 import type { QuorumLink } from "../replication/quorum_link.ts";
 
-/** Maximum bytes of text in one packet. A whole answer may be longer than a packet can be. */
+/** Maximum bytes of text in one packet. Longer answers are split across packets. */
 const pieceBytes = 256 * 1024;
 
 /** Sends the reply to the four-letter word request `number`, in several packets if the reply is long. */

@@ -23,7 +23,7 @@ export class VolatileDatabase extends Database {
     this.#epochs = { ...this.#epochs, [name]: epoch };
   }
 
-  /** An incomplete snapshot is useless. */
+  /** Requests a new snapshot: a worker has no files from which to reload its tree. */
   override reload(): void {
     this.needsTree = true;
   }

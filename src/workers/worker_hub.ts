@@ -91,7 +91,7 @@ export class WorkerHub implements ServerWorkers {
     });
   }
 
-  /** Disconnects all workers for good. */
+  /** Stops listening, and permanently disconnects all workers. */
   close(): void {
     this.#closed = true;
     this.#listener?.close();
@@ -272,7 +272,7 @@ export class WorkerHub implements ServerWorkers {
       case PacketType.revalidate:
         return onRevalidate(this.#role!, worker, packet);
       case PacketType.ack:
-        // The ack of UPTODATE.
+        // A worker acks only UPTODATE, and that ack needs no action.
         return;
       case WorkerPacketType.answer:
         return this.words.onAnswer(worker, packet.data());

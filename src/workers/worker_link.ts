@@ -17,7 +17,7 @@ import type { SessionOwner } from "../serving/session_claimant.ts";
 /** The main process's end of the connection to a worker. */
 export class WorkerLink implements SessionOwner {
   readonly link: QuorumLink;
-  /** The number of the worker, from 1 on; -1 until it has introduced itself. */
+  /** The worker's number, starting at 1; -1 until the worker has identified itself. */
   index = -1;
   phase:
     /** Waiting for the worker's first packet. */
@@ -85,7 +85,7 @@ export class WorkerLink implements SessionOwner {
     this.link.send(WorkerPacketType.serve, -1, out.view());
   }
 
-  /** @param question A four-letter word, or `shed` and a percentage. */
+  /** Sends a query to the worker. @param question A four-letter word, or `shed` and a percentage. */
   ask(number: number, question: string): void {
     const out = this.#begin();
     out.int(number);

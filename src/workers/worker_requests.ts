@@ -52,7 +52,7 @@ function mayRelay(hub: ClientHub, role: LearnerRole, worker: WorkerLink, request
   const session = code === OpCode.createSession
     ? clients.global.add(sessionId, body.int(), turn.nowMs)
     : request.session ?? clients.findOrLoad(sessionId);
-  // After an election a session has no owner until its client is heard.
+  // After an election, a session has no owner until its client sends a request.
   if (session !== undefined) session.owner ??= worker;
   return session?.owner === worker && !role.sessions.isRevalidating(sessionId);
 }

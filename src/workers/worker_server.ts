@@ -40,7 +40,7 @@ export interface WorkerOptions {
 const roundMsMax = 250;
 /** Wait before this worker connects to the main process again, ms. */
 const returnMs = 50;
-/** Shortest tick for timeouts of the main process, ms. On a busy machine it may not reply faster. */
+/** Minimum tick for timing out the main process, in ms. On a busy machine it can take this long to reply. */
 const tickMsMin = 1000;
 
 /**
@@ -62,7 +62,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   #main: ObservingMain | null = null;
   #role: LearnerRole | null = null;
   #isLeaving = false;
-  /** Set by HOLD: when the main process last heard its leader. */
+  /** When the main process last heard from its leader, as reported by the HOLD packet. */
   #holdsFromMs: number | null = null;
   #stopped = false;
   #fail!: (error: Error) => void;
@@ -263,7 +263,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   }
 }
 
-/** Follows the main process. It also takes the packets of worker_packet.ts, which no leader sends. */
+/** Follows the main process as a learner, and also handles the worker-only packets of worker_packet.ts. */
 class ObservingMain extends FollowerPeer {
   readonly #onWorkerPacket: (packet: QuorumPacket) => void;
 

@@ -105,7 +105,7 @@ export class WorkerWords {
     );
   }
 
-  /** ANSWER of a worker. @throws {JuteError | SyntaxError} */
+  /** Handles a worker's ANSWER packet. @throws {JuteError | SyntaxError} */
   onAnswer(worker: WorkerLink, reader: JuteReader): void {
     const pending = this.#open.get(reader.int());
     const text = pending?.waitingFor.get(worker)?.addPiece(reader) ?? null;

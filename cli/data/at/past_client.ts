@@ -34,7 +34,7 @@ type Reads = Pick<
   | "rawRequest"
 >;
 
-/** @returns A client of a tree that was loaded from files, for commands that only read. */
+/** @returns A read-only client backed by a tree that was loaded from files. */
 export function makePastClient(tree: DataTree): ZooKeeper {
   return new PastClient(tree) as Reads as ZooKeeper;
 }

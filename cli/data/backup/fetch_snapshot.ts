@@ -23,7 +23,7 @@ export interface Saved {
 const defaultPort = 8080;
 /** Apache's snapshots are exact only if there is no concurrent write, so a retry may succeed. */
 const triesMax = 3;
-/** Servers take no more than one snapshot in 300 ms. */
+/** Delay between attempts. A server allows at most one snapshot every 300 ms. */
 const pauseMs = 350;
 
 /**

@@ -17,7 +17,7 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatNearbyDataHint } from "../../lib/server_files/data_near_config.ts";
 import { checkServing } from "./check_serving.ts";
 
-/** Loading is retried, as a running server may complete a snapshot after its log was read. */
+/** Maximum number of load attempts. A running server may complete a snapshot after its log has been read. */
 const triesMax = 3;
 
 /** The data of a server, exactly as of its newest txn. */

@@ -141,7 +141,7 @@ class LoggedPaths implements ZnodeChoice {
 
 const hashBits = 24;
 
-/** @returns A number of {@link hashBits} bits. Paths mostly differ near their end. */
+/** @returns A {@link hashBits}-bit hash of a path's length and last 16 bytes, where paths mostly differ. */
 function hashPath(bytes: Uint8Array, start: number, length: number): number {
   let hash = length;
   for (let at = Math.max(start, start + length - 16); at < start + length; at++) {
@@ -150,7 +150,7 @@ function hashPath(bytes: Uint8Array, start: number, length: number): number {
   return (hash ^ (hash >>> hashBits)) & ((1 << hashBits) - 1);
 }
 
-/** Writes the znodes of a snapshot file, as they are after the txns in the log. */
+/** Writes the znodes of a snapshot file with the txns of the log applied to them. */
 export class MergedCursor extends TreeSnapshotCursor {
   /** Number of znodes written. */
   znodes = 0;

@@ -61,7 +61,7 @@ export class NewFile {
     this.#position = 0;
   }
 
-  /** Adds bytes. They must not change until the promise resolves. @throws {DiskError} */
+  /** Appends bytes. The caller must not modify them until the promise resolves. @throws {DiskError} */
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#position === 0 && this.#packer !== null) await this.#append(this.#packer.header);
     await this.#append(this.#packer === null ? bytes : this.#packer.pack(bytes));

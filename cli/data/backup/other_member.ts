@@ -40,7 +40,7 @@ function findConfig(dataDir: string, installed: string): ServerConfig | undefine
       const { config } = findStorage(path);
       if (resolve(config.storage.dataDir) === dataDir) return config;
     } catch (error) {
-      // The file may belong to another server. The message about the damage matters more than this error.
+      // Ignore the error: the file may belong to another server, and reporting the damage matters more.
       if (!(error instanceof CliError)) throw error;
     }
   }

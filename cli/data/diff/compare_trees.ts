@@ -21,7 +21,7 @@ export interface Difference {
   readonly after: ZnodeState | null;
 }
 
-/** The two znodes of one path; either may be missing. */
+/** The znodes at the same path in the two trees; either may be missing. */
 interface Pair {
   readonly path: string;
   readonly before: ZnodeRef;

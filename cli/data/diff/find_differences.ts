@@ -1,4 +1,4 @@
-/** Finds the differences between two sides. For an export, they match the dry run of an import. */
+/** Finds the differences between two operands. For an export, they match what a dry-run import reports. */
 import type { Acl } from "../../../src/protocol/acl.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -26,7 +26,7 @@ export interface FoundDifference extends Difference {
   readonly isProtected: boolean;
 }
 
-/** @returns Parents before their children. @throws {CliError} If a side cannot be loaded. */
+/** @returns The differences, parents before children. @throws {CliError} If a side cannot be loaded. */
 export async function findDifferences(
   beforeText: string,
   afterText: string,

@@ -1,4 +1,4 @@
-/** Finds out what an operand of `zoon diff` means, and loads it. */
+/** Determines the kind of a `zoon diff` operand, and loads it. */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type Acl, NoNodeError, ZkError, type ZooKeeper } from "../../../mod.ts";
@@ -48,7 +48,7 @@ export interface Export {
 
 export interface Side {
   readonly tree: DataTree;
-  /** Logins of the session that read a running ensemble, if they were asked for. */
+  /** The logins of the session that read a running ensemble; present only if requested. */
   readonly logins?: Logins;
 }
 
@@ -143,7 +143,7 @@ function isConnectionString(text: string): boolean {
   return text.startsWith(srvScheme) || (/^\S+:\d+(,|\/|$)/.test(text) && !/^\d+[:-]/.test(text));
 }
 
-/** @returns A tree of what a client sees. It has no times and versions. */
+/** @returns The subtree at `path` as a client sees it, without timestamps and versions. */
 async function readEnsemble(
   servers: string,
   path: string,

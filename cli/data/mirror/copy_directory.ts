@@ -13,7 +13,7 @@ import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
 
 const sourceSchema = z.object({
-  /** Version of the format. */
+  /** Version of this file's format. */
   zoonMirror: z.literal(1),
   /** Servers that the copy comes from, as the user named them. */
   source: z.string(),
@@ -31,7 +31,7 @@ export function makeMirrorStorage(directory: string): ServerStorage {
   return { config, dirs: dataDirsOf(config), isConfigured: false };
 }
 
-/** @returns The servers that a copy comes from; undefined if the directory has none. @throws {CliError} */
+/** @returns The source servers recorded in a mirror's directory; undefined if none are. @throws {CliError} */
 export function readSource(directory: string): string | undefined {
   const path = pathOf(directory);
   const bytes = readFile(path);

@@ -56,7 +56,7 @@ export function buildMirrorConfig({ directory, membership, file, client }: Mirro
       where: "default",
       override: true,
     });
-    // The ports for clients do not matter.
+    // A mirror does not need the members' client ports.
     const servers = members.servers.map((server) => ({ ...server, client: undefined }));
     const { config } = loadServerConfig({
       file: undefined,

@@ -17,7 +17,7 @@ import { failure } from "../../lib/kit/errors.ts";
 /**
  * Makes a server the only member in its zoo.cfg.
  *
- * @returns A copy of the old file.
+ * @returns The path of a copy of the old file.
  * @throws {CliError} If it cannot be written. The message has the lines to write by hand.
  */
 export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
@@ -26,7 +26,7 @@ export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
     const old = `${path}.${makeOldFilesDirName("before", Date.now()).slice("version-2.".length)}`;
     const next = `${path}.tmp`;
     const { uid, gid } = statSync(path);
-    // A copy keeps the permissions: the file may have passwords.
+    // Copy the file to keep its permissions, since it may contain passwords.
     copyFileSync(path, old, constants.COPYFILE_EXCL);
     copyFileSync(path, next);
     writeFileSync(next, withOnlyMember(decodeLatin1(normalizeToUtf8(readFileSync(path))), member), {

@@ -11,7 +11,7 @@ const timeoutMs = 2_000;
 export interface OtherMember {
   readonly id: ServerId;
   readonly host: string;
-  /** True if one of its ports takes connections. */
+  /** True if at least one of the member's ports accepts connections. */
   readonly answers: boolean;
   /** The ports on which the member answers and what it says, or why it does not answer. */
   readonly seen: string;

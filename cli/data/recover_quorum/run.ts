@@ -72,7 +72,7 @@ export async function recoverQuorum(
   return ExitCode.done;
 }
 
-/** @throws {CliError} If the server is in no ensemble, or its only member. */
+/** @throws {CliError} If the server is not part of an ensemble, or is the only member. */
 function findOwnMember(
   word: string,
   { isConfigured, config: { ensemble, serverId = -1 } }: ServerStorage,
@@ -118,7 +118,7 @@ function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<S
   ].join("\n"));
 }
 
-/** @throws {CliError} If enough servers with whole data are left to form a quorum. */
+/** @throws {CliError} If enough servers with intact data are left to form a quorum. */
 function refuseIfQuorumSurvives(membership: Membership, sources: readonly Source[]): void {
   const whole = sources.filter(({ survivor }) => survivor.data.state === "whole").map(({ id }) => id ?? -1);
   if (!makeQuorum(membership).contains(new Set(whole))) return;
@@ -130,7 +130,7 @@ function refuseIfQuorumSurvives(membership: Membership, sources: readonly Source
   );
 }
 
-/** @throws {CliError} If the data is of several ensembles. */
+/** @throws {CliError} If the sources hold data from more than one ensemble. */
 function refuseForeignData([first, ...rest]: readonly Source[]): void {
   const own = first.survivor.data;
   // If two servers share one history, one of them is simply behind the other.

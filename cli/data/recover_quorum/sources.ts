@@ -16,7 +16,7 @@ export interface Source {
   readonly memberships: readonly Membership[];
 }
 
-/** @param word A zoo.cfg or a data directory. @throws {CliError} If it has no data. */
+/** @param word Path of a zoo.cfg or a data directory. @throws {CliError} If no data is found there. */
 export function readSource(word: string): Source {
   const storage = findStorage(word);
   const { ensemble, serverId: id } = storage.config;

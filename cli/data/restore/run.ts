@@ -40,7 +40,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   const servers = await resolveServers(flags);
   // Paths in the backup are the server's, so they include the chroot.
   const { chroot } = readConnectionString(servers);
-  // Read before the session is opened, which could expire meanwhile.
+  // Read the backup before opening the session, which could otherwise expire during the read.
   const { tree } = readExactBackup(file);
   const oldPath = withChroot(chroot, path);
   if (tree.store.findPath(oldPath) === noZnode) {

@@ -59,7 +59,7 @@ function runTimed<T>(output: LineOutput, what: string, work: () => T): T {
 
 /** A znode with the size of its subtree. */
 interface MeasuredZnode {
-  /** "" for the root. */
+  /** The znode's path; "" for the root. */
   readonly path: string;
   bytes: number;
   /** Number of descendants. */

@@ -28,7 +28,7 @@ export interface TxnLogFlags {
 /** Text and txns are written in pieces of this size, in bytes. */
 const chunkBytes = 256 * 1024;
 
-/** @returns The exit code. @throws {CliError} If the file cannot be read, or the copy not written. */
+/** @returns The exit code. @throws {CliError} If the file cannot be read, or the copy cannot be written. */
 export function runTxnLog(path: string, flags: TxnLogFlags): ExitCode {
   const damages: string[] = [];
   using reader = new LogFileReader({
@@ -177,7 +177,10 @@ class LogCopy {
     this.#file.writeAt(logHeader, 0);
   }
 
-  /** @param end Where the txn ends in the reader's bytes. */
+  /**
+   * Appends the reader's current txn to the copy.
+   * @param end Offset of the txn's end in the reader's bytes.
+   */
   add({ bytes, start, zxid }: LogFileReader, end: number): void {
     this.#buffer.append(bytes, start, end, zxid);
     if (this.#buffer.length >= chunkBytes) this.#write();

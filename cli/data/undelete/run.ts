@@ -30,7 +30,7 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   // Paths in the logs are the server's, so they include the chroot.
   const { chroot } = readConnectionString(servers);
   const oldPath = withChroot(chroot, path);
-  // Loaded before the session is opened, which could expire meanwhile.
+  // Load the tree before opening the session, which could otherwise expire during the load.
   const tree = flags.at === undefined
     ? loadDeleted(oldPath, flags)
     : await loadMoment(flags.dataDir, flags.at);

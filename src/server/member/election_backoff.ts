@@ -36,7 +36,7 @@ export class ElectionBackoff {
       backoffMs(timeouts.retry.disk, wasSnapshot ? this.#failedSnapshots++ : 0);
   }
 
-  /** A role ended. @returns The delay before the next election, in ms. */
+  /** Records the end of a role. @returns The delay before the next election, in ms. */
   onRoleEnded(nowMs: number, isObserver: boolean): number {
     this.#failures = nowMs - this.#servingSinceMs >= timeouts.retry.successMs ? 0 : this.#failures + 1;
     this.#servingSinceMs = Infinity;

@@ -22,7 +22,7 @@ export interface FollowerPortsOptions {
   readonly peerNetwork: Pick<Network, "dial">;
   readonly logger: Logger;
   find(server: ServerId): EnsembleMember | undefined;
-  /** The followers that could lead; none unless this server leads. */
+  /** @returns The followers that could become leader; empty unless this server is the leader. */
   followers(): readonly Pick<Follower, "id" | "sinceMs" | "heardMs">[];
 }
 
@@ -46,7 +46,7 @@ export class FollowerPorts {
     this.#options = options;
   }
 
-  /** The addresses that accept no connections, by server. */
+  /** The followers' quorum addresses that do not accept connections, by server id. */
   get blocked(): ReadonlyMap<ServerId, string> {
     return new Map(
       this.#options.followers().flatMap(({ id, sinceMs }) => {
@@ -73,12 +73,12 @@ export class FollowerPorts {
     const attempt = () => findOpenAddress(network, quorumAddresses(member), timeouts.report.followerDialMs);
     const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);
-    // The follower notices only a connection that has passed TLS and the login.
+    // Connect again with TLS and login: the follower notices a connection only after both succeed.
     if (isOpen && !port.isOpen && peerNetwork !== network) {
       void findOpenAddress(peerNetwork, quorumAddresses(member), timeouts.handOver.probeMs);
     }
     port.isOpen = isOpen;
-    // A follower that was silent during the last attempt may be cut off altogether.
+    // If the follower was silent during the last attempt, its whole network may be down, not just the port.
     const isHeard = followers().some(({ id, sinceMs, heardMs }) =>
       id === server && sinceMs === port.sinceMs &&
       clock.monotonicMs() - heardMs < timeouts.report.followerDialMs

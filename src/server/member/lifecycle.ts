@@ -46,7 +46,7 @@ export type State =
   | { readonly name: "leaving"; readonly next: DesignatedLeader | null; readonly sinceMs: number }
   /** The server waits before the next election. The wait is zero unless roles keep failing. */
   | { readonly name: "backing off"; readonly untilMs: number }
-  /** A leader proposes nothing more, and answers the writes that it has proposed. */
+  /** Graceful shutdown: the leader proposes no new writes, and answers those already proposed. */
   | { readonly name: "stopping"; readonly untilMs: number }
   | { readonly name: "stopped" };
 
@@ -57,20 +57,23 @@ export type State =
 type HandOverStep =
   /** The successor's quorum port must accept a connection. */
   | { readonly step: "probing port" }
-  /** The successor must ack a txn that changes nothing. */
+  /** The successor must ack a no-op txn, to show that its disk works. */
   | { readonly step: "probing disk"; readonly zxid: Zxid }
   /** New writes wait for the next leader. Earlier ones are applied, so that no log has to be truncated. */
   | { readonly step: "draining" }
-  /** The successor is told. Once it has disconnected, it accepts learners. */
+  /** The leader has notified the successor, and waits for it to disconnect and start accepting learners. */
   | { readonly step: "telling successor" }
-  /** The other learners are told, and disconnect. A TCP reset from here could overtake that packet. */
+  /**
+   * The leader has notified the other learners, and waits for them to disconnect. If the leader closed the
+   * links itself, a TCP reset could overtake the notification.
+   */
   | { readonly step: "telling others" };
 
 type In<Name extends State["name"]> = Extract<State, { name: Name }>;
 
 export interface LifecycleSettings {
   readonly self: ServerId;
-  /** True if `preferredLeaders` names this server. As leader it then never hands over by itself. */
+  /** True if `preferredLeaders` lists this server. Such a leader never hands over automatically. */
   readonly isPreferred: boolean;
 }
 
@@ -78,7 +81,7 @@ export class Lifecycle {
   readonly #settings: LifecycleSettings;
   readonly #backoff: ElectionBackoff;
   readonly #successors = new Successors();
-  /** The facts of the event that is being handled. */
+  /** The server's state at the time of the event being handled. */
   #facts!: Facts;
   #state: State = { name: "starting" };
   /** Rule 4: number of consecutive elected leaders that this learner timed out waiting for. */
@@ -87,7 +90,7 @@ export class Lifecycle {
   #isUnreachable = false;
   /** Rule 4: this leader's quorum fell silent, perhaps due to a blocked port. True until it serves again. */
   #wasCutOff = false;
-  /** The disk has refused txns in this role. Other servers may have them, so their fate is unknown here. */
+  /** True if the disk has refused txns in this role. Other servers may still commit those txns. */
   #hasRefusedTxns = false;
 
   constructor(settings: LifecycleSettings, backoff: ElectionBackoff) {
@@ -158,7 +161,7 @@ export class Lifecycle {
     return effects;
   }
 
-  /** Time has passed, or the facts have changed. */
+  /** Checks timeouts and progress after time has passed or the server's state has changed. */
   #check(): Effect[] {
     const [state, facts] = [this.#state, this.#facts];
     if (facts.isDiskQueueFull && ["joining", "following", "leading"].includes(state.name)) {
@@ -188,7 +191,7 @@ export class Lifecycle {
     }
   }
 
-  // From an election to serving.
+  // Transitions from an election to serving clients.
 
   #enterLooking(): Effect[] {
     return this.#enter({ name: "looking" }, { kind: "look", ineligible: this.#ineligibleReason });
@@ -224,7 +227,7 @@ export class Lifecycle {
     return [{ kind: "report port", isReachable: true }];
   }
 
-  // The end of a role.
+  // Transitions that end a role.
 
   #onEnd(reason: string, next: DesignatedLeader | null): Effect[] {
     const [state, facts] = [this.#state, this.#facts];
@@ -254,7 +257,7 @@ export class Lifecycle {
   }
 
   #onJoinFailed({ leads, sinceMs }: In<"joining">): Effect[] {
-    // Half of the timeout counts as a timeout, since leader and learners begin at different times.
+    // A failure after half of the timeout counts as a timeout: leader and learners start at different times.
     if (this.#facts.nowMs - sinceMs < this.joinTimeoutMs / 2) return [];
     if (!leads) this.#joinTimeouts++;
     if (!leads || this.#facts.hadQuorum) return [];
@@ -274,7 +277,7 @@ export class Lifecycle {
   #checkLeaving({ next, sinceMs }: In<"leaving">): Effect[] {
     const { nowMs, disk, isDiskQueueFull, isLogApplied, isObserver } = this.#facts;
     const wouldLead = next?.leader === this.#settings.self;
-    // A designated leader needs its disk, so it waits for as long as its learners do.
+    // A designated leader needs its disk, so it waits for the disk as long as its learners will wait.
     const waitMs = wouldLead ? timeouts.join.answer.firstMs : timeouts.join.ownDiskMs;
     if (disk === "replacing" || isDiskQueueFull || (disk === "busy" && nowMs < sinceMs + waitMs)) return [];
     if (!isLogApplied) return [{ kind: "apply log" }];
@@ -296,7 +299,7 @@ export class Lifecycle {
     return this.#enter({ name: "stopping", untilMs }, { kind: "pause writes" });
   }
 
-  // The hand-over.
+  // Transitions of a leadership hand-over.
 
   #checkPreferred(): Effect[] {
     if (this.#settings.isPreferred) return [];
@@ -378,7 +381,7 @@ export class Lifecycle {
 }
 
 const stepTimeoutsMs: Record<HandOverStep["step"], number> = {
-  // The dial has its own timeout.
+  // No deadline is needed: the connection attempt has its own timeout.
   "probing port": Infinity,
   "probing disk": timeouts.handOver.probeMs,
   draining: timeouts.handOver.stepMs,

@@ -7,26 +7,26 @@ import type { Follower } from "../../replication/leader/leader_followers.ts";
 /** The leader that a reconfiguration or a hand-over names. The members follow it without an election. */
 export interface DesignatedLeader {
   readonly leader: ServerId;
-  /** True if the leader is known to run Zoon even without its vote: only Zoon's servers take a hand-over. */
+  /** True if the leader is known to run Zoon without seeing its vote: only Zoon accepts a hand-over. */
   readonly runsZoon?: boolean;
 }
 
 export type Event =
-  /** The ports are open. */
+  /** The server has opened its ports and can start. */
   | { readonly kind: "start" }
   | { readonly kind: "elected"; readonly leader: ServerId }
   /** This leader has a quorum, or this learner is up to date. */
   | { readonly kind: "serving" }
   /** A link or the quorum is lost, the disk has failed, or another server is to lead. */
   | { readonly kind: "end"; readonly reason: string; readonly next: DesignatedLeader | null }
-  /** Comes every 100 ms, at the deadline, and when the disk has finished some work. */
+  /** Fires every 100 ms, at the current state's deadline, and when the disk has finished some work. */
   | { readonly kind: "check" }
   | { readonly kind: "disk failed"; readonly wasSnapshot: boolean }
   /** The disk refused txns. "disk failed" and "end" follow. */
   | { readonly kind: "txns refused" }
   /** The quorum port has accepted a connection, such as the leader's probe. */
   | { readonly kind: "port reached" }
-  /** `rqld`, or `ydld` if `to` is null. */
+  /** A hand-over was requested: by `rqld` for server `to`, or by `ydld` if `to` is null. */
   | { readonly kind: "hand over"; readonly to: ServerId | null; readonly reason: string }
   | { readonly kind: "port probed"; readonly server: ServerId; readonly problem: string | null }
   | { readonly kind: "stop"; readonly isGraceful: boolean };
@@ -63,7 +63,7 @@ export interface Facts {
   /** "busy": txns or epochs are not durable yet. "replacing": the tree cannot be used until that ends. */
   readonly disk: "idle" | "busy" | "replacing";
   readonly isDiskQueueFull: boolean;
-  /** Between two roles: the tree has exactly the txns of the log. */
+  /** True if the tree contains exactly the txns in the log. Used between two roles. */
   readonly isLogApplied: boolean;
   /** The tree differs from that of the last leader, and no snapshot has replaced it yet. */
   readonly hasWrongTree: boolean;

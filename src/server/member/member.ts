@@ -61,7 +61,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #lastFailure: string | null = null;
   /** When {@link timer} is due, monotonic ms. */
   #timerMs = Infinity;
-  /** The callback of {@link finishWrites}. */
+  /** The callback passed to {@link finishWrites}, called when the server has stopped. */
   #onStopped = () => {};
 
   constructor(options: ReplicaOptions) {
@@ -369,7 +369,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     });
   }
 
-  /** A learner connected. "early": this server may be about to lead. */
+  /** Handles a learner's connection. @returns "early" if this server is not yet leader, but may be soon. */
   #onLearner(link: QuorumLink): "taken" | "early" | "refused" {
     this.#handle({ kind: "port reached" });
     if (this.#mayLeadSoon) return "early";
@@ -463,7 +463,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     return this.peer instanceof LeaderPeer ? this.peer : null;
   }
 
-  // Handing over.
+  // Leadership hand-over.
 
   yieldLeadership(): string | null {
     const [effect] = this.#handle({ kind: "hand over", to: null, reason: "an operator requested it (ydld)" });
@@ -537,7 +537,9 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     database.log.flush();
   }
 
-  /** A server that cannot join repeats these steps every second, perhaps for days. */
+  /**
+   * Logs a step of joining; at debug level after a failure, since retries may go on every second for days.
+   */
   #logStep(message: string, fields: LogFields): void {
     this.core.world.logger[this.#lastFailure === null ? "info" : "debug"](message, fields);
   }
@@ -563,7 +565,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #setTimer(): void {
     const { clock } = this.core.world;
     const dueMs = Math.min(
-      // No check can run before a scheduled end, which sets the timer again.
+      // While an end of the role is scheduled, no check can run. Ending the role resets the timer.
       this.scheduledEnd === null ? this.#lifecycle.deadlineMs : Infinity,
       this.#election.deadlineMs,
       this.peer?.deadlineMs ?? Infinity,

@@ -38,7 +38,7 @@ export interface MemberElectionHost {
   onPeerLooking(from: ServerId, vote: Vote): void;
   /** This server gives up its role: the elected leader will not lead, or must not. */
   scheduleEnd(reason: string): void;
-  /** @returns True if this server leads, and that voter follows it. */
+  /** @returns True if this server is the leader and `voter` follows it. */
   isFollowing(voter: ServerId): boolean;
   /**
    * Another server sent its membership, as text.
@@ -57,7 +57,7 @@ export class MemberElection {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #host: MemberElectionHost;
-  /** The leader that the last input decided on; null for none. */
+  /** The winning vote, if the last input decided the election; otherwise null. */
   #result: Vote | null = null;
   #hasNewMembership = false;
   /** The leader that {@link #warnOfMissingLeader} has logged in this election, so that it is logged once. */
@@ -164,7 +164,7 @@ export class MemberElection {
     this.#feedElection((nowMs) => this.#voter.look(nowMs));
   }
 
-  /** Sets why this server should not lead, while it looks for a leader; null if it may lead. */
+  /** Sets the reason why this server must not be elected; null if it is eligible. */
   setIneligible(ineligibleReason: IneligibleReason | null): void {
     if (ineligibleReason === this.#ineligibleReason) return;
     this.#ineligibleReason = ineligibleReason;
@@ -257,7 +257,7 @@ export class MemberElection {
     );
   }
 
-  /** Gives the election an input, then does what it decided. */
+  /** Passes an input to the election, then acts on the outcome. */
   #feedElection(input: (nowMs: number) => void): void {
     if (this.#isClosed) return;
     input(this.#clock.monotonicMs());

@@ -22,7 +22,7 @@ export class MemberNetwork {
     });
   }
 
-  /** The network for the quorum port: connections are logged in before the port gets them. */
+  /** The network for the quorum port. It hands over a connection only after the login has succeeded. */
   get withLogins(): Network {
     return this.logins ?? this.withoutLogins;
   }

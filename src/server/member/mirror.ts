@@ -39,7 +39,7 @@ export class Mirror extends Replica<FollowerPeer> {
   #voter: EnsembleMember | undefined;
   /** Number of consecutive voters asked that were not the leader. */
   #refusals = 0;
-  /** True from the moment when {@link #voter} turned out to lead. */
+  /** True once {@link #voter} has answered as the leader. */
   #isLed = false;
   /** True once the mirror has logged that the leader has another history, so that it logs that only once. */
   #isDiverged = false;
@@ -118,7 +118,7 @@ export class Mirror extends Replica<FollowerPeer> {
       isLogged: true,
       data: core.database.summary,
       addresses: voter.addresses,
-      // A leader refuses learners with a newer configuration than its own.
+      // Send version 0, because a leader refuses learners whose configuration is newer than its own.
       configVersion: 0,
       connectLimitTicks,
       opensPortLate: false,
@@ -199,7 +199,7 @@ export class Mirror extends Replica<FollowerPeer> {
       database.endServing();
       hub.becomeIdle();
     }
-    // Prefer a reason from the leader to the report that another voter is not the leader.
+    // Keep the reason for a failure with the leader, rather than overwrite it with another voter's refusal.
     if (this.#isLed || this.#failures === 0) this.#problem = `${voter}: ${reason}`;
     database.log.flush();
     this.#finishLeaving();

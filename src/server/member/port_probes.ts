@@ -17,7 +17,7 @@ export interface PortProbesOptions {
   find(server: ServerId): EnsembleMember | undefined;
   /** This server's client port. A member whose line names no client port probably uses the same number. */
   readonly clientPort: number | undefined;
-  /** A probe has ended. */
+  /** Called when a probe has finished. */
   onProbed(): void;
 }
 
@@ -64,7 +64,7 @@ export class PortProbes {
     const { network, self, find, clientPort } = this.#options;
     const { addresses = [], client, secureClient } = find(server) ?? {};
     const ports = addresses.filter(({ host }) => !isWildcard(host)).flatMap(({ host, quorumPort }) => {
-      // On this machine, the guessed port would be this server's own.
+      // Do not guess the client port of a member on this machine: the guess would be this server's own port.
       const isHere = isLoopback(host) || find(self)?.addresses.some((own) => own.host === host);
       const port = (client ?? secureClient)?.port ?? (isHere ? undefined : clientPort);
       return [{ host, port: quorumPort }, ...port ? [{ host, port }] : []];
@@ -94,7 +94,7 @@ export function findOpenAddress(
 ): Promise<string | null> {
   const dials = addresses.map(({ host, port }) =>
     network.dial(host, port, timeoutMs, () => ignoringEvents).then((socket) => socket.end(), (error) => {
-      // Release 0.2 resets the connection at once.
+      // Zoon 0.2 resets the connection at once, so a reset also means that the port is open.
       if (!String(error).includes("ECONNRESET")) throw error;
     }).then(() => hostAndPort(host, port))
   );

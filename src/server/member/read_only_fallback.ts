@@ -15,7 +15,7 @@ export class ReadOnlyFallback {
     this.#core = core;
   }
 
-  /** An election begins. */
+  /** Starts the timer for read-only mode when an election begins. */
   onLooking(): void {
     const { config: { readOnlyMode, tickMs }, world: { clock } } = this.#core;
     this.cancel();
@@ -26,7 +26,7 @@ export class ReadOnlyFallback {
 
   #serve(): void {
     const { hub, tree, database, world } = this.#core;
-    // Serve only intact data. Even an empty disk may have lost its data.
+    // Serve only intact data. An empty data directory does not qualify, since its data may have been lost.
     if (database.summary.state !== "whole") return;
     hub.startServing(new ReadOnlyRole(hub));
     world.trace?.({ kind: "readOnly", zxid: tree.lastProcessedZxid });

@@ -97,7 +97,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#host.scheduleEnd("the new membership cannot be written to disk");
   }
 
-  // The leader's side.
+  // Reconfiguration on the leader.
 
   /**
    * Gives the membership from zoo.cfg a version. The first leader of an ensemble that can be reconfigured
@@ -193,7 +193,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     return leader ?? self;
   }
 
-  // The side of a follower or observer.
+  // Reconfiguration on a follower or observer.
 
   onLeaderConfig(text: string): void {
     if (!this.#members.isChangeable) return;

@@ -25,7 +25,7 @@ export interface ReplicaOptions {
   readonly self: ServerId;
   readonly core: ServerCore;
   readonly ensemble: EnsembleConfig;
-  /** Clients are served from now on. */
+  /** Called when the server starts serving clients. */
   onServing(mode: ServerMode): void;
   /** The data directory cannot be read: the server must stop. */
   onFatal(error: Error): void;
@@ -40,7 +40,7 @@ export interface ScheduledEnd {
 export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPeer | FollowerPeer>
   implements FollowerPeerHost {
   abstract readonly status: EnsembleStatus;
-  /** The server that this one follows, or itself. */
+  /** Id of the current leader, which may be this server. */
   abstract readonly leaderId: ServerId;
   /** This server as leader; null if it does not lead. */
   abstract readonly leader: LeaderPeer | null;
@@ -69,7 +69,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   /** Set from {@link scheduleEnd} until the end of the event-loop turn. */
   protected scheduledEnd: ScheduledEnd | null = null;
 
-  /** @param zooCfg Its absolute path, if changes of the membership are stored beside it. */
+  /** @param zooCfg Absolute path of zoo.cfg, if membership changes are to be stored next to it. */
   constructor(options: ReplicaOptions, zooCfg?: string) {
     const { self, core, ensemble } = this.options = options;
     this.core = core;
@@ -119,7 +119,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
 
   /** Loads the data. @throws {RecoveryError | CorruptLogError | DiskError} */
   load(): Recovered {
-    // The first snapshot contains /zookeeper/config: Apache's servers show what their snapshot has.
+    // Put /zookeeper/config into the first snapshot: an Apache server shows the value from its snapshot.
     return this.core.load(() => this.reconfiguration.writeConfigZnode());
   }
 
@@ -221,7 +221,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     }
   }
 
-  /** What leaders and learners need of their server. */
+  /** The constructor options that leader and learner peers share. */
   protected get peerParts() {
     const { self, core, ensemble } = this.options;
     return {
@@ -241,7 +241,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     };
   }
 
-  /** What each follower, observer and mirror needs. */
+  /** The constructor options that followers, observers and mirrors share. */
   protected get learnerParts() {
     const { core } = this;
     return {

@@ -34,13 +34,13 @@ export class Waiting {
   readonly #unreached: () => EnsembleMember | undefined;
   /** Why this server needs the data of a leader; null if its own is good. */
   #damage: string | null = null;
-  /** The last leader, if this server refused its data. The votes of an Apache leader do not show why. */
+  /** The last leader, if this server refused its data. An Apache leader's votes do not reveal the cause. */
   #refused: RefusedLeader | null = null;
   /** When the current wait began; Infinity while this server serves. */
   #sinceMs = Infinity;
   /** When the present leader was elected; Infinity while there is none. */
   #electedMs = Infinity;
-  /** Connections may come and go, so each line is logged once. */
+  /** The lines already logged, so that flapping connections do not repeat them. */
   readonly #reported = new Set<string>();
   /** Wall time of the start. Advice uses it to name a new directory, so the name is the same each time. */
   readonly #startMs: number;
@@ -67,7 +67,7 @@ export class Waiting {
     if (clock.monotonicMs() - this.#sinceMs < timeouts.report.waitingMs) return undefined;
     const data = database.summary;
     const { about, next, ifLost, cause: advised } = this.#advise();
-    // A new ensemble with all of its voters waits for nobody.
+    // A new ensemble whose voters are all connected is just in an ordinary election.
     const cause = advised === "new ensemble" && about.length === 0 ? "election" : advised;
     const damage = data.state === "empty" ? "its disk is empty" : database.damage?.problems[0];
     const common = { has: describeData(data, damage), damage, awaited: next.action === "start" ? about : [] };
@@ -135,7 +135,7 @@ export class Waiting {
     return `${start[0]}. If ${are} lost for good, and not just cut off: ${this.#formatStep(ifLost)}`;
   }
 
-  /** An election begins. */
+  /** Records the start of an election. */
   onLooking(): void {
     this.#electedMs = Infinity;
     this.#sinceMs = Math.min(this.#sinceMs, this.#core.world.clock.monotonicMs());
@@ -171,7 +171,7 @@ export class Waiting {
     this.#core.world.logger[isUsual ? "warn" : "error"](message, { reason, has, next });
   }
 
-  /** This server leads, or has the data of its leader. */
+  /** Ends the wait: this server is now the leader, or has synchronized with the leader. */
   onServing(leader: ServerId): void {
     const { clock, logger } = this.#core.world;
     this.#reported.clear();

@@ -15,13 +15,13 @@ export class CommitTimer {
     return Math.max(this.#lastMs, this.#timed?.ms ?? 0) >= timeouts.health.slowCommitMs;
   }
 
-  /** The process has run for `ms` since the last call. */
+  /** Advances the measurement by `ms`, the time that the process has run since the last call. */
   onTimeElapsed(ms: number, proposed: Zxid, applied: Zxid): void {
     if (this.#timed !== undefined) {
       this.#timed.ms += ms;
       if (applied >= this.#timed.zxid) [this.#lastMs, this.#timed] = [this.#timed.ms, undefined];
     }
-    // Only a txn that is new since the last call has a known start.
+    // Start timing only a txn that appeared since the last call: older txns have no known start time.
     const newest = Math.max(proposed, applied);
     if (newest > this.#newest) this.#timed ??= { zxid: newest, ms: 0 };
     this.#newest = newest;

@@ -35,7 +35,7 @@ export class Sickness {
   /** The current sickness, the most serious if there are several; undefined while this server is healthy. */
   get status(): SicknessStatus | undefined {
     const { fsyncs, database } = this.#options;
-    // Txns wait for other files only while the log runs a queued operation, such as writing a new epoch.
+    // Other files delay txns only while the log runs a queued operation, such as writing a new epoch.
     const slow = database.log.hasSteps ? fsyncs.slow : fsyncs.slowLog;
     // Slow commits mean that all disks are slow. This server then does not count as behind.
     const isBehind = database.isTreeAhead && !this.#commits.isSlow;
@@ -52,7 +52,7 @@ export class Sickness {
     this.#past.set("standstill", { reason, atMs: clock.monotonicMs() });
   }
 
-  /** @returns The tasks that time the disk. */
+  /** @returns The periodic tasks that measure the disk's latency. */
   tasks(): PeriodicTask[] {
     return [
       { everyMs: timeouts.health.checkMs, run: (nowMs) => this.#check(nowMs) },
