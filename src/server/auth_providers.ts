@@ -27,7 +27,7 @@ export function makeAuthProviders(
   const { sasl, ensembleNames } = config.auth;
   if (ensembleNames !== undefined) providers.push(new EnsembleAuth(ensembleNames, metrics.ensembleAuth));
   if (sasl?.kerberos !== undefined && kerberos === undefined) {
-    throw new GssError("Kerberos is not available here");
+    throw new GssError("Kerberos is not available in this environment");
   }
   const beginContext = sasl?.kerberos && kerberos?.(sasl.kerberos);
   if (sasl !== undefined) providers.push(new SaslAuth(hasher, random, sasl, beginContext));

@@ -218,7 +218,7 @@ export class ServerCore {
     const { ttlCreation } = this.config.tree;
     if (this.tree.hasTtlZnodes && (ttlCreation === "without zoo.cfg" || ttlCreation === "where some exist")) {
       this.world.logger.warn(
-        "The database has TTL znodes, and Apache ZooKeeper deletes them when it opens it without extendedTypesEnabled=true: add that line to zoo.cfg",
+        "The database has TTL znodes, which Apache ZooKeeper deletes at startup unless extendedTypesEnabled=true is set: add that line to zoo.cfg",
       );
     }
     return recovered;

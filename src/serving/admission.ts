@@ -148,7 +148,7 @@ export class Admission {
     }
     if (length > frameBytesMax) metrics.largeRequestsRejected.add(1);
     this.#warn(
-      "Client disconnected: it sent a frame of impossible length. For larger requests raise jute.maxbuffer",
+      "Client disconnected: it sent a frame with an invalid length. For larger requests raise jute.maxbuffer",
       client,
       {
         length,
@@ -170,7 +170,7 @@ export class Admission {
   /** @param setting What to turn off in ClickHouse's configuration. */
   onKeeperProtocol(client: Connection, setting: string): void {
     this.#warn(
-      "Client disconnected: it is a ClickHouse server that asks for a protocol of ClickHouse Keeper. Turn this setting off in its <zookeeper> section",
+      "Client disconnected: it is a ClickHouse server that requested a ClickHouse Keeper protocol. Turn this setting off in its <zookeeper> section",
       client,
       { setting },
     );

@@ -221,9 +221,12 @@ export class ClientSessions {
     }
     this.local.remove(id);
     connection.session = session;
-    this.#options.logger.info("Local session becomes global: its client creates an ephemeral", {
-      session: sessionIdToHex(id),
-    });
+    this.#options.logger.info(
+      "Upgrading a local session to global: its client is creating an ephemeral znode",
+      {
+        session: sessionIdToHex(id),
+      },
+    );
     return ErrorCode.ok;
   }
 

@@ -85,7 +85,7 @@ export class HeldConnections {
     const epoch = epochOf(this.#options.tree.lastProcessedZxid);
     // If an epoch was skipped, its leader may have moved sessions without writing move marks.
     if (epoch !== this.#epoch && epoch !== this.#epoch + 1) {
-      return this.closeAll("the leader changed more than once meanwhile");
+      return this.closeAll("the leader changed more than once");
     }
     for (const connection of this.#held.keys()) this.#clients.adoptHeldSession(connection);
     if (epoch !== this.#epoch) return this.#release();
@@ -108,7 +108,7 @@ export class HeldConnections {
       this.#clients.undoLostUpgrade(connection);
       writesSentAgain += connection.release();
     }
-    this.#options.logger.info("Clients are served again on their connections", {
+    this.#options.logger.info("Resumed serving clients on their existing connections", {
       clients: connections.length,
       writesSentAgain,
       waitedMs: Math.round(this.#options.clock.monotonicMs() - this.#sinceMs),

@@ -37,7 +37,7 @@ export function readRevocationLists(file: Uint8Array): RevocationList[] {
   const text = file[0] === Tag.sequence ? toPem(label, file) : normalizeText(file);
   const blocks = parsePemBlocks(text).filter((each) => each.label === label);
   if (blocks.length === 0) {
-    throw new StoreError("there is no list of revoked certificates in it (X509 CRL), as PEM or DER");
+    throw new StoreError("it contains no list of revoked certificates (X509 CRL) in PEM or DER format");
   }
   try {
     return blocks.map(({ text: pem, der }) => ({ pem, ...parseRevocationList(der) }));

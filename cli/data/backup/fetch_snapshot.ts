@@ -64,7 +64,7 @@ async function receive(
     }
     if (tries === triesMax) {
       throw failure(
-        `${server} took writes during each of ${triesMax} snapshots, and Apache's snapshots are not exact then. Save its data ` +
+        `${server} received writes during all ${triesMax} attempts, which makes Apache's snapshots inexact. Save its data ` +
           "directory instead, on its machine: zoon backup save DIR FILE",
       );
     }
@@ -133,6 +133,6 @@ function explainRefusal(status: number, body: string): string {
     return `${reason}. Log in as the super user with --auth digest:super:password`;
   }
   return /^Unknown command/.test(reason)
-    ? "it is older than ZooKeeper 3.9, and has no snapshots over HTTP"
+    ? "it is older than ZooKeeper 3.9, and cannot send snapshots over HTTP"
     : reason;
 }

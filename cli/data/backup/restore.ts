@@ -51,7 +51,7 @@ export async function restoreBackup(
   }
   await refuseRunning(
     targets,
-    "Stop them, restore the same backup on all of them, and then start them. To give one member its data back, start it with an empty data directory instead",
+    "Stop them, restore the same backup on all of them, and then start them. To recover the data of a single member, start it with an empty data directory instead",
   );
   const { tree, zxid, sessions, ephemerals } = readExactBackup(file);
   const moved = replaceWithTree(tree, targets);

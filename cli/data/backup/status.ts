@@ -37,7 +37,7 @@ interface BackupStatus extends Omit<SnapshotSummary, "zxid" | "isExact" | "newes
 const digestTexts = {
   matches: "matches: exact at this zxid",
   differs: `differs: ${fuzzyRemedy}`,
-  absent: "none in the file. The backup is consistent only if nobody wrote while it was taken",
+  absent: "none in the file. The backup is consistent only if there were no writes while it was taken",
 } as const;
 
 function formatStatus(status: BackupStatus): string {

@@ -22,7 +22,7 @@ export function defineHistoryCommand() {
     .argument("<path>", "path of the znode, which need not exist any more")
     .addOption(dataDirOption())
     .option("--below", "also show changes of znodes below it")
-    .option("--since <time>", "leave out earlier changes")
+    .option("--since <time>", "show only changes since this time")
     .option("--json", "print one JSON object for each change")
     .addHelpText("after", more)
     .action(async (path, flags) => {

@@ -38,7 +38,7 @@ export function defineMirrorCommand() {
       wholeNumberParser(0, 65_535),
     )
     .option("--client-address <host>", "address for clients who read the copy (default: 127.0.0.1)")
-    .option("--config <file>", "a zoo.cfg with the keys for connections between the servers")
+    .option("--config <file>", "a zoo.cfg with the settings for connections between servers")
     .option("--promote", "turn the copy into a separate ensemble")
     .option("--members <hosts>", "with --promote: hosts of the new ensemble (default: a single server)")
     .option("--json", "print JSON: a line for each change and every 10 seconds")

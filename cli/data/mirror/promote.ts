@@ -32,7 +32,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   }
   const zooCfg = join(resolve(directory), "zoo.cfg");
   if (existsSync(zooCfg)) {
-    throw wrongUsage(`${zooCfg} exists: move it away, as the new ensemble gets one of its own`);
+    throw wrongUsage(`${zooCfg} exists: move it elsewhere, as a new zoo.cfg is written for the new ensemble`);
   }
   const servers = buildServerLines(flags.members);
   const storage = makeMirrorStorage(directory);

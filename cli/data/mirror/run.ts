@@ -95,7 +95,7 @@ async function checkSourceAndDirectory(
 ): Promise<{ readonly membership: Membership | undefined }> {
   const { servers, chroot } = readConnectionString(source);
   if (chroot !== "") {
-    throw wrongUsage(`name the servers without a path: ${source}. The copy has all znodes`);
+    throw wrongUsage(`name the servers without a path: ${source}. A mirror always copies all znodes`);
   }
   if (existsSync(directory) && !statSync(directory).isDirectory()) {
     throw wrongUsage(`${directory} is a file: name a directory for the copy`);

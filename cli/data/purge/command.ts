@@ -20,7 +20,12 @@ export function definePurgeCommand() {
   return new Command("purge")
     .description("Delete old snapshots and txn logs.")
     .argument("[directories...]", "dataDir; or dataLogDir and dataDir (default: those in zoo.cfg)")
-    .option("-n, --keep <count>", "snapshots to keep, at least 3", wholeNumberParser(3, 1_000_000), 3)
+    .option(
+      "-n, --keep <count>",
+      "number of snapshots to keep, at least 3",
+      wholeNumberParser(3, 1_000_000),
+      3,
+    )
     .option("--older-than <time>", "keep the files needed to go back this far, such as 7d")
     .option("--dry-run", "only print what would be removed")
     .addHelpText("after", more)

@@ -61,7 +61,7 @@ export async function recoverQuorum(
   const gone = members.filter(({ id }) => id !== own.id).map(({ id }) => id);
   writeOut(formatRecoveryPlan(own.id, gone, best, sources));
   if (!yes && !/^y(es)?$/i.test(prompt("Go on? (yes/no)")?.trim() ?? "")) {
-    throw failure("nothing was changed. Scripts need --yes");
+    throw failure("nothing was changed. Use --yes to skip the confirmation");
   }
   const moved = replaceWithTree(best.survivor.tree, [{ ...target, old }], {
     kind: "recover-quorum",

@@ -27,7 +27,7 @@ export function defineRestoreCommand() {
     .description("Restore a subtree from a backup into a running ensemble.")
     .argument("<file>", "a backup that zoon backup save wrote, or another snapshot file")
     .requiredOption("--path <path>", "the znode to restore, with its subtree")
-    .option("--to <path>", "where to put it (default: where it was)")
+    .option("--to <path>", "destination path (default: the original path)")
     .option("--dry-run", "only print the differences, the planned changes and the plan's id")
     .option("--plan <id>", planHelp)
     .option("--show-data", showDataHelp)

@@ -29,7 +29,7 @@ export function defineUndeleteCommand() {
   return createClientCommand("undelete")
     .description("Restore a deleted znode and its subtree.")
     .argument("<path>", "path of the deleted znode")
-    .option("--to <path>", "put it back at another path, whose parent exists")
+    .option("--to <path>", "restore it to another path; the parent must exist")
     .option("--at <time|zxid>", "use the state at this time (default: before it was deleted)")
     .addOption(dataDirOption())
     .option("--dry-run", "only print what would be done, and the id of that plan")

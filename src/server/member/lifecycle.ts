@@ -304,7 +304,7 @@ export class Lifecycle {
   #checkPreferred(): Effect[] {
     if (this.#settings.isPreferred) return [];
     const to = this.#successors.choosePreferred(this.#facts.followers, this.#facts.nowMs);
-    return to === undefined ? [] : this.#beginHandOver(to, "preferredLeaders names it");
+    return to === undefined ? [] : this.#beginHandOver(to, "it is listed in preferredLeaders");
   }
 
   #onHandOverAsked(asked: ServerId | null, reason: string): Effect[] {

@@ -212,7 +212,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
         this.applyLog();
         return this.#check();
       case "probe port":
-        logger.info("Handing the leadership over", { to: effect.server, reason: effect.reason });
+        logger.info("Handing over leadership", { to: effect.server, reason: effect.reason });
         return void this.#probePort(effect.server);
       case "propose no-op":
         return leader!.role!.proposeNoOp();
@@ -311,7 +311,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     hub.turn.begin();
     this.readOnly.end();
     trace?.({ kind: "state", state, leader: vote.leader });
-    this.#logStep("A leader is elected", { leader: vote.leader, state, round: vote.electionEpoch });
+    this.#logStep("Leader elected", { leader: vote.leader, state, round: vote.electionEpoch });
     this.#availability.onElected(clock.monotonicMs());
     const peer = state === "LEADING" ? this.#makeLeader() : this.#makeFollower(vote.leader, state, runsZoon);
     this.reconfiguration.onElected();

@@ -296,7 +296,7 @@ export class MemberElection {
         this.#host.scheduleEnd(
           candidacy === "forfeits"
             ? "another voter has all of this server's txns, plus committed txns that this server lacks"
-            : "an operator has let a member continue without this server",
+            : "an operator has told a member to continue without this server",
         ),
       send: (to, notification) => {
         // This leader's quorum port may be blocked. Send no vote, so that followers do not try it again.

@@ -68,7 +68,7 @@ export class MemberPorts {
       logger.warn("A port is open to everybody", { reason: formatPlaintextPortWarning(member) });
     }
     if (secureClient !== undefined && secureClient.port !== secure?.port) {
-      logger.warn("The new port for TLS opens at the next start", { port: secureClient.port });
+      logger.warn("The new TLS port will be opened after a restart", { port: secureClient.port });
     }
     // A `server.N` line without a client port leaves the client ports as they are.
     if (client === undefined && secureClient === undefined) return;

@@ -110,10 +110,10 @@ export class Waiting {
     return {
       cause,
       reason:
-        `the leader, ${server}, orders it to truncate committed txns. Apache does that if its txn log has a gap`,
+        `the leader, ${server}, tells this server to truncate committed txns. Apache does that if its txn log has a gap`,
       next:
         `stop ${server}, and start it again with the JVM flag ${snapshotOnlyFlag}. If this server still does not ` +
-        `join, the others have another history: ${moveAway}`,
+        `join, the other servers have another history: ${moveAway}`,
     };
   }
 
@@ -183,7 +183,7 @@ export class Waiting {
     this.#damage = null;
     if (leader === this.#core.config.serverId) {
       return logger.error(
-        "This server leads with data that differed from its last leader's: no other server could lead",
+        "This server is the leader although its data differed from the previous leader's: no other server could lead",
         {
           remedy: "compare the servers' data, and report this as a bug",
         },
@@ -210,7 +210,7 @@ export class Waiting {
           leader === undefined || world.clock.monotonicMs() - this.#electedMs < timeouts.report.unreachedMs
         ) return "wait";
         const ports = formatQuorumAddresses(leader);
-        return `check that the others reach ${ports}, the quorum port of the elected server ${leader.id}`;
+        return `check that the other servers can reach ${ports}, the quorum port of the elected server ${leader.id}`;
       }
       case "start":
         return `start ${where}`;
