@@ -6,7 +6,7 @@ import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 
 type Definitions = Readonly<Record<string, () => Promise<CommandUnknownOpts>>>;
 
-/** Commands by their heading in the help. */
+/** The visible commands, grouped by their heading in the help. */
 const shown: Readonly<Record<string, Definitions>> = {
   "Main commands:": {
     server: async () => (await import("./server/command.ts")).defineServerCommand(),

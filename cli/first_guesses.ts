@@ -1,4 +1,4 @@
-/** Advice for a first word that is not a command of `zoon`, but that a new user would try. */
+/** Suggestions for unknown `zoon` commands that new users are likely to try. */
 import { quoteForShell } from "./lib/kit/text/shell_word.ts";
 import { nodeActions } from "./lib/servers/node_actions.ts";
 import { commandTable } from "./shell/command_table.ts";

@@ -7,13 +7,13 @@ import { failIfUnfinished } from "./lib/kit/process/unfinished.ts";
 import { buildProgram, runProgram } from "./lib/kit/program.ts";
 import { scriptFlag, sourcesEnvFiles, translateScriptCall } from "./setup/zk_scripts/names.ts";
 
-// The runtime would add its process id and a hint for developers to the client's warnings.
+// Replace the runtime's warning handler, which adds a process id and a debugging hint to each warning.
 process.removeAllListeners("warning");
 process.on("warning", ({ name, message }) => {
   if (!printedWarnings.has(message)) writeErr(`${name === "ZoonWarning" ? "" : `${name}: `}${message}\n`);
 });
 
-/** @returns The arguments. If run as one of ZooKeeper's scripts, the equivalent command comes first. */
+/** @returns The arguments, prefixed with the equivalent command if zoon was run as a ZooKeeper script. */
 async function readWords(calledAs: string, given: readonly string[]): Promise<string[]> {
   if (given[0] === scriptFlag && given.length > 1) return translateScriptCall(given[1], given.slice(2));
   if (!sourcesEnvFiles(calledAs)) return translateScriptCall(calledAs, given);
@@ -23,7 +23,7 @@ async function readWords(calledAs: string, given: readonly string[]): Promise<st
   );
 }
 
-/** @returns The arguments, changed if they ask `help` for a page of the manual and not for a command. */
+/** Rewrites `help PAGE` to the guide command. @returns Any other arguments unchanged. */
 async function routeHelp(words: string[]): Promise<string[]> {
   if (words[0] !== "help" || !isUnknown(words[1])) return words;
   return (await import("./setup/guide/command.ts")).toGuideCall(words.slice(1)) ?? words;
@@ -46,7 +46,7 @@ async function main(): Promise<void> {
     words,
     (message) => writeErr(addPriority("error", `zoon: ${message}\n`)),
   );
-  // Not process.exit: what was written to a pipe must still go out.
+  // Do not call process.exit, which could discard output that is still buffered for a pipe.
   if (exitCode !== undefined) process.exitCode = exitCode;
   if (hasOutputFailed()) process.exitCode ||= ExitCode.failed;
 }

@@ -15,7 +15,7 @@ import { buildResult, type Result } from "./result.ts";
 import { runRound } from "./round.ts";
 import { fetchServerFacts, type ServerFacts, type Target, watchFsyncs } from "./target.ts";
 
-/** What one load has measured. */
+/** The measurements of one run of a load. */
 export interface Measurement {
   readonly outcome: Outcome;
   readonly result: Result;
@@ -33,9 +33,9 @@ export interface Cluster {
 }
 
 export interface RoundSettings {
-  /** Names the round in the progress line. */
+  /** Label of the round in the progress line. */
   readonly label: string;
-  /** Fields for the JSON object of each second; undefined without `--ticks`. */
+  /** Extra fields for the JSON object that `--ticks` prints each second; undefined without that flag. */
   readonly ticks?: object;
   readonly keepsLedger?: boolean;
   /** Called when the warm-up begins. */
@@ -43,7 +43,7 @@ export interface RoundSettings {
   onInterval?(interval: Interval): void;
 }
 
-/** Runs loads on one ensemble. It creates the znodes that they need, and {@link cleanUp} deletes those. */
+/** Runs loads on one ensemble, and creates the znodes that they need. {@link cleanUp} deletes the znodes. */
 export class Bench {
   readonly target: Target;
   /** What each server reported about itself before the first load. */
@@ -161,7 +161,7 @@ export class Bench {
   }
 }
 
-/** @returns A text that is equal for loads that can use the same znodes. */
+/** @returns A key that is the same for loads that can share their znodes. */
 function describeShape({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): string {
   return [keyCount, valueBytesMin, valueBytesMax].join();
 }

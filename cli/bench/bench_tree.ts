@@ -22,7 +22,7 @@ const removalMaxMs = 120_000;
 /** Deletion is abandoned if no server has granted a session for this long. */
 const absenceMaxMs = 5_000;
 
-/** The parent znode of a run on one ensemble. */
+/** The subtree that holds the znodes of one run on one ensemble. */
 export class BenchTree {
   /** The paths of all trees of this process. */
   static readonly ownPaths = new Set<string>();
@@ -54,7 +54,7 @@ export class BenchTree {
     });
   }
 
-  /** @returns The parents of all runs on this ensemble; none if the root cannot be listed. */
+  /** @returns The parent znodes of all bench runs on this ensemble; empty if `/` cannot be listed. */
   async listSiblings(): Promise<{ path: string; createdMs: number }[]> {
     try {
       await using client = await this.#open();
@@ -71,7 +71,7 @@ export class BenchTree {
     }
   }
 
-  /** @returns The command that deletes the parent of a run. */
+  /** @returns The shell command that deletes a run's parent znode and everything below it. */
   formatRemovalCommand(path: string): string {
     return `${getProgramName()} shell -s ${quoteForShell(this.hosts)} deleteall ${path}`;
   }

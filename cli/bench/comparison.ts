@@ -18,7 +18,9 @@ import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./sta
 export interface Method {
   /** The figure to compare. Under `--rate` it is the median latency, as all variants have the same rate. */
   readonly figure: "opsPerSecond" | "p50Ms" | "highestRate" | "pauseMs";
-  /** Where the variants come from. Runs in "files" were not interleaved. A plain run is a one-item "list". */
+  /**
+   * Source of the variants; a plain run is a "list" with one item. Runs from "files" were not interleaved.
+   */
   readonly source: "list" | "against" | "files";
   /** The value of `--fail-if-slower`. */
   readonly slowerMax?: number;
@@ -52,10 +54,10 @@ interface FigurePair {
   readonly a: number;
   readonly b: number;
   readonly bToA: number;
-  /** The rounds of A and of B. */
+  /** Median and spread of the figure over the rounds of A (`one`) and of B (`other`). */
   readonly one: Spread;
   readonly other: Spread;
-  /** A divided by B, for each pair of rounds. Only `--json` has it, for scripts that read it. */
+  /** A divided by B, over all pairs of rounds. Only the `--json` output includes this ratio. */
   readonly ratio: Spread;
 }
 
@@ -71,15 +73,15 @@ interface FigureEstimate extends Estimate {
   readonly operation: string;
 }
 
-/** The estimate that the report's answer quotes. */
+/** The estimate that is quoted in the conclusion of the report. */
 export interface Verdict extends FigureEstimate {
   /**
    * Estimates for all requests and then, with `--rate` or saved runs, for each operation's median latency.
    */
   readonly estimates: readonly FigureEstimate[];
-  /** True if the interval does not contain 1. */
+  /** True if the confidence interval of the ratio does not contain 1. */
   readonly isDifferent: boolean;
-  /** How much slower B is, such as 0.2; negative if it is faster. */
+  /** B's slowdown as a fraction (0.2 is 20 % slower); negative if B is faster. */
   readonly slower: number;
   readonly text: string;
 }
@@ -91,10 +93,10 @@ export interface Comparison {
 
 export const warmUpAdvice = "Measure again when the servers are warm, or with a longer --warmup.";
 
-/** Bounds of an interval that are further apart than this factor are not worth printing. */
+/** A confidence interval is not printed if its bounds differ by more than this factor. */
 const usefulRangeMax = 100;
 
-/** Under `--rate`, the latencies of earlier releases included up to this much of the bench's own timer. */
+/** Under `--rate`, earlier releases counted up to this much of the bench's own timer delay as latency. */
 const oldTimerMs = 1;
 
 /** @returns 0 if the result has no samples of the figure. */
@@ -149,7 +151,7 @@ function comparePair(
     p99Ms: read(operation, "p99Ms")?.figure ?? null,
   }));
 
-  // Two runs that are too short for alternating rounds can still be compared segment by segment.
+  // Saved runs, and `--against` runs with a single round, are compared segment by segment.
   const hasParts = !tookTurns || (a.length === 1 && source === "against" && figure !== "highestRate");
   const { mix, rate } = sides[0].parameters;
   // Saved runs are also compared by operation: one may be clearly slower while the total rate is uncertain.
@@ -186,7 +188,8 @@ function comparePair(
       });
     const sureShare = ([result]: SavedResult[], ms: number) =>
       !isLatency || rate === null || result.excludesTimer ? 1 : Math.max(0.01, 1 - oldTimerMs / ms);
-    // The ratio of the totals is not quite the mean ratio of the rounds.
+    // The ratio of the totals differs slightly from the mean ratio of the rounds, so the bounds must cover
+    // it.
     const bounds = {
       low: Math.min(low, ratio) * sureShare(b, after),
       high: Math.max(high, ratio) / sureShare(a, before),
@@ -335,7 +338,7 @@ export function isTooCloseToLimit({ ratio, low, high, allowance, figure }: Verdi
   return Math.abs(Math.log(ratio / limit)) < allowance && Math.log(high / low) < 4 * allowance;
 }
 
-/** @returns True if more rounds would add nothing to the answer. */
+/** @returns True if more rounds would not improve the verdict. */
 function isSettled(verdict: Verdict, slowerMax?: number): boolean {
   const { ratio, low, high } = verdict.isDifferent ? verdict : selectDecisiveEstimates(verdict.estimates)[0];
   // The interval is within 12 % of the ratio, or is narrow compared with a large difference.
@@ -373,7 +376,7 @@ export function chooseNextStep(
   const done = sides[0].results.length;
   const hasFailed = sides.some(({ total }) => total.all.failed > 0 || total.problem !== null);
   const wasCold = ([first, , third]: number[]) => third > 1.1 * first;
-  // Three rounds are too few to test for a trend, but a steep start is plain to see.
+  // Three rounds are too few to test for a trend, but enough to detect a sharp speed-up.
   if (done === 3 && !hasFailed && sides.some((side) => wasCold(measureSpeedByThirds(side, figure)))) {
     return "warm up";
   }

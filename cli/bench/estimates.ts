@@ -6,7 +6,7 @@
  */
 import { geometricMeanOf, meanOf, splitEvenly, sumOf } from "./statistics.ts";
 
-/** A measured ratio, and the interval in which the true one lies. */
+/** A measured ratio and its confidence interval. */
 export interface Estimate {
   readonly ratio: number;
   readonly low: number;
@@ -16,7 +16,7 @@ export interface Estimate {
   readonly trend: Trend;
 }
 
-/** A straight line through the logarithms of a ratio over time. */
+/** A linear fit of the logarithm of a ratio over time. */
 interface Trend {
   /** The change per second of measurement. */
   readonly slope: number;
@@ -34,7 +34,10 @@ interface Trend {
 const pairedAllowance = 0.03;
 const apartAllowance = 0.05;
 
-/** Accepted probability that noise makes any confidence interval of a run wrong, or fakes a trend. */
+/**
+ * Significance level: the accepted probability that noise causes a wrong confidence interval or a false trend
+ * in a run.
+ */
 const risk = 0.02;
 /** How long a trend is assumed to continue. */
 const trendSeconds = 120;
@@ -49,7 +52,9 @@ export function hasTrend({ trend: { slope, margin } }: Pick<Estimate, "trend">):
   return Math.abs(slope) > margin;
 }
 
-/** @returns True if the variants differ, but the gap may be shrinking as fast as a cold server warms up. */
+/**
+ * @returns True if the variants differ, but the gap may be closing because one of them is still warming up.
+ */
 export function mayBeCatchingUp(estimate: Estimate): boolean {
   const { ratio, trend: { slope, margin } } = estimate;
   const gap = Math.log(ratio);
@@ -89,7 +94,9 @@ function fitTrend(ratios: readonly number[], stepMs: number, allowance: number):
   return { slope, margin: Math.max(margin, allowance / (times.at(-1)! - times[0])) };
 }
 
-/** If there is a trend, widen the interval to where the trend would take the ratio. */
+/**
+ * Builds the confidence interval. If the ratio has a trend, the interval also covers its extrapolated value.
+ */
 function estimate(ratio: number, logNoise: number, allowance: number, trend: Trend, runMs: number): Estimate {
   const factor = Math.exp(logNoise + allowance);
   // The measured ratio applies to the middle of the run.
@@ -101,7 +108,9 @@ function estimate(ratio: number, logNoise: number, allowance: number, trend: Tre
 interface PairedRun {
   /** The ratios of the rounds that were left out as warm-up. */
   readonly warmUps: readonly number[];
-  /** Ratios of all variants. A variant may be steady by luck, so it gets at least half their mean noise. */
+  /**
+   * Ratios of all variants. One may look steady by chance, so its noise is taken as at least half the mean.
+   */
   readonly all: readonly (readonly number[])[];
   /** Number of estimates in the run. The error probability is divided among them. */
   readonly count: number;
@@ -130,7 +139,7 @@ export function estimateFromPairs(
     );
   const own = estimateWithTrendOf(ratios);
   if (!mayBeCatchingUp(own)) return own;
-  // Noise can hide the slow tail of a warm-up, but a steep start still reveals the warm-up.
+  // Noise can hide the slow end of a warm-up, so fit the trend again with the steeper warm-up rounds.
   const whole = estimateWithTrendOf([...warmUps, ...ratios]);
   return hasTrend(whole) ? whole : own;
 }

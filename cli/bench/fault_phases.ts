@@ -29,7 +29,7 @@ export class FaultPhases {
     // A fault's phase goes on until the requests that it delayed have their replies.
     const oldestMs = phase?.isAffected ? fromMs - (tally.maxMs ?? Infinity) : fromMs;
     const isAffected = faults.some((fault) => fault.fromMs < atMs && oldestMs < fault.toMs + aftermathMs);
-    // Intervals after the measurement only wait for the last replies.
+    // Start no new phase after the measurement has ended: those intervals only collect the last replies.
     if (phase === undefined || (phase.isAffected !== isAffected && fromMs < this.#durationMs)) {
       this.#phases.push(phase = { isAffected, fromMs, toMs: fromMs, tally: new Tally() });
     }

@@ -24,16 +24,16 @@ export const remedies = { kill: "start", stop: "start", pause: "resume", cut: "h
 
 /** How long to wait for a `run:` command at the end. It may be a server running in the foreground. */
 const commandWaitMs = 10_000;
-/** How long the next round waits for a server that a fault has hit. */
+/** Maximum time to wait, before the next round, for a server to rejoin after a fault. */
 const rejoinMs = 20_000;
 /** Faults that are closer together than this are reported with one common outage. */
 const togetherMs = 100;
 
-/** The ensemble that faults hit. */
+/** The ensemble that faults are injected into. */
 export interface LocalEnsemble {
   /** Undefined if no local ensemble owns the servers. Only `run:` is possible then. */
   readonly dataDir: string | undefined;
-  /** Variables for the commands of `run:`. */
+  /** Environment variables for `run:` commands. */
   readonly env: Readonly<Record<string, string>>;
   readonly fsyncDelayMs: number;
 }
@@ -77,7 +77,7 @@ export function isCleanFaultRun({ events, writes }: FaultReport): boolean {
   return writes.missing === 0 && events.every(({ problem }) => problem === null);
 }
 
-/** @returns The worst figures of these faults. */
+/** @returns The longest outage and the longest request wait during these faults. */
 export function measureOutage(events: FaultReport["events"]): RoundFigures {
   const longest = (name: "silenceMs" | "writeSilenceMs" | "longestWaitMs") =>
     maxOf(events.map((event) => event[name] ?? 0));
@@ -200,7 +200,10 @@ export class Faults {
     }
   }
 
-  /** A kill or stop without a duration ends immediately: the ensemble continues without that server. */
+  /**
+   * When each fault was in effect. A permanent kill or stop counts as instantaneous, since the ensemble
+   * continues without that server.
+   */
   get #spans(): FaultSpan[] {
     return this.#events.flatMap(({ fault, action, node, atMs, endedAtMs }) => {
       if (action !== "run" && node === null) return [];

@@ -15,7 +15,9 @@ export interface Figure<Name extends string = string> {
   readonly title: string;
   /** @returns The figure's value, formatted for a table. */
   format(value: number): string;
-  /** Set for an optional column. Comparisons omit these; narrow terminals drop the highest value first. */
+  /**
+   * Marks an optional column, which comparisons omit. Narrow terminals drop the highest-numbered one first.
+   */
   readonly expendable?: number;
 }
 
@@ -36,7 +38,7 @@ function defineLatency<Name extends string>(
   };
 }
 
-/** The label is the name of a latency in `--goal` and in charts. */
+/** The latency statistics. Each label is the name used in `--goal` and in charts. */
 export const latencyFigures = [
   defineLatency("p50Ms", "p50", (tally) => tally.quantileMs(0.5)),
   defineLatency("p90Ms", "p90", (tally) => tally.quantileMs(0.9), 1),
@@ -55,7 +57,7 @@ export const rateFigure: Figure<"opsPerSecond"> = {
 /** Figures for a group of requests: one operation, one phase of a fault, or all requests. */
 export const requestFigures = [rateFigure, ...latencyFigures];
 
-/** Figures of a whole round. A round has only those that apply to it. */
+/** Figures that describe a whole round. Not every figure applies to every round. */
 export const roundFigures = [
   // The highest rate that a search found; 0 if no rate met the goal.
   { name: "highestRate", csv: "highest_rate", title: "highest rate", format: formatInteger },
@@ -89,7 +91,7 @@ export function mapFigures<Each extends Figure, Value>(
   return Object.fromEntries(fields) as Record<Each["name"], Value>;
 }
 
-/** @returns The figures of requests that were made in this time. Without samples a latency is null. */
+/** @returns Count, rate and latencies of the tallied requests. Latencies are null if there are no samples. */
 export function measureRequests(tally: Tally, measuredMs: number) {
   return {
     count: tally.done,

@@ -8,7 +8,7 @@ const printers = ["--json", "--csv", "--markdown"];
 
 const isReport = (word = "") => /^[^:]*\.json$/i.test(word);
 
-/** `zoon bench`, or one of its commands. */
+/** `zoon bench` or one of its subcommands, with hints for common argument mistakes. */
 export class CommandWithHints extends Command {
   override parseOptions(args: string[]): { operands: string[]; unknown: string[] } {
     // Commander would call `--json=out.json` an unknown option.

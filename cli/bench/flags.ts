@@ -16,10 +16,10 @@ export interface SizeRange {
 /** Maximum size of a value, in bytes. From 1 MiB up, the servers need a higher `jute.maxbuffer`. */
 const sizeMax = 60 * 1024 * 1024;
 export const rateMax = 10_000_000;
-/** Requests per second of `zoon bench check`: small, medium and large. */
+/** Request rates (per second) of the small, medium and large loads of `zoon bench check`. */
 export const checkRates = { s: 1_100, m: 11_000, l: 55_000 };
 
-/** Reads `100`, `4k` or `0-4k`, in bytes. k, KB and KiB all mean 1024. */
+/** Parses a size or range in bytes: `100`, `4k` or `0-4k`. k, KB and KiB all mean 1024. */
 export function range(text: string): SizeRange {
   const [min, max = min] = text.split("-", 2).map(parseValueSize);
   if (min < 0 || max < min || max > sizeMax || text.split("-").length > 2) {
@@ -46,7 +46,7 @@ export function count(max: number): (text: string) => number {
   };
 }
 
-/** The values of a flag. `typed` has each as the user wrote it. */
+/** The parsed values of a list flag. `typed` holds their original text. */
 export type List<T> = readonly T[] & { readonly typed?: readonly string[] };
 
 /** @returns A parser of one value or a comma-separated list. */
@@ -67,13 +67,15 @@ export function serverCount(text: string): number {
   throw new InvalidArgumentError("Expected the number of servers to start. Name running servers with -s.");
 }
 
-/** Reads `0` or `2ms`. The servers' timers count whole milliseconds. */
+/**
+ * Parses a delay such as `0` or `2ms`. It must be whole milliseconds, the resolution of the servers' timers.
+ */
 export function fsyncDelay(text: string): number {
   if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("Expected a whole number of milliseconds.");
   return /^0(m?s)?$/.test(text) ? 0 : createMillisecondsParser(fsyncDelayMs.max)(text);
 }
 
-/** Reads `forceSync=yes,no`. */
+/** Parses a zoo.cfg key and the values to compare, such as `forceSync=yes,no`. */
 export function vary(text: string, earlier?: unknown): { key: string; values: readonly string[] } {
   if (earlier !== undefined) {
     throw new InvalidArgumentError("A run can vary only one key. Use --set for the others.");
@@ -95,7 +97,7 @@ export function part(text: string): number {
   return value;
 }
 
-/** Reads `10%`. @returns 0.1. */
+/** Parses a percentage into a fraction: `10%` is 0.1. */
 export function percent(text: string): number {
   const [, digits] = /^([0-9]{1,2}(?:\.[0-9]+)?) ?%$/.exec(text) ?? [];
   if (digits === undefined) throw new InvalidArgumentError("Expected a percentage below 100, such as 10%.");
@@ -107,17 +109,19 @@ export interface Condition {
   /** The condition as the user wrote it. */
   readonly text: string;
   readonly subject: OperationName | "read" | "write" | "all";
-  /** A number is a percentile. */
+  /** The statistic to limit. A number selects that percentile. */
   readonly figure: number | "max" | "mean" | "deviation";
   readonly limitMs: number;
-  /** True for `<=`. */
+  /** True if the limit is inclusive (`<=`). */
   readonly mayEqual: boolean;
 }
 
 const subjects = [...operationNames, "read", "write", "all"] as const;
 const unitsMs: Readonly<Record<string, number>> = { us: 0.001, µs: 0.001, ms: 1, s: 1000 };
 
-/** Reads `p99<5ms` or `set:p99.9<=20ms,max<1s`, and adds it to the conditions of earlier flags. */
+/**
+ * Parses `p99<5ms` or `set:p99.9<=20ms,max<1s`, and appends it to the conditions of earlier `--goal` flags.
+ */
 export function goal(text: string, earlier: readonly Condition[] = []): readonly Condition[] {
   const pattern =
     /^(?:([a-z-]+):)?(?:p(\d\d?(?:\.\d{1,4})?|999)|(max|mean|deviation))<(=?)(\d*\.?\d+)(us|µs|ms|s)$/;
@@ -135,7 +139,7 @@ export function goal(text: string, earlier: readonly Condition[] = []): readonly
   return [...earlier, ...conditions];
 }
 
-/** Something that goes wrong during a run. */
+/** A fault to inject during a run. */
 export interface Fault {
   /** The fault as the user wrote it. */
   readonly text: string;

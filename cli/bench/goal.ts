@@ -14,7 +14,7 @@ import { formatCount } from "../lib/kit/text/quantities.ts";
  */
 export interface Goal {
   readonly conditions: readonly Condition[];
-  /** Share of the rate that must succeed (default: 0.95). */
+  /** Minimum successful rate, as a fraction of the requested rate (default: 0.95). */
   readonly rateMin?: number;
 }
 
@@ -24,7 +24,7 @@ export interface Judgement {
   readonly lines: readonly { readonly passed: boolean; readonly text: string }[];
 }
 
-/** @returns True if the condition is about this operation. */
+/** @returns True if the condition applies to this operation. */
 export function appliesToOperation({ subject }: Condition, operation: OperationName): boolean {
   return subject === "all" || subject === operation || subject === (isWrite(operation) ? "write" : "read");
 }
@@ -155,7 +155,7 @@ export async function findRate(
       if (rate === high() && !isFirstMiss) break;
       rate = high();
     } else if (isFirstMiss && rate === Math.max(...misses) && step.reached >= keptShare * rate) {
-      // The doubled rate was reached but missed the goal. Retrying it is cheaper than searching below it.
+      // The servers sustained the doubled rate but missed the goal. A retry is cheaper than bisecting.
       continue;
     } else if (low > 0) rate = roundRate(high() === Infinity ? 2 * low : Math.sqrt(low * high()));
     else {rate = rate === lowestRate

@@ -13,12 +13,12 @@ export class Interruption implements Disposable {
     for (const name of this.#signals) process.on(name, this.#onSignal);
   }
 
-  /** Aborts after the first signal. */
+  /** Aborted when the first process signal arrives. */
   get signal(): AbortSignal {
     return this.#controller.signal;
   }
 
-  /** Stops the run like a signal. */
+  /** Stops the run as if a signal had arrived. */
   stop(): void {
     this.#controller.abort();
   }

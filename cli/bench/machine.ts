@@ -1,4 +1,4 @@
-/** The machine that generates the load: what it is, and who uses its cores. */
+/** Describes the machine that generates the load, and measures its CPU use. */
 import { arch, cpus, loadavg, networkInterfaces, release, totalmem, type } from "node:os";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
@@ -21,10 +21,10 @@ export function describeThisMachine() {
   };
 }
 
-/** CPU time per elapsed time: 1 is one core. */
+/** CPU time divided by elapsed time: 1 means one fully used core. */
 export interface CpuUse {
   readonly cores: number;
-  /** Total use of all cores, including time that the host of a virtual machine gave to others. */
+  /** Total use of all cores, including steal time on a virtual machine. */
   readonly busy: number;
   /** CPU use of the servers on this machine. Null if their processes cannot be identified. */
   readonly servers: number | null;

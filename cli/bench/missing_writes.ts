@@ -13,13 +13,13 @@ import { maxOf, sumOf } from "./statistics.ts";
 /** Extra time for the ensemble to serve again after the run. */
 const recoveryMs = 15_000;
 
-/** The writes of a run, with those of its warm-up. */
+/** Write counts of a run, including its warm-up. */
 export interface Writes {
-  /** A multi counts as its two sets. */
+  /** Number of acknowledged writes. A multi counts as two, one for each set. */
   readonly acknowledged: number;
   /** Writes that were sent but got no reply. */
   readonly unknown: number;
-  /** Acknowledged writes missing on the server that lacks the most. Null if no server could be asked. */
+  /** Highest number of acknowledged writes missing on any one server. Null if no server could be queried. */
   readonly missing: number | null;
   /** Missing writes of each server. */
   readonly servers: { readonly server: string; readonly missing: number | null }[];

@@ -41,7 +41,7 @@ export const slowerOption = () =>
 
 export type BenchFlags = Readonly<ReturnType<ReturnType<typeof defineFlags>["opts"]>>;
 
-/** The defaults are in `question.ts`, because some depend on other flags. */
+/** Defines the flags. Their defaults are set in `question.ts`, because some depend on other flags. */
 export function defineFlags() {
   return withTlsFlags(new CommandWithHints("bench"))
     .description("Benchmark any ZooKeeper server.")

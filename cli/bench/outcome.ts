@@ -6,7 +6,7 @@ import { type Tick, tickMs, type WorkerEnd } from "./load/tick.ts";
 import type { CpuUse } from "./machine.ts";
 import { maxOf, meanOf, sumOf } from "./statistics.ts";
 
-/** What all workers measured in the time of one tick. */
+/** The combined measurements of all workers for one tick. */
 export interface Interval {
   /** End of the interval, counted from the start of the measurement. */
   readonly atMs: number;
@@ -24,7 +24,7 @@ export class Outcome {
     p99Ms: [] as (number | null)[],
     maxMs: [] as (number | null)[],
   };
-  /** The median of each operation, for each interval in which it had requests. */
+  /** Median latency of each operation, for each interval in which it had requests. */
   readonly mediansMs = new Map<OperationName, number[]>();
   ends: readonly WorkerEnd[] = [];
   cpu: CpuUse | null = null;
@@ -39,7 +39,7 @@ export class Outcome {
     this.load = load;
   }
 
-  /** @returns The outcome of these rounds, as if they had been one. */
+  /** Merges several rounds into one outcome. */
   static join(load: LoadPlan, rounds: readonly Outcome[]): Outcome {
     const sum = new Outcome(load);
     for (const { rates, timeline, mediansMs, ends, isStopped } of rounds) {
@@ -62,7 +62,7 @@ export class Outcome {
 
   /** Adds the next interval. @param ticks One tick from each worker that is still running. */
   add(ticks: readonly Tick[]): Interval {
-    // Later intervals only wait for the last replies.
+    // Intervals after the measurement only collect the last replies.
     const isMeasuring = this.load.ops !== null || this.#atMs < this.load.durationMs;
     const tally = new Tally();
     tally.waitingMs = maxOf(ticks.map(({ waitingMs }) => waitingMs));
@@ -152,7 +152,7 @@ export class Outcome {
   }
 }
 
-/** @returns The final report of a worker for two rounds, with the time between them cut out. */
+/** Merges a worker's final reports of two rounds, omitting the time between the rounds. */
 function mergeWorkerReports(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
   const shift = (ms: number) => ms - next.beganMs + one.beganMs + one.measuredMs;
   const measuredMs = one.measuredMs + next.measuredMs;
@@ -181,7 +181,7 @@ function averageCpu(rounds: readonly CpuUse[]): CpuUse | null {
   return { cores: rounds[0].cores, busy: mean("busy"), servers, serversKernel: mean("serversKernel") };
 }
 
-/** Sums intervals by seconds, for `--ticks`. */
+/** Aggregates intervals into whole seconds, for `--ticks`. */
 export class Seconds {
   readonly #tell: (second: object) => void;
   #second = 1;

@@ -22,12 +22,12 @@ export interface Variant {
 
 export interface Question extends Method {
   readonly variants: readonly Variant[];
-  /** The flag that has a list, or the key of `--vary`. */
+  /** The flag that was given a list of values, or the key of `--vary`. */
   readonly list: string | undefined;
   readonly goal: Goal | undefined;
   readonly faults: readonly Fault[];
   readonly rounds: Rounds;
-  /** A warning if the list looks like one number. */
+  /** Holds a warning if the list looks like a single number with thousands separators. */
   readonly remarks: readonly string[];
 }
 
@@ -142,7 +142,7 @@ function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: M
 /** @returns The load of one round. Rounds are numbered from 1. */
 export function planRound(load: LoadPlan, { count, isDivided }: Rounds, round: number): LoadPlan {
   if (!isDivided) return load;
-  // The shares of `count` rounds add up to the whole.
+  // Divide so that the `count` shares add up to exactly `whole`.
   const share = (whole: number) => Math.floor((whole + (round - 1) % count) / count);
   // Rounding to whole ticks keeps the charts' time axis accurate.
   const unitMs = load.durationMs % tickMs === 0 && load.durationMs >= 2 * tickMs * count ? tickMs : 1;

@@ -13,9 +13,12 @@ import { formatCount } from "../lib/kit/text/quantities.ts";
 const saturatedShare = 0.9;
 /** A machine counts as saturated if this share of its cores is busy. */
 const busyShare = 0.8;
-/** Share of CPU from which other work counts as a bottleneck. Less may be kernel work for the load itself. */
+/**
+ * Other work counts as a bottleneck above this share of CPU. A smaller share may just be kernel work caused
+ * by the load.
+ */
 const othersShare = 0.25;
-/** An open loop has kept its schedule if this share of its rate succeeded. */
+/** An open loop counts as on schedule if it reached this fraction of the requested rate. */
 export const keptShare = 0.95;
 /** Periods without a success, and stalls, are reported only if they last at least this long. */
 const remarkableMs = 500;
@@ -31,14 +34,14 @@ const withoutReply = new Set([
   "OPERATIONTIMEOUT",
 ]);
 
-/** Upper ends of the histogram's ranges, in µs: four for each doubling. The last range has no end. */
+/** Upper bounds of the histogram buckets, in µs: four per doubling. The last bucket is unbounded. */
 const edges = Array.from({ length: 101 }, (_, step) => Math.round(16 * 2 ** (step / 4)));
 
 export const notComplete = "The run is not complete";
 
 export type Result = ReturnType<typeof buildResult> & RoundFigures;
 
-/** @param facts Facts of each server, in the order of the plan. */
+/** @param facts What each server reported about itself, in the order of the plan's servers. */
 export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const all = outcome.mergeTallies();
   const generatorCpu = outcome.findMax(({ cpuShare }) => cpuShare);
@@ -124,7 +127,7 @@ function computeOutageThresholdMs(load: LoadPlan): number {
   return remarkableMs + findDiskWaitMs(load) + (load.rate === null ? 0 : 1000 * load.workers / load.rate);
 }
 
-/** @returns Why the figures do not reflect working servers; null if they do. */
+/** @returns Why the run is incomplete or its figures are invalid; null if there is no such problem. */
 function findProblem(outcome: Outcome, all: Tally): string | null {
   if (outcome.isStopped) return `it was stopped after ${formatSeconds(outcome.measuredMs)}`;
   const early = outcome.ends.find(({ problem }) => problem !== null)?.problem;
@@ -143,7 +146,7 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   const remarks: string[] = [];
   const { rate, inFlight } = outcome.load;
   const { fromMs, ms } = outcome.longestSilence();
-  // A stalled load generator receives no replies either.
+  // Do not report an outage if a stall of the load generator itself explains it.
   if (ms >= computeOutageThresholdMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
     const from = formatSeconds(Math.max(0, fromMs - outcome.ends[0].beganMs));
     remarks.push(`No request succeeded for ${formatSeconds(ms)}, from ${from} on.`);

@@ -30,7 +30,8 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
   const stop = () => workers.forEach((worker) => worker.stop());
   signal.addEventListener("abort", stop);
   const outcome = new Outcome(plan);
-  // Only a run with faults keeps a ledger. A fault may end a server's process, and start another.
+  // Only a run with faults keeps a ledger. Its CPU use is sampled each interval, as a fault may replace a
+  // server's process.
   const hasFaults = plan.keepsLedger;
   let cpuUse: ReturnType<typeof watchCpu> | undefined;
   // An interval is complete once each worker has reported it, or has ended.
@@ -73,7 +74,9 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
   return outcome;
 }
 
-/** Connects workers: messages of the first one go to all others, those of the others to the first. */
+/**
+ * Routes messages between workers: from the first to all others, and from each of the others to the first.
+ */
 function linkWorkers(loads: RemoteLoad[]): RemoteLoad[] {
   const [first, ...others] = loads;
   first.onCue = (cue) => {

@@ -113,7 +113,7 @@ class Run {
     live.beginStep("cleaning up");
   }
 
-  /** Gives each variant its servers and znodes. A variant that cannot work ends the run here. */
+  /** Sets up the servers and znodes of each variant. If this fails for any variant, the run ends. */
   async #prepare(ownServers: AsyncDisposableStack): Promise<void> {
     const { variants, list } = this.#question;
     const labels = variants.map(({ label }) => label);
@@ -132,7 +132,7 @@ class Run {
       if (bench.stopped) return;
       try {
         await bench.prepare(load);
-        // Only a trial shows whether the servers accept that many connections.
+        // Try the highest connection count now, to find out early whether the servers accept it.
         if (list === "connections" && load.connections === connectionsMax) {
           await bench.runLoad({ ...load, warmUpMs: 0, durationMs: 1, ops: null }, {
             label: `trying ${name}`,
@@ -158,7 +158,8 @@ class Run {
         if (entry.failure === undefined && !signal.aborted) {
           await this.#measureRound(entry, round).catch((error) => {
             entry.failure = error.message;
-            // A later value of a list may be too much for the servers. That ends only its own rounds.
+            // A later value of a list may overload the servers. Such a failure ends only that variant's
+            // rounds.
             if (!(error instanceof CliError) || list === undefined || entry === this.entries[0]) throw error;
             this.errors.push(prefixError(entry.name, error));
           });
@@ -235,7 +236,11 @@ class Run {
     if (measured !== undefined) rounds.push(measured);
   }
 
-  /** @param label Empty if this search is the whole run. In that case each step is printed. */
+  /**
+   * Searches for the highest rate that meets the goal.
+   *
+   * @param label Empty if this search is the whole run; each step is then printed.
+   */
   async #search(bench: Bench, load: LoadPlan, label: string[], ticks: RoundSettings["ticks"]) {
     const [goal, flags] = [this.#question.goal!, this.#flags];
     const endMs = performance.now() + findSearchMaxMs(load);

@@ -5,13 +5,13 @@ import { readQuestion } from "./question.ts";
 import { describeLength } from "./report/presentation.ts";
 import { runBench } from "./run.ts";
 
-/** The load of `zoon bench check` apart from its rate, and the limits that servers must keep under it. */
+/** Settings of `zoon bench check` that are the same at every rate: the load, and the limits for passing. */
 const common = {
   // Servers accept 60 connections from one address by default (`maxClientCnxns`).
   connections: 50,
   keys: 1000,
   valueBytes: 256,
-  /** Share of the rate that must succeed. */
+  /** Minimum successful rate, as a fraction of the requested rate. */
   rateMin: 0.9,
   readP99MaxMs: 50,
   writeP99MaxMs: 100,
@@ -19,7 +19,7 @@ const common = {
   deviationMaxMs: 100,
 };
 
-/** Runs `zoon bench --rate … --goal …` with fixed values. @returns 0 if the servers keep every limit. */
+/** Runs `zoon bench --rate … --goal …` with fixed values. @returns 0 if the servers meet every limit. */
 export function runCheck(
   flags: BenchFlags & { readonly load: keyof typeof checkRates },
 ): Promise<number> {

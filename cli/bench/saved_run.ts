@@ -153,7 +153,7 @@ function markStoppedRuns(saved: SavedRun): SavedRun {
   return { ...saved, results, stopped: results.length === 0 || results.some(({ stopped }) => stopped) };
 }
 
-/** @returns One result for all rounds of a saved run. Files have no samples, so it uses means. */
+/** Merges the rounds of a saved run into one result. Saved runs have no raw samples, so this uses means. */
 export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
   const average = (parts: readonly z.infer<typeof figures>[]) => {
     const mean = (name: keyof typeof parts[number]) =>
@@ -210,7 +210,7 @@ function listLoadFlags({ parameters, faults, failover }: SavedRun): Record<strin
   };
 }
 
-/** @returns For each flag of the load that differs: `--connections 50 and 10`. */
+/** @returns One entry for each load flag that differs between the runs, such as `--connections 50 and 10`. */
 export function findDifferences(one: SavedRun, other: SavedRun): string[] {
   const [first, second] = [one, other].map(listLoadFlags);
   return Object.keys(first).filter((flag) => first[flag] !== second[flag])

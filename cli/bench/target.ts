@@ -12,7 +12,7 @@ export interface Target {
   readonly servers: readonly ServerAddress[];
   /** The chroot; "" for none. */
   readonly chroot: string;
-  /** If the bench has started these servers: the directory below which it keeps their files. */
+  /** Set only if the bench started these servers: the directory that holds their files. */
   readonly temporary?: { readonly directory: string; readonly isInMemory: boolean };
 }
 
@@ -34,7 +34,7 @@ export interface ServerFacts {
   readonly configuration?: Readonly<Record<string, string>>;
   /** The server's reply to `envi`: runtime and system. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Duration of its fsyncs since the start: average and 99th percentile, if it reports them. */
+  /** Average and 99th percentile of the server's fsync times since it started, if it reports them. */
   readonly syncMs?: { readonly average: number; readonly p99: number | null };
 }
 

@@ -18,7 +18,7 @@ export function findSearchMaxMs({ warmUpMs, durationMs }: LoadPlan): number {
  * sessions, which is learnt from the turns so far. With `--ops` only the warm-up is planned.
  */
 export class RunClock {
-  /** The run has at least this number of rounds. It grows when the bench adds one. */
+  /** Minimum number of rounds in the run. It increases when the bench adds a round. */
   roundsMin: number;
   readonly #question: Question;
   readonly #now: () => number;
@@ -79,12 +79,12 @@ export class RunClock {
     return { least, most: Math.max(least, Math.min(limitMs, sumTurns(growthMax.rounds, turnMs))) };
   }
 
-  /** Index of the current turn, from 0. */
+  /** Index of the current turn (one round of one variant), counted from 0. */
   get #turn(): number {
     return this.#extrasMs.length;
   }
 
-  /** @returns For a search, the time of one step. */
+  /** @returns The planned duration of a turn; for a rate search, of one step. */
   #planMs(turn: number): number {
     const { variants, rounds } = this.#question;
     const round = Math.floor(turn / variants.length) + 1;

@@ -30,9 +30,9 @@ export interface ConnectionHost {
   onReopen?(connection: BenchConnection): void;
   /** A reply arrived; `code` is 0 if the request succeeded. */
   onReply?(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void;
-  /** Called before {@link onReply} with the record of a reply. The bytes are valid only during the call. */
+  /** Called before {@link onReply} with the body of the reply. The bytes are valid only during the call. */
   onRecord?(record: Uint8Array): void;
-  /** All replies of one packet were reported. Requests that are added now are sent together. */
+  /** Called after the last reply of a packet. Requests added during this call are sent together. */
   onReplies?(connection: BenchConnection, nowMs: number): void;
   /** A watch fired. */
   onEvent?(connection: BenchConnection, nowMs: number): void;
@@ -40,7 +40,7 @@ export interface ConnectionHost {
   onLost?(connection: BenchConnection): void;
   /** The session expired. The connection continues with a new one. */
   onExpired?(connection: BenchConnection): void;
-  /** A server did not open a session. The next one is tried a little later. */
+  /** A server failed to open a session. The connection tries the next server after a short delay. */
   onRefused?(connection: BenchConnection): void;
 }
 
@@ -74,7 +74,7 @@ const replyHeaderBytes = 16;
 /** Larger than any reply to the requests of a load. */
 const replyBytesMax = 64 * 1024 * 1024;
 const xidMask = 0x7fffffff;
-/** The xid of the first sync and of closeSession. No other request is in flight when their replies come. */
+/** The xid of the initial sync and of closeSession. Their replies arrive with no other request in flight. */
 const ownXid = 0;
 /**
  * Longest pause between two attempts to connect, in ms. The pause is about 1 ms times the number of all
@@ -87,7 +87,10 @@ const retryMaxMs = 500;
  * limit, which grows. Else all clients would wait at a server that hangs while the others already serve.
  */
 const openMs = { min: 200, max: 4_000, growth: 1.25 };
-/** In Apache's reply to a failed transaction the header has code 0. The results carry the errors. */
+/**
+ * Size of one error result in a multi reply. Apache reports a failed multi only in these results, and sets
+ * the header's code to 0.
+ */
 const multiErrorBytes = 13;
 
 export class BenchConnection {
@@ -170,7 +173,7 @@ export class BenchConnection {
     }
   }
 
-  /** Resolves when the first session is open. Until then it tries one server after the other. */
+  /** Tries the servers in turn, and resolves when the first session is open. */
   open(): Promise<void> {
     this.#dial();
     return this.#opened!.promise;
@@ -270,7 +273,7 @@ export class BenchConnection {
     }
   }
 
-  /** Drops the connection as if the server had closed it. Then it reconnects. */
+  /** Drops the connection as if the server had closed it, and then reconnects. */
   drop(): void {
     const raw = this.#raw;
     this.#onLost();

@@ -20,7 +20,7 @@ export function createLoad(plan: BenchPlan, share: Share, say: (cue: Cue) => voi
     case "herd-lock":
       return new LockLoad(plan, share);
     case "watch":
-      // The first worker measures all rounds.
+      // The first worker measures all rounds. The others only set watches and report their events.
       return new (share.index === 0 ? FanOutLoad : WatchLoad)(plan, { ...share, ops: plan.ops }, say);
     default:
       return new MixLoad(plan, share);

@@ -68,7 +68,7 @@ export class ConnectLoad extends Load {
       if (this.recordSuccess(tagOf.connect, begunMs, nowMs)) this.served[serverIndex]++;
       await connection.close();
     } else {
-      // An immediate refusal counts as a reply, not as a wait.
+      // Record the wait as a latency only if the failure was slow. An immediate refusal is just an error.
       this.recordFailure(tagOf.connect, error, begunMs, nowMs - begunMs < overdueMs ? undefined : nowMs);
     }
     clearTimeout(timeout);

@@ -28,7 +28,7 @@ export class FanOutLoad extends WatchLoad {
   }, [this.plan.connections])[0];
   readonly #fields = new RequestFields(this.plan, this.random);
   #step: "resting" | "watching" | "telling" = "resting";
-  /** Reports that this step waits for: one from each worker, and the reply to the change. */
+  /** Number of messages this step still waits for: a report from each worker, and the reply to the write. */
   #missing = 0;
   #roundMs = 0;
   #changedMs = 0;

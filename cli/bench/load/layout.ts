@@ -10,11 +10,11 @@
 import { isLock, type OperationName } from "./operations.ts";
 
 const keysPerDirectory = 100;
-/** Keys have seven digits. */
+/** Maximum number of keys, since a key's path has seven digits. */
 export const keyCountMax = 10_000_000;
 /** Created znodes are spread over this many directories, so that a child list fits in a reply. */
 const createDirectories = 256;
-/** A connection's number has five digits in the names of created znodes. */
+/** Maximum number of connections, since the names of created znodes have five digits for the connection. */
 export const connectionsMax = 99_999;
 
 export function keyPath(root: string, depth: number, key: number): string {
@@ -25,7 +25,7 @@ export function keyDirectory(root: string, depth: number, key: number): string {
   return `${root}/k${"/0".repeat(depth - 1)}/${padDigits(Math.floor(key / keysPerDirectory), 5)}`;
 }
 
-/** @returns Path of the nth znode that a connection creates. @param number n, at most 10^9. */
+/** @returns The path of the `number`th znode that a connection creates. `number` has at most nine digits. */
 export function createdPath(root: string, kind: "c" | "e", connection: number, number: number): string {
   const directory = createdDirectoryPath(root, kind, chooseDirectory(connection, number));
   return `${directory}/${padDigits(connection, 5)}-${padDigits(number, 9)}`;

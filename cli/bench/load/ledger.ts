@@ -20,13 +20,13 @@ export function toCounterId(kind: keyof typeof CounterKind, index: number): numb
 export const noCounter = -1;
 
 export interface LedgerShare {
-  /** Id of a counter, and its acknowledged writes. */
+  /** Pairs of counter id and number of acknowledged writes. */
   readonly acknowledged: readonly (readonly [number, number])[];
-  /** Writes that were sent and got no reply. They may have been applied, or not. */
+  /** Number of writes that were sent but got no reply. They may or may not have been applied. */
   readonly unknown: number;
 }
 
-/** The ledger must be told of every request of its connections, in order. */
+/** Counts acknowledged writes. Every request of its connections must be reported to it, in order. */
 export class Ledger {
   /** Two counters for each request in flight, as a multi sets two keys. */
   readonly #inFlight = new Map<BenchConnection, Deque<number>>();
@@ -49,7 +49,7 @@ export class Ledger {
     }
   }
 
-  /** The requests in flight will get no reply. */
+  /** Counts the writes in flight on a lost connection as having an unknown outcome. */
   onLost(connection: BenchConnection): void {
     const counters = this.#inFlight.get(connection);
     while (counters !== undefined && counters.length > 0) {

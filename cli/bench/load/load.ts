@@ -40,7 +40,7 @@ const quietMaxMs = 30_000;
 /** If the user stops a run, pending requests younger than this do not count as errors. */
 export const overdueMs = 1_000;
 
-/** Times are those of `performance.now()`. */
+/** Base class of all load generators. Timestamps come from `performance.now()`. */
 export abstract class Load implements Worker {
   protected readonly plan: BenchPlan;
   protected readonly share: Share;
@@ -94,7 +94,7 @@ export abstract class Load implements Worker {
    * @returns What the load adds to its final report.
    */
   protected abstract buildFinalReport(nowMs: number, endMs: number): Partial<WorkerEnd>;
-  /** The phase has become "measuring" or "draining". */
+  /** Called when the phase changes to "measuring" or "draining". */
   protected onPhase(_atMs: number): void {}
   /** Called every 100 ms. */
   protected onTime(_nowMs: number): void {}
@@ -171,7 +171,7 @@ export abstract class Load implements Worker {
     };
   }
 
-  /** @returns New connections with these numbers, which {@link connect} will open. */
+  /** Creates a connection for each of `numbers`. {@link connect} opens them later. */
   protected addConnections(host: ConnectionHost, numbers = this.share.connections, inFlightMax = 1) {
     const options = { ...this.buildConnectionOptions(inFlightMax), syncsFirst: true };
     const added = numbers.map((number) => new BenchConnection(number, options, host));
@@ -195,7 +195,7 @@ export abstract class Load implements Worker {
     if (nowMs >= this.#nextMs) this.advance(nowMs);
   }
 
-  /** Counts a success. @returns False if it is not measured. */
+  /** Counts a success. @returns False if the request is outside the measurement. */
   protected recordSuccess(tag: number, sentMs: number, nowMs: number): boolean {
     if (!this.#shouldCount(sentMs)) return false;
     // In a closed loop, replies that arrive while draining do not count toward the rate.
@@ -206,7 +206,7 @@ export abstract class Load implements Worker {
     return true;
   }
 
-  /** Counts an error. @param nowMs Given if there was no reply: then the wait counts as a latency. */
+  /** Counts an error. @param nowMs Pass this if no reply arrived, to record the wait as a latency. */
   protected recordFailure(tag: number, name: string, sentMs: number, nowMs?: number): void {
     if (!this.#shouldCount(sentMs)) return;
     this.counters.recordFailure(tag, name);
@@ -223,7 +223,7 @@ export abstract class Load implements Worker {
     this.counters.recordWait(tag, nowMs - sentMs);
   }
 
-  /** Counts requests that were due, and are not sent at the end of the run. */
+  /** Counts requests that were due but are still unsent at the end of the run. */
   protected recordUnsent(tag: number, dueMs: number, nowMs: number, times: number): void {
     this.#addFailure(tag, dueMs, nowMs);
     this.counters.recordFailure(tag, "NOTSENT", times);

@@ -71,7 +71,7 @@ export class LockLoad extends Load implements ConnectionHost {
     else if (code !== ErrorCode.ok || step === "release") this.#requestLock(contender, nowMs);
     else if (step === "list") this.#onList(contender, nowMs);
     else if (step === "sync" || (step === "create" && this.#isFair)) this.#tryAgain(contender);
-    // After a lost connection, the znode that the contender watches may be its own.
+    // With `herd-lock`, after a reconnect, a contender may find that it already owns the lock znode.
     else if (step === "create" || (!this.#isFair && int32At(this.#record, 4) === number)) {
       this.#hold(contender, nowMs);
     } else contender.step = "wait";
@@ -98,7 +98,7 @@ export class LockLoad extends Load implements ConnectionHost {
   }
 
   protected buildFinalReport(nowMs: number): Partial<WorkerEnd> {
-    // Waiting is not an error while the lock changes hands. But a starved connection must show in `max`.
+    // Waiting is not an error while the lock changes hands, but a starved connection must show up in `max`.
     const waitedMs = nowMs - this.oldestPendingMs();
     if (nowMs - this.#handedOverMs >= overdueMs + this.diskWaitMs) {
       for (const { askedMs } of this.#contenders) this.recordUnanswered(this.#tag, askedMs, nowMs);

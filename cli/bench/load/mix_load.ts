@@ -16,7 +16,9 @@ import type { WorkerEnd } from "./tick.ts";
 
 /** Unsent requests are counted in about this many batches, as there may be billions. */
 const unsentGroups = 10_000;
-/** After the measurement an open loop has this long to send requests that were due before its end. */
+/**
+ * Grace period after the measurement, in which an open loop may still send requests that were already due.
+ */
 const lastCallMs = 250;
 
 /**
@@ -25,7 +27,7 @@ const lastCallMs = 250;
  */
 const writesPerTurn = 2;
 
-/** A connection, and what it has done so far. */
+/** A connection and its request statistics. */
 interface Client {
   readonly connection: BenchConnection;
   /** Index among the connections of this worker, and among the lanes of the schedule. */
@@ -46,14 +48,14 @@ export class MixLoad extends Load implements ConnectionHost {
   /** Null in a closed loop. */
   readonly #schedule: Schedule | null;
   #timer: ReturnType<typeof setInterval> | undefined;
-  /** True if the schedule continues in the next event-loop turn. */
+  /** True if `#followSchedule` is queued for the next event-loop turn. */
   #goesOn = false;
 
   constructor(plan: BenchPlan, share: Share) {
     super(plan, share);
     this.#ledger = plan.keepsLedger ? new Ledger() : null;
     this.#mix = new RequestMix(plan, this.random, this.#ledger);
-    // Each request may be accompanied by an auxiliary one.
+    // Reserve extra slots, since each request may be preceded by an auxiliary request.
     const connections = this.addConnections(this, share.connections, 2 * plan.inFlight + 2);
     const fresh = { inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
     this.#clients = connections.map((connection, index) => ({ connection, index, ...fresh }));
@@ -150,7 +152,7 @@ export class MixLoad extends Load implements ConnectionHost {
       });
     }
     if (!this.isCounting) return { ledger: this.#ledger?.serialize() ?? null };
-    // A run that is stopped early does not blame the servers for requests that have only just become due.
+    // If the run was stopped early, ignore unsent requests that have only just become due.
     const dueBeforeMs = this.phase === "measuring" ? nowMs - overdueMs : nowMs;
     if (this.left > 0) { for (const client of this.#clients) this.#countUnsent(client, dueBeforeMs, nowMs); }
     return {
@@ -165,7 +167,7 @@ export class MixLoad extends Load implements ConnectionHost {
     return this.#clients[Math.floor(number / this.plan.workers)];
   }
 
-  /** Open loop: serves the connections with a request that has become due. */
+  /** Open loop: sends the requests that have become due. */
   readonly #followSchedule = (): void => {
     this.#goesOn = false;
     const schedule = this.#schedule!;
@@ -181,7 +183,7 @@ export class MixLoad extends Load implements ConnectionHost {
     setImmediate(this.#followSchedule);
   };
 
-  /** Sends what a connection may send now. */
+  /** Sends all requests that this connection is allowed to send now. */
   #send(client: Client, nowMs: number): void {
     if (!this.maySend) return;
     if (this.#schedule === null) this.#sendClosedLoop(client, nowMs);
@@ -217,7 +219,7 @@ export class MixLoad extends Load implements ConnectionHost {
     this.#mix.add(client.connection, startMs);
   }
 
-  /** Requests that a connection could not send have waited, too. */
+  /** Records the requests that a connection could not send, with the time they have waited. */
   #countUnsent({ index, waitsSinceMs }: Client, dueBeforeMs: number, nowMs: number): void {
     const count = (dueMs: number, times: number) =>
       this.recordUnsent(this.#mix.choose(), dueMs, nowMs, times);

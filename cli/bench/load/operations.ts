@@ -18,7 +18,7 @@ export const operationNames = [...mixableOperations, ...loneOperations] as const
 
 export type OperationName = (typeof operationNames)[number];
 
-/** The tag of an operation is its index among the names. */
+/** Numeric tag of each operation: its index in `operationNames`. */
 export const tagOf = Object.fromEntries(operationNames.map((name, tag) => [name, tag])) as Readonly<
   Record<OperationName, number>
 >;
@@ -26,7 +26,7 @@ export const tagOf = Object.fromEntries(operationNames.map((name, tag) => [name,
 /** An operation and its share of the mix. */
 export interface MixPart {
   readonly operation: OperationName;
-  /** Any number above 0. */
+  /** Relative weight; must be greater than 0. */
   readonly weight: number;
 }
 
@@ -54,7 +54,7 @@ export function isWriteTag(tag: number): boolean {
   return writeTags[tag];
 }
 
-/** Ten reads to one write. */
+/** The default mix: ten reads per write. */
 export const defaultMix: readonly MixPart[] = [
   { operation: "get", weight: 10 },
   { operation: "set", weight: 1 },

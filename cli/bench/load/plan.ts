@@ -57,7 +57,7 @@ export interface BenchPlan extends LoadPlan {
   readonly root: string;
   /** First number in the names of created znodes. Earlier rounds have used the lower ones. */
   readonly firstNumber: number;
-  /** True to remember the acknowledged writes. */
+  /** True to record acknowledged writes, so that they can be verified after the run. */
   readonly keepsLedger: boolean;
 }
 

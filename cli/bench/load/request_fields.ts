@@ -44,7 +44,11 @@ export class RequestFields {
     putDigits(out, 0, (this.#pickKey() / 100) | 0, 5);
   }
 
-  /** Writes a {@linkcode createdPath}. @returns The index of its directory. */
+  /**
+   * Writes the path of a created znode (see {@linkcode createdPath}).
+   *
+   * @returns The index of its directory.
+   */
   writeCreated(out: JuteWriter, kind: "c" | "e", connection: number, number: number): number {
     const directory = chooseDirectory(connection, number);
     out.rawFromWriter(this.#paths[kind]);

@@ -19,7 +19,10 @@ export const auxiliary = 255;
 const ephemeralsMax = 100;
 export const anyVersion = -1;
 
-/** Number ranges, `oldest` to `next`, of a connection's persistent (c) and ephemeral (e) znodes. */
+/**
+ * For a connection's persistent (c) and ephemeral (e) znodes: the range of numbers in use, from `oldest` up
+ * to `next`.
+ */
 type OwnZnodes = Readonly<Record<"c" | "e", { oldest: number; next: number }>>;
 
 /**
@@ -114,7 +117,7 @@ export class RequestMix {
     this.#endRequest(connection);
   }
 
-  /** @returns The ledger's counter. */
+  /** Writes the fields of a setData request. @returns The id of the key's counter in the ledger. */
   #writeSet(out: JuteWriter): number {
     const key = this.#fields.writeKey(out);
     this.#fields.writeValue(out);
@@ -122,7 +125,7 @@ export class RequestMix {
     return toCounterId("sets", key);
   }
 
-  /** Checks one key and sets two. */
+  /** Queues a multi that checks one key and sets two. */
   #multi(connection: BenchConnection, sentMs: number): void {
     const out = connection.beginRequest(OpCode.multi, tagOf.multi, sentMs);
     writeMultiHeader(out, OpCode.check);

@@ -11,7 +11,7 @@
  * stall of the bench, and counts.
  */
 const timerLagMaxMs = 2;
-/** Timer jitter alone never causes a delay this long. */
+/** A delay longer than this is not timer jitter: it means that the generator is behind schedule. */
 const behindMs = 1.5;
 
 /** The part of a schedule that belongs to one connection. */
@@ -29,7 +29,7 @@ export class Schedule {
   readonly lanes: readonly Lane[];
   readonly #stepMs: number;
   #startMs = 0;
-  /** Number of all requests; may be Infinity. */
+  /** Total number of requests; may be Infinity. */
   #length = 0;
   /** {@link nextDue} has already handled the requests below this number. */
   #offered = 0;
@@ -48,7 +48,7 @@ export class Schedule {
     for (const [index, lane] of this.lanes.entries()) lane.next = index;
   }
 
-  /** True if the lanes are served later than timer jitter can explain. */
+  /** True if the generator is further behind schedule than timer jitter can explain. */
   isBehind(nowMs: number): boolean {
     return nowMs - this.dueMs(this.#offered) > behindMs;
   }

@@ -13,11 +13,13 @@ import { machineClockMs } from "./cue.ts";
  */
 export type PeriodTimes = readonly number[];
 
-/** The shortest period recorded, in ms, and the maximum number of periods. The longest are kept. */
+/** Minimum length of a recorded period, and maximum number of periods. Only the longest periods are kept. */
 const shortestMs = 1;
 const keptMax = 8192;
 
-/** Joins periods that overlap. If there are too many, the shorter ones are dropped. */
+/**
+ * A list of time periods, with overlapping ones merged. If the list is full, the shorter ones are dropped.
+ */
 class Periods {
   #leastMs = shortestMs;
   #times: number[] = [];
@@ -25,7 +27,7 @@ class Periods {
   #fromMs = 0;
   #toMs = 0;
 
-  /** @param toMs Not before the end of the period that was added last. */
+  /** @param toMs Must not be earlier than the end of the previous period. */
   add(fromMs: number, toMs: number): void {
     if (fromMs >= toMs) return;
     if (fromMs < this.#toMs) fromMs = Math.min(fromMs, this.#fromMs);

@@ -4,13 +4,13 @@ import { maxOf, roundToThousandths, sumOf } from "../statistics.ts";
 /** The content of a {@link Tally}, which processes send each other as JSON. */
 export type TallyShare = Pick<Tally, "done" | "errors"> & { readonly latenciesUs: SummaryShare };
 
-/** Summary of the requests of some operations or some period. Latencies are null without samples. */
+/** Counts and latencies of a group of requests. Latency statistics are null if there are no samples. */
 export class Tally {
   /** Successful requests. */
   done = 0;
   /** Latencies of successful requests, and waits of requests that got no reply. */
   readonly latenciesUs = new Histogram();
-  /** Count by name of the error. */
+  /** Number of errors, by error name. */
   readonly errors: Record<string, number> = {};
   /** The longest wait of a request that had no reply yet at the end of an interval. */
   waitingMs = 0;

@@ -1,4 +1,4 @@
-/** What a worker reports. All of it passes between processes as JSON. */
+/** The reports that a worker sends. They are passed between processes as JSON. */
 import type { LedgerShare } from "./ledger.ts";
 import { type OperationName, operationNames } from "./operations.ts";
 import type { PeriodTimes } from "./silences.ts";
@@ -63,7 +63,7 @@ export class Counters {
     this.recordWait(tag, latencyMs);
   }
 
-  /** Records a latency without a success. */
+  /** Records a latency sample without counting a successful request. */
   recordWait(tag: number, waitedMs: number, times = 1): void {
     this.#tallies[tag].addLatency(waitedMs, times);
   }
@@ -72,7 +72,7 @@ export class Counters {
     this.#tallies[tag].addError(name, times);
   }
 
-  /** @returns Everything since the last call. */
+  /** @returns The measurements since the last call, and resets the counters. */
   drainTick(atMs: number, waitingMs = 0): Tick {
     const operations = this.#tallies.flatMap((tally, tag) => {
       if (tally.latenciesUs.count === 0 && tally.failed === 0) return [];

@@ -65,7 +65,7 @@ export class WatchLoad extends Load implements ConnectionHost {
     this.#watch();
   }
 
-  /** Only the first worker knows when the run has ended. */
+  /** Does nothing except in the first worker, which alone knows when the run has ended. */
   protected override stopIfFinished(): void {
     if (this.share.index === 0) super.stopIfFinished();
   }

@@ -1,4 +1,4 @@
-/** Bytes that a logged txn adds to its request: checksum, a longer header, and the digest. */
+/** Bytes by which a logged txn is larger than its request: checksum, longer header and digest. */
 const txnExtraBytes = 45;
 /** Bytes of a request that opens or closes a session, or creates a znode, without path and data. */
 export const bareBytes = { session: 14, create: 52 };

@@ -1,4 +1,4 @@
-/** The answer of a run in sentences, and whether the run passes. */
+/** Words the conclusion of a run, and decides whether the run passes. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import {
   isSlowerBy,
@@ -26,7 +26,7 @@ const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopp
 /** An interval that is wider than this factor on each side may hide that a variant is 20 % slower. */
 const hidingFactor = 1.2;
 
-/** The decisions that a run can have. The first one that applies wins. */
+/** The possible decisions of a run, highest precedence first. */
 const precedence = ["stopped", "fail", "cannot tell", "pass"] as const;
 
 type Ruling = readonly [Decision, string];
@@ -72,7 +72,7 @@ export function findAnswer(
   return { answer: shown.pop() ?? [], details: shown, decision: decision ?? (report?.goal && "pass") };
 }
 
-/** @returns What each variant has measured. The rates of several variants are left to the table. */
+/** @returns A summary sentence for each variant. With several variants, rates appear only in the table. */
 function describeSides(sides: readonly Side[], { figure }: Method, report?: Report): string[] {
   const measured = sides.filter(({ total }) => total.measuredMs > 0);
   if (measured.length === 0) return ["Nothing was measured."];
@@ -175,7 +175,9 @@ function judgeRun(sides: readonly Side[], { figure, source }: Method, report?: R
   return [...rulings, [met === judged.length ? "pass" : "fail", tally]];
 }
 
-/** PASS needs runs without a failed request, and an interval that lies within the limit. */
+/**
+ * Judges `--fail-if-slower`. PASS requires no failed requests, and a confidence interval within the limit.
+ */
 function judgeSlowdown(
   sides: readonly Side[],
   verdicts: Verdicts,
@@ -183,7 +185,7 @@ function judgeSlowdown(
 ): Ruling[] {
   const { slowerMax, source, figure } = method;
   if (slowerMax === undefined && source === "list") return [];
-  // A search and a fault make requests fail on purpose.
+  // Failed requests are expected during a rate search or a fault, so ignore them there.
   const failures = slowerMax === undefined || figure === "highestRate" || figure === "pauseMs"
     ? []
     : sides.flatMap(describeFailures);

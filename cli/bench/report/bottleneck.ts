@@ -59,7 +59,7 @@ function findSlowDisk(
 ): Bottleneck | undefined {
   const write = operations.find(({ operation }) => causesFsyncs(operation));
   if (!fsyncMs || !write?.p50Ms) return undefined;
-  // The latency of a lock includes the turns of all other connections.
+  // A lock's latency includes waiting for all other connections, so use the time per hand-over instead.
   const writeMs = isLock(write.operation) ? 1000 / write.opsPerSecond : write.p50Ms;
   // A CPU-starved server also reports slow fsyncs. In that case trust only the delay of `--fsync-delay`.
   const diskMs = cpu?.saturated ? parameters.ensemble?.fsyncDelayMs ?? 0 : fsyncMs;

@@ -1,4 +1,4 @@
-/** Chooses the charts of a page, and draws them as SVG with the lines of the console's charts. */
+/** Chooses the charts of the HTML report, and draws them as SVG with the same code as the console. */
 import { buildSvgPath, roundUpAxisMax } from "../../lib/kit/text/chart_lines.ts";
 import { type Method, readFigure, type Side } from "../comparison.ts";
 import { latencyFigures, roundFigures } from "../figures.ts";
@@ -16,7 +16,7 @@ interface Axis {
   text(value: number): string;
 }
 
-/** A moment, or a span of the x axis. */
+/** A labelled point or range on the x axis. */
 interface Mark {
   readonly name: string;
   readonly from: number;
@@ -113,7 +113,7 @@ function findDistribution({ histogram: all = [] }: SavedResult): Point[] {
   ]);
 }
 
-/** @returns The latencies of a search by rate. @param steps In the order of their rates. */
+/** @returns Charts of latency against rate for a rate search. @param steps Sorted by rate. */
 export function chartSteps(
   steps: readonly { readonly rate: number; readonly result: SavedResult; readonly isMissed: boolean }[],
   marks: readonly Mark[],

@@ -40,7 +40,7 @@ export function describeOutage(rounds: readonly RoundFigures[]): string {
   return `${stopped}; the slowest request took ${format("pauseMs")}.${basis}`;
 }
 
-/** Describes the faults of a run. If it has several rounds, this describes the worst. */
+/** Describes the faults of a run, or of its worst round if there are several. */
 export function describeFaults(
   { faults, results, parameters: { durationMs } }: Report,
   sides: readonly Side[],

@@ -44,7 +44,7 @@ function formatTable({ columns, rows, isComparison }: Table, options: Required<T
   return blocks.flatMap((places) => ["", ...layOut(places, options.width)]).slice(1);
 }
 
-/** The answer comes last, where the eye rests when a command has ended. */
+/** Formats the report for a terminal. The conclusion comes last, so that it is next to the prompt. */
 export function formatText(
   { head, tables, plot, facts, remarks, details, answer, bottleneck, decision }: Presentation,
   { paint = plain, width = Infinity }: TableOptions = {},

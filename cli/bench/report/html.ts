@@ -5,7 +5,7 @@ import { formatCell, toSingleLine } from "./formats.ts";
 import type { Line, Presentation } from "./presentation.ts";
 import type { Table } from "./tables.ts";
 
-/** The colours are the console's. */
+/** Style sheet of the page. It uses the same colours as the console. */
 const style = `
 :root { color-scheme: light dark; --line: light-dark(#e1e6e3, #2b3430); --quiet: light-dark(#5b6862, #95a39c); }
 body { max-width: 1040px; margin: 0 auto; padding: 20px 24px; font: 14px/1.5 system-ui, sans-serif; overflow-wrap: anywhere;

@@ -21,7 +21,7 @@ export interface TimeLeft {
 
 /** The progress line of a whole run: a bar, the time left, the current step, and its figures. */
 export class LiveLine implements Disposable {
-  /** @returns Undefined while the time is not known. */
+  /** Estimates the remaining time. @returns Undefined if there is no estimate yet. */
   estimate: () => TimeLeft | undefined = () => undefined;
   readonly #progress: Progress;
   readonly #now: () => number;
@@ -34,7 +34,7 @@ export class LiveLine implements Disposable {
   /** The filled share of the bar. It does not shrink when the estimate grows. */
   #part = 0;
 
-  /** @param write Where the line goes; null shows nothing. */
+  /** @param write Outputs the line; null disables the progress line. */
   constructor(write: ((text: string) => void) | null, now: () => number, columns: () => number) {
     this.#progress = new Progress(write, now);
     this.#now = now;

@@ -32,7 +32,11 @@ export function formatLatency(ms: number): string {
   return `${Number(value.toPrecision(3))} ${unit}`;
 }
 
-/** @param beside The ratio that sets the precision. @returns `0.042`, `0.83`, `1.04`, `1.6`, `19`. */
+/**
+ * Formats a ratio as `0.042`, `0.83`, `1.04`, `1.6` or `19`.
+ *
+ * @param beside A ratio printed next to this one. The smaller of the two sets the precision.
+ */
 export function formatRatio(ratio: number, beside = ratio): string {
   if (ratio < 0.001) return "under 0.001";
   if (ratio >= 1000) return formatInteger(ratio);

@@ -24,7 +24,7 @@ import { type RequestRow, tabulateRequests, tabulateRounds, tabulateVariants } f
 
 type Body = Pick<Presentation, "tables" | "plot" | "charts" | "remarks">;
 
-/** The variants come from a list, or are A and B: the servers of `--against`, or two files. */
+/** Where the variants come from: a list of values, or a pair A and B (`--against`, or two saved runs). */
 interface Sources extends Method {
   readonly list?: string;
   readonly files?: readonly string[];
@@ -53,7 +53,7 @@ function presentBody(
 ): Body {
   if (!sides.some(({ total }) => total.measuredMs > 0)) return { tables: [], charts: [], remarks: [] };
   if (sides.length > 1) return presentComparison(sides, verdicts, sources, report);
-  // Each step of a single search is a result.
+  // In a single rate search, `results` has one entry per step.
   if (report!.series && report!.results[0].highestRate === undefined) return presentSearch(report!);
   return report!.results.length > 1 ? presentRounds(sides[0], sources, report!) : presentRound(report!);
 }
@@ -130,7 +130,7 @@ function presentComparison(
   };
 }
 
-/** One round, with a row for each operation. */
+/** Presents a single round, with a row for each operation. */
 function presentRound({ results: [result], faults, goal }: Report): Body {
   const { operations, all } = result;
   const rows = operations.map((each): RequestRow => ({
@@ -156,7 +156,7 @@ function presentRound({ results: [result], faults, goal }: Report): Body {
   };
 }
 
-/** Several rounds of one variant, with a row for each. */
+/** Presents several rounds of one variant, with a row for each round. */
 function presentRounds(side: Side, { figure }: Sources, { results }: Report): Body {
   const rounds = results.filter(({ measuredMs }) => measuredMs > 0)
     .map((result) => ({ label: String(result.round), name: `round ${result.round}`, result }));
@@ -167,7 +167,7 @@ function presentRounds(side: Side, { figure }: Sources, { results }: Report): Bo
   };
 }
 
-/** One search, with a row for each step. */
+/** Presents a single rate search, with a row for each step. */
 function presentSearch({ results, goal }: Report): Body {
   const { rate: found, missedRate, text, conditions } = goal!;
   const steps = results.filter(({ measuredMs }) => measuredMs > 0).map((result) => {

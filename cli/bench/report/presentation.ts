@@ -11,7 +11,7 @@ import { formatMilliseconds, formatSeconds } from "./numbers.ts";
 import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
 
-/** A sentence of the answer. */
+/** One sentence of the report's conclusion. */
 export interface Line {
   readonly text: string;
   /** Set for good news, bad news, or a warning. */
@@ -21,7 +21,7 @@ export interface Line {
 type Fact = readonly [label: string, text: string];
 
 export interface Presentation {
-  /** The servers and the load. */
+  /** Heading lines that describe the servers and the load. */
   readonly head: readonly string[];
   readonly tables: readonly Table[];
   /** Draws the plots for a terminal of this width. */
@@ -29,11 +29,11 @@ export interface Presentation {
   readonly charts: readonly Chart[];
   /** Servers, machine and date. */
   readonly facts: readonly Fact[];
-  /** What a reader must know to trust the figures. */
+  /** Caveats about the reliability of the figures. */
   readonly remarks: readonly string[];
-  /** Paragraphs that support the answer. The last paragraph should be shown next to the answer. */
+  /** Paragraphs that support the conclusion. The last one should be shown next to it. */
   readonly details: readonly (readonly Line[])[];
-  /** The answer. It comes first on an HTML page, and last in a terminal. */
+  /** The conclusion. It comes first on an HTML page, and last in a terminal. */
   readonly answer: readonly Line[];
   /** What limited the run; "" if the bench cannot tell. */
   readonly bottleneck: string;
@@ -146,7 +146,7 @@ export function describeMachine({ machine, date, parameters: { seed } }: SavedRu
   ];
 }
 
-/** @returns The remarks of several runs. Of those that differ only in numbers, the first is kept. */
+/** @returns The remarks of several runs. If remarks differ only in their numbers, only the first is kept. */
 export function collectRemarks(runs: readonly { name: string; result: SavedResult }[]): string[] {
   // The answer already mentions an incomplete run, and the connections that a fault broke.
   const isTold = (text: string, { pauseMs }: SavedResult) =>

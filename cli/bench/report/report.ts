@@ -13,7 +13,7 @@ import { buildParameters, buildResult, type LoadParameters, type Result } from "
 import { orderForRound } from "../statistics.ts";
 import { namePair } from "./names.ts";
 
-/** What one round has measured. The round of a search is its best step. */
+/** The measurements of one round. For a rate search, these are the measurements of its best step. */
 export interface Round extends Measurement {
   readonly result: Result & { readonly faults?: FaultReport };
   readonly search?: { readonly found: Found; readonly steps: readonly Measurement[] };
@@ -24,7 +24,7 @@ export interface Measured extends Pick<Side, "name" | "label"> {
   readonly load: LoadPlan;
   readonly bench: Pick<Bench, "cluster">;
   readonly rounds: Round[];
-  /** Number of first rounds that are left out of the figures. */
+  /** Number of initial rounds that are excluded from the figures. */
   warmUpRounds: number;
   /** The error that ended this variant's rounds. */
   failure?: string;
@@ -34,13 +34,13 @@ export type ReportedResult = Round["result"] & {
   readonly cluster: string;
   /** Index of its cluster in `clusters`. Two clusters may have the same name. */
   readonly clusterIndex: number;
-  /** 1 for the first result of its cluster. */
+  /** Position of this result among those of its cluster, counted from 1. */
   readonly round: number;
-  /** In a list: the index of this result's variant in `variants`. */
+  /** If a list of values is compared: the index of this result's variant in `variants`. */
   readonly variant?: number;
-  /** True if the figures of the run leave this round out. */
+  /** True if this round is excluded from the figures of the run. */
   readonly isWarmUp?: true;
-  /** In a series: the load of this result. */
+  /** This result's load parameters. Set only if the report has a `series`. */
   readonly parameters?: LoadParameters;
   readonly goal?: Judgement;
 };
@@ -79,7 +79,7 @@ export interface Report extends Partial<Comparison> {
   };
 }
 
-/** Sums up the rounds of each variant. Its `parameters` are those of an average round. */
+/** Aggregates the rounds of each variant. Each variant's `parameters` describe an average round. */
 export function buildSides(variants: readonly Measured[], question: Question): (Side & { round: Round })[] {
   const parts = question.rounds.isDivided ? question.rounds.count : 1;
   const sides = variants.map(({ name, label, load, bench: { cluster }, rounds, warmUpRounds, failure }) => {
@@ -106,7 +106,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
   return sides.map((side, at) => ({ ...side, name: names[at] }));
 }
 
-/** @returns All rounds joined into one. For searches, it returns the median round. */
+/** @returns All rounds merged into one; for rate searches, the median round. */
 function joinRounds(
   load: LoadPlan,
   rounds: readonly Round[],

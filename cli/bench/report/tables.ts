@@ -1,4 +1,4 @@
-/** The tables of a report. `figures.ts` has their titles and cells. */
+/** Builds the tables of a report. The column titles and cell formats are in `figures.ts`. */
 import type { Cell, Column } from "../../lib/kit/text/table.ts";
 import type { Side, Verdict } from "../comparison.ts";
 import {
@@ -40,7 +40,7 @@ function createFigureField<Item>(
   return { title, right: true, expendable, cell };
 }
 
-/** @returns The round figures that the results have, and whether each result has met its goal. */
+/** @returns Fields for the per-round figures that occur in the results, and for whether the goal was met. */
 function chooseRoundFields(results: readonly Result[]): Field<Result>[] {
   const showGoal = ({ goal, stopped }: Result): Cell =>
     !goal || stopped
@@ -48,7 +48,7 @@ function chooseRoundFields(results: readonly Result[]): Field<Result>[] {
       : goal.passed
       ? { text: "met", style: "green" }
       : { text: "missed", style: "red" };
-  // The highest rate is more informative than whether its step met the goal.
+  // A rate search shows its highest rate instead of a "goal" column.
   const hasGoal = results.some(({ goal, highestRate }) => goal && highestRate === undefined);
   return [
     ...hasGoal ? [{ title: "goal", right: true, cell: showGoal } as const] : [],

@@ -87,7 +87,7 @@ async function readInstances(
 /** Waits until a service has an instance, across reconnects and expired sessions. @throws {CliError} */
 async function waitForInstances(query: Query, run: HeldRun, timeoutMs?: number): Promise<ServiceInstance[]> {
   const endMs = performance.now() + (timeoutMs ?? Infinity);
-  // An instance that already exists is found, however short the timeout is.
+  // Check once before waiting, so that an existing instance is found even with a very short timeout.
   const present = await run.withSession((zk) => readInstances(zk, query, run.answerLimits));
   if (present.length > 0) return present;
   const done = new AbortController();

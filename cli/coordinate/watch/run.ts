@@ -63,7 +63,7 @@ class Watch {
   readonly #end = Promise.withResolvers<number>();
   #client: ZooKeeper | null = null;
   #child: ChildCommand | null = null;
-  /** Changes that are not handled yet. A command runs only for the newest. */
+  /** Changes that have not been handled yet. If a command is given, it runs only for the newest change. */
   readonly #pending: Change[] = [];
   #isRunning = false;
   #isStopping = false;
@@ -101,7 +101,7 @@ class Watch {
     else if (isTerminationSignal(name)) this.#end.resolve(exitCodeOf(name));
   }
 
-  /** A command that is running is not cut off: the watch ends after it. */
+  /** Handles `--timeout`. If the command is running, the watch ends only after the command exits. */
   onTimeout(): void {
     this.#isStopping = true;
     if (this.#isRunning || this.#hasEnded) return;

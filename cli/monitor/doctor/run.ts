@@ -21,7 +21,7 @@ export interface DoctorFlags {
   readonly json?: true;
 }
 
-/** The first reply is short, so a short timeout finds a frozen server. Later replies may be long. */
+/** Timeout for the first reply. That reply is small, so a short timeout detects a frozen server quickly. */
 const firstAnswerMsMax = 2000;
 const answerMsMax = 5000;
 

@@ -59,7 +59,7 @@ function isHealthy(state: ReturnType<typeof stateOf>, mustServe: boolean): boole
   return state === "looking" ? !mustServe : state !== "unreachable";
 }
 
-/** A number alone is a port of this machine, as for the script `zookeeper-ready`. */
+/** A bare number means that port on 127.0.0.1, as in the script `zookeeper-ready`. */
 async function resolveAddress(text: string) {
   const servers = await lookUpSrv(
     readConnectionString(/^\d+$/.test(text) ? `127.0.0.1:${text}` : text).servers,

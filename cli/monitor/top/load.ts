@@ -14,7 +14,7 @@ export interface ServerLoad {
   readonly problem?: string;
   readonly sickness?: SicknessStatus;
   readonly requestsPerSecond?: number;
-  /** Mean latencies over the interval; undefined if nothing happened. */
+  /** Mean latencies over the interval; undefined if there was no such operation. */
   readonly readMs?: number;
   readonly writeMs?: number;
   readonly fsyncMs?: number;
@@ -51,7 +51,7 @@ export interface EnsembleLoad {
 
 const clientsMax = 50;
 
-/** Answers of all servers at one time. */
+/** The replies of all servers to one poll. */
 export interface Measurement {
   /** Time of the measurement, from a monotonic clock. */
   readonly atMs: number;

@@ -65,12 +65,12 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
 /** Draws over the previous frame, so that nothing flickers. */
 function draw(load: EnsembleLoad): void {
   const [columns, rows] = [process.stdout.columns || 80, process.stdout.rows || 24];
-  // The last column and row stay free: some terminals scroll when they are filled.
+  // Leave the last column and row empty: some terminals scroll when they are filled.
   const lines = formatLoadScreen(load, { width: columns - 1, rows: rows - 1, paint: chooseStyler(true) });
   writeOut(`\x1b[H${lines.map((line) => `${line}\x1b[K\r\n`).join("")}\x1b[J`);
 }
 
-/** Takes over the terminal's screen and keys. @returns A function that gives them back. */
+/** Switches the terminal to full-screen mode and raw input. @returns A function that restores it. */
 function enterFullScreen(stop: () => void): () => void {
   writeOut(enterScreen);
   const hasKeys = isatty(0);

@@ -7,11 +7,11 @@ import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
 import type { ServerReport } from "../../lib/servers/server_report.ts";
 import { checkRunningTreeFit, describeNewTreeLimit } from "./tree_fit.ts";
 
-/** Whether and how to upgrade. */
+/** The result of the check: whether the upgrade can start, and in which order. */
 export interface UpgradePlan {
   /** The data that was loaded, if there were files to check. */
   readonly data?: string;
-  /** What has to be corrected first. */
+  /** Problems that must be fixed before the upgrade. */
   readonly obstacles: readonly Finding[];
   /** A step to take before the first server is replaced. No four-letter word shows whether it is done. */
   readonly first?: string;
@@ -119,7 +119,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
   };
 }
 
-/** While a voter is behind or down, stopping another one could end the quorum. */
+/** Checks that all followers are synced. If one is behind or down, stopping another could lose the quorum. */
 function checkFollowersSynced(servers: readonly ServerEvidence[]): Finding[] {
   const leader = servers.find(({ report }) => report?.mode === "leader");
   const synced = leader?.figures?.get("synced_followers");

@@ -70,7 +70,8 @@ function planForFiles(path: string): UpgradePlan {
   if (!existsSync(zooCfg) && !isDataDir) {
     throw wrongUsage(`${path} has neither a zoo.cfg nor data (version-2)`);
   }
-  // A server starts with an unknown key that guards access, but may let in clients that Apache refuses.
+  // Treat unknown access-control keys as errors: Zoon would start, but might admit clients that Apache
+  // refuses.
   const findings = (isDataDir ? [] : checkConfig(zooCfg).findings).map((finding): Finding =>
     finding.seen.startsWith(unknownGuardKeys) ? { ...finding, severity: "error" } : finding
   );

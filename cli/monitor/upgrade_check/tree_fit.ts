@@ -16,7 +16,7 @@ function computeRequiredMemoryMib(treeBytes: number): number {
   return mib;
 }
 
-/** @returns An obstacle if the tree is above the default for this memory. */
+/** @returns An error if the tree exceeds the default `maxTreeBytes` for this amount of memory. */
 export function checkTreeFit(where: string, treeBytes: number, memoryBytes: number): Finding[] {
   const bytesMax = memoryShares(memoryBytes).tree;
   if (treeBytes <= bytesMax) return [];
@@ -32,7 +32,7 @@ export function checkTreeFit(where: string, treeBytes: number, memoryBytes: numb
   }];
 }
 
-/** Zoon 0.3 does not report its memory, but that follows from its default: 95 % of (memory - 150 MiB). */
+/** Zoon 0.3 does not report its memory, so derive it from the default limit: 95 % of (memory - 150 MiB). */
 export function checkRunningTreeFit({ server, report, figures }: ServerEvidence): Finding[] {
   const size = figures && parseTreeSize(figures);
   if (size === undefined || size.bytesMax === 0 || !report?.version.includes("-zoon-0.3.")) return [];

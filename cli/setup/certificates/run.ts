@@ -25,7 +25,7 @@ export interface CertificateFlags {
 const ownHosts: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 const securePort = 2281;
 
-/** @param hosts Servers; further names of a server follow after commas. @throws {CliError} */
+/** @param hosts One entry per server: its name, then any aliases, separated by commas. @throws {CliError} */
 export async function runCertificates(
   directory: string,
   hosts: readonly string[],

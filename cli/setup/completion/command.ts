@@ -14,7 +14,7 @@ Examples:
   $ zoon completion zsh > "\${fpath[1]}/_zoon"
   $ zoon completion fish > ~/.config/fish/completions/zoon.fish`;
 
-/** `zoon completion SHELL`: prints a script for a shell, so that Tab completes zoon's words. */
+/** `zoon completion SHELL`: prints a tab-completion script for that shell. */
 export function defineCompletionCommand() {
   return new Command("completion")
     .description("Print a Tab completion script for your shell.")

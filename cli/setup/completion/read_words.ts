@@ -35,7 +35,7 @@ export async function readWords(
     if (child !== undefined) command = child;
     else if (word === "help" && command.commands.length > 0) continue;
     else if (!isOwn || !word.startsWith("-")) operands.push(word);
-    // Another program and its arguments follow.
+    // `--` is followed by another program and its arguments, so complete file names.
     else if (word === "--" && command.name() !== "shell") return { expected: "file", flags };
     else {
       const [name, attached] = word.split(/=(.*)/s);

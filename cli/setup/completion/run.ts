@@ -15,7 +15,7 @@ export async function runComplete(
 ): Promise<string> {
   const bash = bashBreaks === undefined ? null : readBashLine(given[0] ?? "", bashBreaks);
   const words = bash?.words ?? given;
-  // `--flag=val` is completed as `--flag val` is.
+  // Complete `--flag=val` the same way as `--flag val`.
   const [, flag, typed] = /^(?:(--[^=]+)=)?(.*)$/s.exec(words.at(-1) ?? "")!;
   const before = [...words.slice(0, -1), ...flag === undefined ? [] : [flag]];
   const { expected, flags } = await readWords(program, before, typed.startsWith("-"), expectInShell);

@@ -8,7 +8,9 @@ import { showText } from "../../lib/kit/text/show.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import type { GivenFlags } from "./read_words.ts";
 
-/** How long Tab waits for silent servers, in ms. If all refuse the connection, it does not wait. */
+/**
+ * How long completion waits for unresponsive servers, in ms. It does not wait if all refuse the connection.
+ */
 const connectMsMax = 400;
 
 /** How long Tab waits for the child lists once it has a session, and then for the session to close, in ms. */
@@ -28,7 +30,7 @@ export async function completePath(typed: string, flags: GivenFlags): Promise<st
   return paths.filter((path) => showText(path) === path).sort();
 }
 
-/** A single match comes with its children, so that the shell adds no blank after it. */
+/** If only one path matches, its children are returned too, so that the shell does not append a space. */
 async function findPaths(zk: ZooKeeper, typed: string): Promise<string[]> {
   const list = async (parent: string) =>
     (await zk.getChildren(parent)).children.map((name) => childPath(parent, name));

@@ -19,7 +19,7 @@ const keys: ReadonlyMap<string, string> = new Map([
   ["sslquorumocps", "ssl.quorum.ocsp"],
 ]);
 
-/** @returns The lines of zoo.cfg for all such variables, and for groups and weights. */
+/** @returns The zoo.cfg lines for Confluent's `ZOOKEEPER_*` variables, including groups and weights. */
 export function buildConfluentConfigLines(variables: Variables): string[] {
   const lines = variables.names.filter((name) => name.startsWith(prefix)).flatMap((given) => {
     const keyOf = (name: string) => keys.get(lettersOf(name.slice(prefix.length)));

@@ -1,8 +1,11 @@
 import { basename } from "node:path";
 
-/** What the command of a container asks for. */
+/** The parsed command line of a container. */
 export interface ContainerCommand {
-  /** True for no command, for `zkServer.sh start-foreground`, and for the start script of another image. */
+  /**
+   * True if the command starts the server: it is empty, `zkServer.sh start-foreground`, or another image's
+   * start script.
+   */
   readonly isServer: boolean;
   /** The name or path of the zoo.cfg that the command names. */
   readonly file?: string;

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, unlinkSync } from "node:fs";
 import { dirname } from "node:path";
 
-/** Has one line for each file: the hash of its content, a blank, and its path. */
+/** Environment variable that lists the draft files, one per line: content hash, a space, and the path. */
 const draftsVariable = "ZOON_DRAFT_FILES";
 
 export function recordDrafts(paths: readonly string[]): void {
@@ -18,7 +18,7 @@ export function removeDrafts(): void {
   const lines = (process.env[draftsVariable] ?? "").matchAll(/^(\w+) (.+)$/gm);
   const drafts = Array.from(lines, ([, hash, path]) => ({ hash, path }));
   const changed = drafts.filter(({ hash, path }) => !isUnchanged(path, hash));
-  // A changed file keeps the other drafts in its directory, because a zoo.cfg needs its JAAS file.
+  // If a draft was changed, keep the other drafts in its directory too: a zoo.cfg needs its JAAS file.
   const keptDirs = changed.map(({ path }) => dirname(path));
   for (const { path } of drafts) {
     try {

@@ -14,9 +14,9 @@ export interface Mounts {
 
 export interface ConfigChoice {
   readonly zooCfg: string;
-  /** False if the file is to be written from the variables. */
+  /** False if the zoo.cfg must be generated from the environment variables. */
   readonly isSupplied: boolean;
-  /** Other zoo.cfg files that exist. */
+  /** Other zoo.cfg files that exist but are not used. */
   readonly ignored: readonly string[];
 }
 
@@ -53,7 +53,7 @@ export function chooseConfig(variables: Variables, mounts: Mounts, file = "zoo.c
   const ofUser = [readUserValue(variables, "ZOO_CONF_DIR"), readUserValue(variables, "ZOOCFGDIR")]
     .filter((directory) => directory !== undefined);
   const ofImages = exists("/bitnami/zookeeper") ? [bitnamiConf, "/conf"] : ["/conf", bitnamiConf];
-  // Outside the image, the zoo.cfg in /etc belongs to another server.
+  // Search /etc only inside the image. Elsewhere, a zoo.cfg there belongs to another server.
   const ofDebian = variables.get("ZOO_CONF_DIR") === "/conf" ? ["/etc/zookeeper/conf"] : [];
   const pathIn = (directory: string) => file.includes("/") ? resolve(file) : resolve(directory, file);
   const [found, ...ignored] = new Set([...ofUser, ...ofImages, ...ofDebian].map(pathIn).filter(exists));

@@ -14,7 +14,7 @@ const imageUser = "zookeeper";
 export function findOwnUser(): SystemUser | undefined {
   const given = process.env.ZOO_USER;
   if (process.getuid?.() !== 0 || given === undefined) return undefined;
-  // An empty variable hides the one that the image sets. That must not leave the server running as root.
+  // An empty ZOO_USER overrides the image's value. Fall back to the image's user rather than run as root.
   const name = given || imageUser;
   const user = findUser((each) => each.name === name);
   if (user === undefined && given !== "" && given !== "root") {

@@ -10,12 +10,12 @@ import { chooseConfig, chooseDataDirs, type DataDirs, findVolume, type Mounts } 
 import { VariableError, Variables } from "./variable_reader.ts";
 import { buildContainerFiles, type ContainerFiles } from "./variables.ts";
 
-/** How the server of this container starts. */
+/** The files and settings that this container's server starts with. */
 export interface Plan extends DataDirs {
   readonly zooCfg: string;
   /** Where `zkServer.sh` must look for the zoo.cfg; undefined if the user has named its path. */
   readonly confDir: string | undefined;
-  /** False if the zoo.cfg is to be written from `files`. */
+  /** False if the zoo.cfg must be generated from `files`. */
   readonly isSupplied: boolean;
   readonly files: ContainerFiles;
   readonly warnings: readonly string[];

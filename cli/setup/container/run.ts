@@ -39,7 +39,10 @@ export async function runContainer(
   await runServer(plan.zooCfg, { logLevel: plan.files.logLevel, logFormat: "text" });
 }
 
-/** The files are not checked, since a script may complete them. A client runs even without them. */
+/**
+ * Runs a command other than the server. The generated files are not validated, since a script may still
+ * complete them. The command runs even if they cannot be written.
+ */
 function runOtherCommand(command: readonly string[], file: string | undefined): void {
   // Any other command may be a script that starts the server.
   const isClient = ["zkCli.sh", "zoon"].includes(basename(command[0]));

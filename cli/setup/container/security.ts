@@ -1,6 +1,6 @@
 import { VariableError, type Variables } from "./variable_reader.ts";
 
-/** Lines of zoo.cfg that protect a server, and the login file that they name. */
+/** A server's security settings: lines of zoo.cfg, and the JAAS file that they refer to. */
 export interface Protection {
   readonly lines: readonly string[];
   /** Default lines. Each is used unless the user has set its key. */

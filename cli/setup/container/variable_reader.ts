@@ -46,7 +46,7 @@ export class Variables {
     return [...this.#values.keys()];
   }
 
-  /** The variables of the images that have a value and were never read. */
+  /** Variables with an image's prefix that have a value but were never read. */
   get unread(): string[] {
     return [...this.#unread].sort();
   }
@@ -74,7 +74,7 @@ export class Variables {
     return text || undefined;
   }
 
-  /** @returns The value of the first of these variables that has one. The others stay unread. */
+  /** @returns The value of the first of these variables that has one. The rest are not marked as read. */
   getFirstValue(...names: readonly string[]): string | undefined {
     for (const name of names) {
       const value = this.get(name);
@@ -83,7 +83,7 @@ export class Variables {
     return undefined;
   }
 
-  /** @returns Undefined if it is not set. @throws {VariableError} If it is neither yes nor no. */
+  /** @returns Undefined if the variable is not set. @throws {VariableError} If its value is not yes or no. */
   isYes(name: string): boolean | undefined {
     const value = this.get(name);
     if (value === undefined) return undefined;

@@ -14,7 +14,7 @@ import { VariableError, type Variables } from "./variable_reader.ts";
 export interface ContainerFiles {
   readonly zooCfg: string;
   readonly myId: string;
-  /** The variable that `myId` comes from; undefined without one. */
+  /** The variable that `myId` comes from; undefined if the default id is used. */
   readonly idVariable: string | undefined;
   /** Text of the JAAS file that zoo.cfg names; undefined without logins. */
   readonly logins: string | undefined;
@@ -22,7 +22,7 @@ export interface ContainerFiles {
   readonly warnings: readonly string[];
 }
 
-/** Where an image has its files. */
+/** The configuration and data directories of an image. */
 interface ImagePaths extends DataDirs {
   readonly confDir: string;
 }
@@ -39,7 +39,7 @@ const logLevels: Readonly<Record<string, LogLevel>> = {
   FATAL: "error",
 };
 
-/** Keys of zoo.cfg with the variables that set them. The first variable with a value counts. */
+/** Keys of zoo.cfg, and the variables that set them. The first variable with a value wins. */
 const keys: Readonly<Record<string, readonly string[]>> = {
   tickTime: ["ZOO_TICK_TIME"],
   initLimit: ["ZOO_INIT_LIMIT"],
@@ -57,7 +57,7 @@ const keys: Readonly<Record<string, readonly string[]>> = {
   "admin.serverPort": ["ZOO_ADMIN_SERVER_PORT_NUMBER"],
 };
 
-/** Keys of zoo.cfg that are set by yes-or-no variables. The first variable with a value counts. */
+/** Keys of zoo.cfg that are set by yes-or-no variables. The first variable with a value wins. */
 const flags: Readonly<Record<string, readonly string[]>> = {
   standaloneEnabled: ["ZOO_STANDALONE_ENABLED"],
   reconfigEnabled: ["ZOO_RECONFIG_ENABLED"],
@@ -75,7 +75,7 @@ const defaults = [
   "admin.enableServer=true",
 ];
 
-/** The image sets these itself, and `own_user.ts` reads them. */
+/** Variables that the image itself sets. `own_user.ts` reads them. */
 const ownVariables = ["ZOO_USER", "ZOO_LOG_DIR"];
 
 /**
@@ -100,7 +100,7 @@ export function buildContainerFiles(
   const servers = buildServerLines(variables, port ?? "2181");
   const listsServers = [...servers, ...extra].some((line) => /^(?:server\.\d|dynamicConfigFile=)/.test(line));
   if (!listsServers && [...given, ...extra].includes("standaloneEnabled=false")) {
-    // An ensemble of one, as in the official image.
+    // Configure a single-member ensemble, as the official image does.
     servers.push(`server.${id.myId}=localhost:2888:3888`);
   }
   if (variables.get("ZOOKEEPER_SERVERS") !== undefined && servers.length > 1 && id.idVariable === undefined) {

@@ -1,6 +1,6 @@
 /** Parses a page of the manual, and selects parts of it. */
 
-/** An element, named as in HTML. */
+/** A Markdown element. `type` is the name of the equivalent HTML tag. */
 export interface Element {
   readonly type: string;
   readonly props: {

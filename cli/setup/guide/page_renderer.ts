@@ -56,7 +56,7 @@ export class PageRenderer {
   #renderList(list: Element, width: number): string[] {
     return listElements(list).flatMap((item, index) => {
       const mark = list.type === "ul" ? "- " : `${(list.props.start ?? 1) + index}. `;
-      // The text of an item is in a paragraph only if the list has empty lines.
+      // The parser wraps an item's text in a paragraph only if the list contains blank lines.
       const isBlock = (child: Content) => typeof child !== "string" && blockTypes.test(child.type);
       const children = (item.props.children ?? []).filter((child) => !isBlock(child));
       const blocks = listElements(item).filter(isBlock);
@@ -106,7 +106,7 @@ export class PageRenderer {
     }
   }
 
-  /** @returns The command that opens a link, or else where the link leads. */
+  /** @returns The command that shows a linked manual page; for any other link, its URL or path. */
   #describeLink(href: string): string {
     if (/^\w+:/.test(href)) return href;
     const [file, anchor] = href.split("#");
@@ -140,7 +140,7 @@ function renderTable([titles, ...rows]: readonly string[][], width: number): str
   });
 }
 
-/** @returns The cells of a row, each after the title of its column. All but the first are indented. */
+/** Renders a table row as `title: cell` lines. All cells but the first are indented. */
 function renderRecord(titles: readonly string[], row: readonly string[], width: number): string[] {
   return row.flatMap((cell, column) => {
     if (cell === "") return [];

@@ -11,10 +11,10 @@ import { packManual } from "./read_pages.ts" with { type: "macro" };
 const json = Bun.gunzipSync(Uint8Array.fromBase64(packManual()));
 const { contents, pages }: Manual = JSON.parse(new TextDecoder().decode(json));
 
-/** Longer lines are hard to read. */
+/** Maximum text width, in columns. Longer lines are hard to read. */
 const widthMax = 110;
 
-/** Prints a page of the manual, or without a name the list of pages. */
+/** Prints a page of the manual, or the list of pages if no name is given. */
 export async function runGuide(name: string | undefined, terms: readonly string[]): Promise<void> {
   const width = Math.min(helpWidth(), widthMax);
   const paint = chooseStyler(isCursorTerminal());
@@ -65,7 +65,7 @@ export function renderPage(name: string, terms: readonly string[], width: number
   return new PageRenderer(name, paint).render(blocks, width);
 }
 
-/** @returns The end of a message: the commands that show the terms on other pages, if there are any. */
+/** @returns A message suffix listing the commands for other pages that contain the terms; "" if none does. */
 function adviseOtherPages(terms: readonly string[]): string {
   const calls = Object.keys(pages).filter((name) => selectBlocks(parsePage(pages[name]), terms).length > 0)
     .map((name) => `\n  ${guideCommand} ${name} ${terms.map(quoteForShell).join(" ")}`);
@@ -76,7 +76,7 @@ function adviseOtherPages(terms: readonly string[]): string {
 async function showInPager(text: string): Promise<boolean> {
   const pager = process.env.PAGER ?? (Bun.which("less") === null ? "" : "less");
   if (pager === "" || Bun.which("sh") === null) return false;
-  // Ctrl-C is for the pager, which has the terminal.
+  // Ignore Ctrl-C: the pager controls the terminal and handles it.
   process.on("SIGINT", () => {});
   const child = Bun.spawn(["sh", "-c", pager], {
     stdio: [new Blob([text]), "inherit", "inherit"],

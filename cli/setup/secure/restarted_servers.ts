@@ -23,7 +23,7 @@ export const answerMs = 2_000;
 /** Print a notice if the servers are still not serving this long after a restart, in ms. */
 const slowMs = 20_000;
 
-/** The servers of an ensemble that an operator restarts one after another, as clients see them. */
+/** Guides an operator through a rolling restart, and observes the servers as a client. */
 export class RestartedServers {
   readonly #servers: readonly ServerAddress[];
   readonly #securePort: number;

@@ -91,7 +91,7 @@ function formatCopyInstructions(
   return `Copy these files, readable only by the servers' user:\n\n${copies.join("\n")}\n`;
 }
 
-/** @returns The number of ports that were tried. @throws {CliError} If one is open, or cannot be tried. */
+/** @returns The number of ports probed. @throws {CliError} If a port is open or cannot be probed. */
 async function requireInsecurePortsClosed(ensemble: RestartedServers): Promise<number> {
   const { ports, problem } = await ensemble.findPorts();
   const tried = await tryPorts(ports, answerMs, { needsTls: true });

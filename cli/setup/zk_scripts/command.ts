@@ -14,7 +14,7 @@ Examples:
   $ zoon install-links bin
   $ cp conf/zoo_sample.cfg conf/zoo.cfg && bin/zkServer.sh start`;
 
-/** `zoon install-links DIR`: ZooKeeper's script names, for the scripts and habits that use them. */
+/** `zoon install-links DIR`: installs replacements for ZooKeeper's scripts under their usual names. */
 export function defineInstallLinksCommand() {
   return new Command("install-links")
     .description("Install replacements for zkServer.sh, zkCli.sh and others.")

@@ -1,4 +1,6 @@
-/** What happens if `zkServer.sh` or a similar name is a link to this program, and not a script. */
+/**
+ * Handles invocation through a symbolic link named `zkServer.sh` or similar, rather than through a script.
+ */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { envFilesVariable } from "../../../src/config/env_files.ts";

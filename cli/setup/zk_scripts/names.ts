@@ -24,7 +24,7 @@ const imageScripts: Readonly<Record<string, readonly string[]>> = {
   "healthcheck.sh": ["health"],
 };
 
-/** The names that `zoon install-links` makes. */
+/** The script names that `zoon install-links` installs. */
 export const scriptNames: readonly string[] = Object.keys(scripts);
 
 /** An installed script passes this flag and its own name to zoon as the first two arguments. */
@@ -44,6 +44,6 @@ export function translateScriptCall(calledAs: string, words: readonly string[]):
   const name = basename(calledAs);
   const ownWords = scripts[name] ?? imageScripts[name];
   if (ownWords === undefined) return [...words];
-  // A long flag with one dash, as SnapshotFormatter has it.
+  // Accept `-json` with a single dash, as Apache's SnapshotFormatter does.
   return [...ownWords, ...words.map((word) => word === "-json" ? "--json" : word)];
 }

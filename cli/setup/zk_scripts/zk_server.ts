@@ -36,7 +36,7 @@ const usage =
   "Usage: zkServer.sh [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n";
 const logging = { logLevel: "info", logFormat: "text" } as const;
 
-/** How long a server may take to stop, and how long it must run to count as started, ms. */
+/** How long a server may take to stop, and how long it must run to count as started, in ms. */
 const stopMs = 30_000;
 const startMs = 1_000;
 /** How long a server may take to report its status, in ms. */
@@ -103,7 +103,7 @@ function pidFile(zooCfg: string): string {
   );
 }
 
-/** The process that a pid file names, if it still runs. */
+/** @returns The process id in the pid file, if that process is still running. */
 function findRunningPid(path: string): number | undefined {
   const pid = existsSync(path) ? Number(normalizeText(readFileSync(path))) : 0;
   return Number.isInteger(pid) && pid > 0 && isRunning(pid) ? pid : undefined;
@@ -121,7 +121,7 @@ function isRunning(pid: number): boolean {
 async function start(zooCfg: string): Promise<ExitCode> {
   const config = loadZooCfg(zooCfg);
   const { dataDir, dataLogDir, createDirectories } = config.storage;
-  // The server checks this too, but by then the pid file would have created the directory.
+  // The server checks this too, but by then writing the pid file would have created the directory.
   const missing = [dataDir, dataLogDir].find((each) =>
     !createDirectories && !existsSync(join(each, "version-2"))
   );
@@ -224,7 +224,7 @@ async function status(zooCfg: string): Promise<ExitCode> {
     await sendFourLetterWord({ host, port: address.port }, "srvr", statusMs, identity),
   );
   if (finding.kind === "serving") return printAndSucceed(`Mode: ${finding.report.mode}\n`);
-  // Scripts search the output for "Mode", "leader" and "follower". So the server's own reason is left out.
+  // Omit the server's own reason, since scripts search this output for "Mode", "leader" and "follower".
   const pid = values.dataDir === undefined ? undefined : findRunningServerPid(values.dataDir);
   const state = finding.kind === "looking"
     ? `It is running, and waits for a quorum. For details: zoon status -s ${hostAndPort(host, address.port)}`
