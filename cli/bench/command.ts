@@ -46,7 +46,7 @@ Manual: zoon help guide bench`;
 function defineCheck() {
   const loads = Object.keys(checkRates) as (keyof typeof checkRates)[];
   return withTlsFlags(new CommandWithHints("check"))
-    .description("Test servers with a fixed load: PASS or FAIL, line by line.")
+    .description("Run a fixed load and print PASS or FAIL for each limit.")
     .addOption(serverOption())
     .addOption(serversOption())
     .addOption(
@@ -81,7 +81,7 @@ Manual: zoon help guide bench`;
 
 function defineCompare() {
   return new CommandWithHints("compare")
-    .description("Say whether two saved runs differ.")
+    .description("Report whether two saved runs differ.")
     .argument("<before>", "the base, A")
     .argument("<after>", "the run to evaluate (B)")
     .addOption(slowerOption())

@@ -31,11 +31,11 @@ export const serversOption = () =>
 export const jsonOption = () => new Option("--json", "print one JSON object").conflicts(["csv", "markdown"]);
 export const markdownOption = () => new Option("--markdown", "print the report in Markdown").conflicts("csv");
 export const htmlOption = () =>
-  new Option("--html <file>", "also write a page with charts, which needs no network");
+  new Option("--html <file>", "also write a self-contained HTML page with charts");
 export const slowerOption = () =>
   new Option(
     "--fail-if-slower <percent>",
-    "exit with 1 if a variant is this much slower than the first, such as 10%; with 3 if noise hides the answer",
+    "exit with 1 if a variant is this much slower than the first, such as 10%; with 3 if the result is inconclusive",
   )
     .argParser(percent);
 
@@ -50,10 +50,13 @@ export function defineFlags() {
     .optionsGroup("Questions:")
     .option(
       "--goal <limits>",
-      "find the highest rate that meets these, such as 'p99<5ms'; with --rate: test them",
+      "find the highest rate that meets these limits, such as 'p99<5ms'; with --rate, only check them",
       goal,
     )
-    .option("--against <hosts>", "also benchmark these servers (B), alternately, and say whether they differ")
+    .option(
+      "--against <hosts>",
+      "also benchmark these servers (B), in alternating rounds, and report whether they differ",
+    )
     .option(
       "--rounds <n>",
       "runs of each load (default: 1; to compare values, up to 10 within --duration; with --against, 3 to 30)",
@@ -70,7 +73,7 @@ export function defineFlags() {
     .addOption(serversOption())
     .option(
       "--observers <n>",
-      "add servers without a vote (default: 0)",
+      "add non-voting servers (default: 0)",
       list(wholeNumberParser(0, observersMax)),
     )
     .option("--fsync-delay <time>", "add this delay to each fsync, such as 2ms", list(fsyncDelay))
@@ -129,7 +132,7 @@ export function defineFlags() {
     )
     .option(
       "--warmup <time>",
-      "load before the measurement (default: 1s; 500ms in a search)",
+      "how long to run the load before measuring (default: 1s; 500ms in a search)",
       parseDurationFlag,
     )
     .option("--workers <n>", "processes that generate the load (default: 1)", wholeNumberParser(1, 64))

@@ -195,7 +195,7 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   }
   if (flags.dataDir !== undefined && flags.server !== undefined && faultFlags.length === 0) {
     throw wrongUsage(
-      "--data-dir and --server both name the servers: only --fault and --kill-leader take both",
+      "--data-dir and --server both select the servers: they can be combined only with --fault or --kill-leader",
     );
   }
 }
@@ -209,7 +209,7 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags
   }
   if (isLock(operation) && (workers > 1 || load.inFlight > 1)) {
     throw wrongUsage(
-      `--mix ${operation} takes neither --workers nor --in-flight: vary --connections instead`,
+      `--mix ${operation} does not support --workers or --in-flight: vary --connections instead`,
     );
   }
   if (workers > connections) {
@@ -217,7 +217,7 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags
   }
   if (durationMs === 0) throw wrongUsage("--duration 0 measures nothing");
   const idle = goal?.find((condition) => !mix.some((part) => appliesToOperation(condition, part.operation)));
-  if (idle !== undefined) throw wrongUsage(`--goal ${idle.text}: the --mix has no ${idle.subject}`);
+  if (idle !== undefined) throw wrongUsage(`--goal ${idle.text}: --mix has no ${idle.subject} operation`);
   const late = fault?.find(({ atMs }) => atMs >= durationMs);
   if (late !== undefined) {
     throw wrongUsage(`--fault ${late.text} is after the end of the run: use a longer --duration`);

@@ -164,9 +164,9 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   if (rate !== null && outcome.measuredMs > 0 && reached < keptShare * rate) {
     const hint = all.errors.NOTSENT === undefined || ms >= remarkableMs
       ? ""
-      : ` Each connection could have only ${
+      : ` Each connection was limited to ${
         formatInteger(inFlight)
-      } in flight: a higher --in-flight may reach more.`;
+      } in flight: a higher --in-flight may raise the rate.`;
     remarks.push(
       `The load asked for ${formatInteger(rate)}/s, and ${formatInteger(reached)}/s succeeded.${hint}`,
     );

@@ -127,7 +127,9 @@ export function readSavedRun(file: string): SavedRun {
   if (data === undefined) {
     const [{ path }] = error!.issues;
     throw refuse(
-      `it is not a report of zoon bench --json (${path.join(".") || "its object"} is missing or wrong)`,
+      `it is not a report of zoon bench --json (${
+        path.join(".") || "the top-level object"
+      } is missing or wrong)`,
     );
   }
   if (data.series !== undefined) {

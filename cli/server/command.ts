@@ -44,7 +44,7 @@ export function defineServerCommand() {
       "serve a page that shows this server and its znodes, on 127.0.0.1",
       wholeNumberParser(0, 65535),
     )
-    .option("--console-write", "let that page change znodes")
+    .option("--console-write", "allow the --console page to change znodes")
     .addOption(
       new Option("--log-level <level>", "lowest level to log")
         .choices(["debug", "info", "warn", "error"] as const).default("info" as const),

@@ -45,9 +45,9 @@ export class Connections {
       for (const connection of all) connection.onTime(nowMs);
       if (missing === 0 || nowMs - readyMs < timeoutMs) return;
       const count = `${missing} of ${all.length} connections have no session`;
-      const hint = "servers accept only maxClientCnxns from one address: 60 by default, 0 for no limit";
+      const hint = "servers limit connections per address with maxClientCnxns: 60 by default, 0 for no limit";
       this.#problem.resolve(
-        `${count}, and none got one in the last ${Math.round(timeoutMs / 1000)} s (${hint})`,
+        `${count}, and no session was opened in the last ${Math.round(timeoutMs / 1000)} s (${hint})`,
       );
     }, sweepMs);
     const waiting = all.values();

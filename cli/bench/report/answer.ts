@@ -192,7 +192,7 @@ function judgeSlowdown(
   if (failures.length > 0) return failures.map((text) => ["fail", text]);
   return verdicts.flatMap((verdict, at): Ruling[] => {
     const [a, b] = source === "list" ? [sides[0].name, sides[at + 1].name] : ["A", "B"];
-    if (verdict === undefined) return [["fail", `${a} and ${b} have no figure that can be compared`]];
+    if (verdict === undefined) return [["fail", `${a} and ${b} have no comparable measurements`]];
     if (slowerMax === undefined) return [];
     const limit = `more than ${formatPercent(slowerMax)} slower than ${a}`;
     const [isSlower, bIs] = [isSlowerBy(verdict, slowerMax), appendVerb(b, "are", "is")];

@@ -15,7 +15,7 @@ const pastTense = {
   cut: "cut off",
   slow: "given a slow disk",
 };
-const remedied = { start: "started again", resume: "resumed", heal: "healed", fast: "its normal one" };
+const remedied = { start: "started again", resume: "resumed", heal: "healed", fast: "restored" };
 const roles: Record<string, string> = {
   leader: ", the leader,",
   follower: ", a follower,",
@@ -68,7 +68,8 @@ export function describeFaults(
     lines.unshift({ text: `In the worst round${owner}:` });
   } else if (faults.phases.at(-1)?.phase === "during") {
     lines.push({
-      text: 'There is no row "after": end the fault earlier, as in pause:leader@3s+2s, or measure longer.',
+      text:
+        'The table has no "after" row: end the fault earlier, as in pause:leader@3s+2s, or measure longer.',
     });
   }
   return [...lines, { text: lost + unknown }, describeMissingWrites(writes)];
@@ -102,6 +103,6 @@ function describeMissingWrites({ acknowledged, missing, servers }: Writes): Line
     : `MISSING: at least ${formatInteger(missing)} of ${all}, on ${lacking}.`;
   return {
     style: missing === 0 ? "green" : "red",
-    text: `${text}${unasked === "" ? "" : ` ${unasked} could not be asked.`}`,
+    text: `${text}${unasked === "" ? "" : ` ${unasked} could not be checked.`}`,
   };
 }

@@ -34,7 +34,7 @@ export function defineLockCommand() {
     .addOption(new Option("--shared", "take a shared (read) lock").conflicts("holders"))
     .option(
       "--holders <n>",
-      "let n programs hold it at a time; all must give the same n",
+      "allow up to n holders at a time; all must use the same n",
       wholeNumberParser(1, 1_000_000),
     )
     .option("--data <text>", "text that tells others who holds the lock")

@@ -4,7 +4,7 @@ import { parseDurationFlag } from "../../lib/kit/flags.ts";
 const more = `
 Without a command it prints a line for each event; --data appends the data to the line. A command
 runs without a shell, and has the variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID. With --data it gets
-the data on standard input; for a missing znode that is empty, and ZOON_EXISTS is false.
+the data on standard input; if the znode is missing, the input is empty and ZOON_EXISTS is false.
 
 ${serversHelp}
 

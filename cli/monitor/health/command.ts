@@ -4,10 +4,11 @@ import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
 For health probes of containers and load balancers: it needs neither a shell nor nc. Works with
-Apache's servers, too. Without -s it asks the server of the installed zoo.cfg, or of the container,
-else 127.0.0.1:2181. If that server speaks only TLS, it connects with the server's own certificate.
+Apache's servers, too. Without -s it checks the server in the installed zoo.cfg or the container's
+server, or else 127.0.0.1:2181. If that server accepts only TLS, it connects with the server's own
+certificate.
 
---ready also fails while the server's disk hangs and the others go on without it. If all disks are
+--ready also fails while the server's disk hangs and the others continue without it. If all disks are
 slow, all servers stay ready. Without --ready a slow disk is only a warning.
 
 Exit code: 0 healthy, 1 not, 2 wrong usage.

@@ -65,5 +65,5 @@ async function resolveAddress(text: string) {
     readConnectionString(/^\d+$/.test(text) ? `127.0.0.1:${text}` : text).servers,
   );
   if (servers.length === 1) return servers[0];
-  throw wrongUsage(`-s ${text}: name one server; "zoon status" asks several`);
+  throw wrongUsage(`-s ${text}: name one server, or use "zoon status" to check several`);
 }

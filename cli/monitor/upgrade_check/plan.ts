@@ -65,7 +65,7 @@ function listChangesFromApache(versions: readonly string[]): string[] {
     ...minors.some((minor) => minor >= 10) ? changesFrom310 : [],
     ...untested === undefined
       ? []
-      : [`More may change: Zoon is tested with ${tested.text}, not with ${untested}`],
+      : [`There may be other differences: Zoon is tested with ${tested.text}, not with ${untested}`],
   ];
 }
 

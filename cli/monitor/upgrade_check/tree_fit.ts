@@ -26,7 +26,7 @@ export function checkTreeFit(where: string, treeBytes: number, memoryBytes: numb
     seen:
       `the tree takes ${formatBytes(treeBytes)}. With ${Math.round(memoryBytes / mebibyte)} MiB of memory ` +
       `the default of maxTreeBytes is now ${formatBytes(bytesMax)}, so writes would be refused`,
-    advice: `delete znodes. Or restart each server with ${
+    advice: `delete znodes, or restart each server with ${
       computeRequiredMemoryMib(treeBytes)
     } MiB or more, or with maxTreeBytes in zoo.cfg`,
   }];
@@ -52,7 +52,7 @@ export function describeNewTreeLimit(servers: readonly ServerEvidence[]): string
     Number(figures.get("znode_count")) * znodeOverheadBytes;
   const mib = computeRequiredMemoryMib(bytes);
   return mib === stepMib ? [] : [
-    `maxTreeBytes limits the tree: for its ${
+    `maxTreeBytes limits the size of the tree: for the current ${
       formatBytes(bytes)
     }, each server needs ${mib} MiB of memory or more`,
   ];

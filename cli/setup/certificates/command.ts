@@ -3,8 +3,8 @@ import { collect, wholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Creates an authority in DIR (ca.pem, ca.key), and for each host and client a file with its key and
-certificate, such as zk1.example.pem. Write further names and addresses of a host after commas;
-localhost is always included. Existing files stay, so run the command again for a new server. The
+certificate, such as zk1.example.pem. Append a host's other names and addresses with commas;
+localhost is always included. Existing files are kept, so run the command again to add a server. The
 files are PEM, which Apache's servers and clients accept, too. To use your own authority, put it
 into DIR as ca.pem and ca.key first.
 

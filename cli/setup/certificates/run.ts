@@ -45,7 +45,9 @@ export async function runCertificates(
     let list = "";
     for (const name of revoke) list = await files.revoke(name);
     writeOut(
-      `${revoke.join(", ")} revoked. Servers refuse them with this line in zoo.cfg, and an up-to-date file:
+      `${
+        revoke.join(", ")
+      } revoked. To enforce this, give each server the current file and this line in zoo.cfg:
 
   ssl.crl.location=${resolve(list)}
 `,
@@ -98,7 +100,7 @@ function formatCertificateReport(
       file.state,
       file.expires.toISOString().slice(0, 10),
       file === authority
-        ? "signing the others"
+        ? "signing certificates"
         : file.owner.hosts?.join(", ") ?? `client CN=${file.owner.name}`,
     ]),
     { paint: chooseStyler(isCursorTerminal()) },
@@ -112,9 +114,9 @@ function formatCertificateReport(
       `  ssl.keyStore.location=${resolve(server.path)}`,
       `  ssl.trustStore.location=${resolve(ca)}`,
       "",
-      "Remove clientPort from it once all clients use that port: it serves clients without a certificate, too.",
+      "Remove clientPort once all clients use the secure port: clientPort accepts clients without a certificate.",
       "",
-      "The same for connections between the servers of a new ensemble:",
+      "To use TLS between the servers of a new ensemble as well:",
       "",
       "  sslQuorum=true",
       `  ssl.quorum.keyStore.location=${resolve(server.path)}`,

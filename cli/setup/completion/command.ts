@@ -18,7 +18,7 @@ Examples:
 export function defineCompletionCommand() {
   return new Command("completion")
     .description("Print a Tab completion script for your shell.")
-    .addArgument(new Argument("<shell>", "the shell that uses it").choices(shells))
+    .addArgument(new Argument("<shell>", "the shell to print the script for").choices(shells))
     .addHelpText("after", more)
     .action(async (shell) => {
       if (shell !== "powershell") return writeOut((await import("./scripts.ts")).scripts[shell]);

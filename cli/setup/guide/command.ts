@@ -20,7 +20,7 @@ export function defineGuideCommand() {
   return new Command("help guide")
     .description("Print a page of the manual.")
     .addArgument(page)
-    .argument("[terms...]", "print only the sections and rows that have these words")
+    .argument("[terms...]", "print only the sections and rows that contain these words")
     // A term may be a flag: zoon help guide bench --rate
     .passThroughOptions()
     .addHelpText("after", more)

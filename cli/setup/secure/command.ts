@@ -5,11 +5,11 @@ import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 const more = `
 It makes certificates in DIR, and says for each step which lines of zoo.cfg to change and which
 server to restart. It waits for each restart, and checks that the server is back before it names
-the next. It changes nothing on the servers itself. Clients are served all the time.
+the next. It changes nothing on the servers itself. Clients are served throughout.
 
   1  each server understands TLS, from clients and from other servers
   2  the servers connect to each other by TLS
-  3  the ports without TLS are closed; before that, let all clients use the port with TLS
+  3  the ports without TLS are closed; before that, move all clients to the TLS port
 
 At the end it tries each port of each member without a certificate. Exit code 0 means that none
 answers.
@@ -18,7 +18,7 @@ To use the certificates of your own authority, put ca.pem, client.pem and a HOST
 into DIR, or name the first two with --ca and --cert. It then checks them, and creates none.
 
 Name the servers as their server.N lines do, since the certificates are made for these names.
-Ctrl-C stops it between two servers. Call it again to continue: it finds the steps that are done.
+Ctrl-C stops it between two servers. Run it again to continue: it detects the completed steps.
 On Apache's servers it cannot see whether step 2 is done. If it is, continue with --step 3.
 
 Examples:

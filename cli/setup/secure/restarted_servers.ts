@@ -63,7 +63,7 @@ export class RestartedServers {
       `${down.join(", ")} ${
         down.length === 1 ? "is" : "are"
       } not serving: start all servers first, since each step ` +
-        "restarts them one by one. They must also allow the word srvr (4lw.commands.whitelist)",
+        "restarts them one by one. They must also allow the four-letter word srvr (4lw.commands.whitelist)",
     );
   }
 
@@ -107,7 +107,7 @@ export class RestartedServers {
       writeOut(
         `  Still waiting for ${
           down.join(", ")
-        }. The log says why; do all servers have the lines from the earlier steps?\n`,
+        }. Check the server log, and that all servers have the lines from the earlier steps.\n`,
       );
       tellAtMs = Infinity;
     }

@@ -103,7 +103,7 @@ async function requireInsecurePortsClosed(ensemble: RestartedServers): Promise<n
   );
   if (problem === undefined && unknown.length === 0) return tried.length;
   throw failure(
-    "all steps are done, but it is not proven that all ports are closed. If a firewall is in between, run this command on a " +
+    "all steps are done, but not all ports could be confirmed as closed. If a firewall is in the way, run this command on a " +
       `server, too:\n  ${[problem ?? [], unknown].flat().join("\n  ")}`,
   );
 }

@@ -7,7 +7,7 @@ Each script sources zookeeper-env.sh and java.env, and does what ZooKeeper's scr
 A system without a shell gets links to zoon instead. The names are:
   ${scriptNames.join(", ")}
 
-Next to a "bin" of your own it also writes conf/zoo_sample.cfg.
+If the directory is a non-system "bin", it also writes conf/zoo_sample.cfg next to it.
 
 Examples:
   $ sudo zoon install-links /usr/local/bin
@@ -44,7 +44,7 @@ export function defineInitializeCommand() {
   return new Command("zk-server-initialize")
     .description("Create the data directories of a new server, as zkServer-initialize.sh does.")
     .option("--configfile <file>", "the server's zoo.cfg")
-    .option("--myid <n>", "its id in the ensemble", wholeNumberParser(0, 1e15 - 1))
+    .option("--myid <n>", "the server's id in the ensemble", wholeNumberParser(0, 1e15 - 1))
     .option("--force", "delete existing data")
     .action(async (flags) => (await import("./initialize.ts")).initialize(flags));
 }

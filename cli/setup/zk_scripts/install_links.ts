@@ -30,7 +30,7 @@ export function installLinks(directory: string): void {
     const foreign = scriptNames.filter((name) => isForeign(join(directory, name)));
     if (foreign.length > 0) {
       throw failure(
-        `${directory} has files that Zoon did not write. Move them away first: ${foreign.join(" ")}`,
+        `${directory} has files that Zoon did not write. Move them elsewhere first: ${foreign.join(" ")}`,
       );
     }
     for (const name of scriptNames) install(name, join(directory, name));
