@@ -18,7 +18,7 @@ export class ClosingSessions {
   readonly #sessions = new Set<SessionId>();
   /** The pending txns, oldest first. A parent is listed once for each child that it loses. */
   readonly #txns = new Deque<{ zxid: Zxid; session: SessionId; parents: readonly ZnodeRef[] }>();
-  /** The number of children that each parent loses, and the total. */
+  /** The number of children that each parent loses; `#total` is their sum. */
   readonly #counts = new ZnodeNumbers();
   #total = 0;
   /**
@@ -58,7 +58,7 @@ export class ClosingSessions {
     this.#txns.push({ zxid, session, parents });
   }
 
-  /** Txn `zxid` and all before it are no longer pending. */
+  /** Forgets the pending txns up to and including `zxid`, which has been applied. */
   onApplied(zxid: Zxid): void {
     while (this.#txns.length > 0 && this.#txns.peek()!.zxid <= zxid) {
       const { session, parents } = this.#txns.shift()!;

@@ -12,7 +12,7 @@ import {
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
 import type { RequestPath } from "./request_path.ts";
 
-/** The facts about a server that its {@link KeeperZnodes} show. */
+/** The server settings and state that {@link KeeperZnodes} exposes. */
 export interface KeeperZnodesOptions {
   abilities(): KeeperAbilities;
   /** Largest write from a client, in bytes. */
@@ -25,7 +25,7 @@ export interface KeeperZnodesOptions {
 
 type PathBytes = Pick<RequestPath, "bytes" | "start" | "length">;
 
-/** The data of each znode; undefined if this server does not have it. */
+/** Computes the data of each virtual znode, by path. Undefined means that this server lacks the znode. */
 const dataOf: Readonly<Record<string, (server: KeeperZnodesOptions) => string | Uint8Array | undefined>> = {
   "/keeper/feature_flags": ({ abilities }) => encodeKeeperFeatures(abilities()),
   "/keeper/api_version": ({ abilities }) => String(keeperApiVersion(keeperFeatures(abilities()))),
@@ -83,7 +83,7 @@ export function isReserved({ bytes, start, length }: PathBytes): boolean {
   return name !== null && keeperPaths.has(name);
 }
 
-/** @returns The error of a write to a znode that the tree does not have. */
+/** @returns The error code for a write to a znode that does not exist. */
 export function missingZnodeError(path: PathBytes): ErrorCode {
   return isReserved(path) ? ErrorCode.badArguments : ErrorCode.noNode;
 }

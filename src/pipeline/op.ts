@@ -12,7 +12,7 @@ import type { WriteOp } from "./preparation.ts";
 
 export type { WriteOp, WriteReply } from "./preparation.ts";
 
-/** `multiRead.maxOps` and `multiRead.maxResponseBytes`; Infinity is no limit. */
+/** The limits `multiRead.maxOps` and `multiRead.maxResponseBytes`. Infinity means no limit. */
 export interface MultiReadLimits {
   readonly opsMax: number;
   readonly responseBytesMax: number;
@@ -39,9 +39,13 @@ export interface ReadContext {
    * @param bytes The work, given as the size of a reply that would take the same time.
    */
   chargeTimeSlice(bytes: number): void;
-  /** A request is refused because it, or its reply, is too large. */
+  /** Called when a request is refused because the request or its reply is too large. */
   onTooLarge(reason: string): void;
-  /** Sets a watch. @returns 0, or the error of the read if watches have no memory left. */
+  /**
+   * Sets a watch.
+   *
+   * @returns 0, or the error code to fail the read with if there is no memory left for watches.
+   */
   watch(kind: AskedWatch, path: string): ErrorCode;
   /**
    * Sends a watch event before the reply: one that the client missed while it was disconnected.
@@ -64,5 +68,4 @@ export interface ReadOp {
   execute(context: ReadContext, body: JuteReader, reply: JuteWriter): number;
 }
 
-/** One operation. */
 export type Op = ReadOp | WriteOp;

@@ -15,7 +15,7 @@ const rootPath = Uint8Array.of(slash);
 const rootView = new DataView(rootPath.buffer);
 
 const bucketsAtFirst = 1024;
-/** Limits of the objects that are kept for reuse: their number, and the length of their path. */
+/** Maximum number of PendingZnode objects kept for reuse, and the maximum path length of a kept object. */
 const sparesMax = 4096;
 const sparePathMax = 1024;
 
@@ -40,19 +40,19 @@ export class PendingChanges {
   readonly #queuedZxids = new Deque<Zxid>(bucketsAtFirst);
   /** Ephemerals that pending txns create, by session: closeSession has to delete them. */
   readonly #createdBy = new Map<SessionId, Set<PendingZnode>>();
-  /** Znodes that were read from the tree for the present txn, whether it changes them or not. */
+  /** Znodes that were read from the tree for the current txn, whether it changes them or not. */
   readonly #loaded: PendingZnode[] = [];
   readonly #removed = new RemovedSubtrees();
   #undoRemoved = 0;
   readonly #closing = new ClosingSessions();
   readonly #path = new RequestPath();
-  /** The path of the last {@link #pendingAt}, as a jute string. */
+  /** The path that {@link #pendingAt} last looked up, as a jute string. */
   readonly #refPath = new JuteWriter(256);
-  /** Objects for reuse. */
+  /** Unused PendingZnode objects, kept for reuse. */
   readonly #spares: PendingZnode[] = [];
-  /** Copies of znodes from before the present multi, to undo it. Null for a znode that was not pending. */
+  /** Copies of znodes from before the current multi, to undo it. Null for a znode that was not pending. */
   #undo: Map<PendingZnode, PendingZnode | null> | null = null;
-  /** Length of the queue before the present multi. */
+  /** Length of the queue before the current multi. */
   #undoQueued = 0;
   /** The tree's digest after all pending txns; meaningless if digests are off. */
   readonly #digest = new DigestSum();
@@ -89,7 +89,7 @@ export class PendingChanges {
     return this.#find(path.bytes, path.view, path.start, Math.max(path.parentLength, 0));
   }
 
-  /** Znodes that pending txns change, and that exist. */
+  /** Yields the znodes that pending txns create or change, except deleted znodes. */
   *changedZnodes(): Iterable<PendingZnode> {
     for (let index = 0; index < this.#queue.length; index++) {
       const znode = this.#queue.at(index)!;
@@ -120,7 +120,9 @@ export class PendingChanges {
     if (!znode.isPending) this.#insert(znode);
   }
 
-  /** Txn `zxid` creates a znode. The caller then sets its ACL, its data and, last, its digest. */
+  /**
+   * Records that txn `zxid` creates a znode. The caller then sets its ACL, its data and, last, its digest.
+   */
   create(path: RequestPath, zxid: Zxid, timeMs: number, owner: SessionId): PendingZnode {
     const { bytes, view, start, length } = path;
     const hash = this.#tree.store.hash(bytes, start, length);
@@ -136,7 +138,7 @@ export class PendingChanges {
     return znode;
   }
 
-  /** Txn `zxid` deletes `znode`, a child of `parent`. */
+  /** Records that txn `zxid` deletes `znode`, a child of `parent`. */
   delete(parent: PendingZnode, znode: PendingZnode, zxid: Zxid): void {
     this.#recordChildDeletion(parent, zxid);
     this.#markDeleted(znode, zxid);
@@ -269,7 +271,7 @@ export class PendingChanges {
     this.#digest.set(this.#undoDigestHigh, this.#undoDigestLow);
   }
 
-  /** Txn `zxid` was applied, so the tree has its changes. */
+  /** Drops the pending changes up to txn `zxid`, which has been applied to the tree. */
   onApplied(zxid: Zxid): void {
     if (this.#removed.count > 0) this.#removed.onApplied(zxid);
     this.#closing.onApplied(zxid);
@@ -385,7 +387,9 @@ export class PendingChanges {
     if (znode.isDigested) znode.digest = znodeDigest(this.#contentCrcOf(znode), znode.stat, 0);
   }
 
-  /** @returns The CRC of path and data. If no pending txn changes the data, the tree knows it. */
+  /**
+   * @returns The CRC of the znode's path and data. It comes from the tree unless a pending txn sets the data.
+   */
   #contentCrcOf(znode: PendingZnode): number {
     return znode.contentCrc ??= this.#tree.store.contentCrcOf(znode.ref);
   }

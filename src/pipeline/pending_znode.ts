@@ -28,7 +28,7 @@ export class PendingZnode {
   numChildren = 0;
   /** CRC32 of path and data; null if not computed yet. */
   contentCrc: number | null = null;
-  /** True if the znode counts in the tree's digest. {@link digest} is its present contribution. */
+  /** True if the znode counts in the tree's digest. {@link digest} is its current contribution. */
   isDigested = true;
   digest = 0;
   /**
@@ -41,7 +41,7 @@ export class PendingZnode {
    * True if a pending txn creates it for a session, and {@link PendingChanges} lists it under that session.
    */
   hasPendingOwner = false;
-  /** The znode in the tree from which this one was read. Valid while the present txn is prepared. */
+  /** The tree znode that this object was loaded from. Valid only while the current txn is being prepared. */
   ref: ZnodeRef = noZnode;
   /** The newest txn that changes this znode. */
   zxid: Zxid = 0;
@@ -192,7 +192,7 @@ export class PendingZnode {
     copyWords(other.#view, 0, statPersistedBytes, this.#view, 0);
   }
 
-  /** @returns A copy that {@link PendingChanges} does not contain. */
+  /** @returns A detached copy, which is not in {@link PendingChanges}. */
   copy(): PendingZnode {
     const copy = new PendingZnode();
     copy.begin(this.hash, this.#view, statPersistedBytes, this.pathLength);

@@ -66,7 +66,7 @@ export class PlainMulti {
     writeMultiEnd(this.body);
   }
 
-  /** How the request fails on this server's tree; null if it does not fail. */
+  /** The failure that the request causes on this server's tree; null if the request succeeds. */
   get failure(): Failure | null {
     return this.#failure;
   }
@@ -175,7 +175,7 @@ export class PlainMulti {
       this.#writeVersioned(OpCode.check, znode.path, type === OpCode.createIfNotExists ? -1 : znode.version);
       return 1;
     }
-    // If its parent is missing too, use the topmost missing ancestor.
+    // If the znode's parent is missing too, use the topmost missing ancestor.
     let text = path.text;
     let parent = pending.findParent(path);
     for (; parent === null; parent = pending.findParent(path)) {

@@ -25,7 +25,7 @@ import { TreeLimit } from "./tree_limit.ts";
 import { TxnCopies } from "./txn_copies.ts";
 import { TxnParts } from "./txn_parts.ts";
 
-/** A buffer for txns that is larger than this is freed after use. */
+/** The txn buffer is freed after use if it has grown beyond this many bytes. */
 const txnBytesKept = 64 * 1024;
 
 /** What the reply to a write contains. "results" means the results of a multi. */
@@ -73,17 +73,19 @@ export interface PreparationSettings {
    * (`znode.container.maxNeverUsedIntervalMs`).
    */
   readonly containerNeverUsedMs: number;
-  /** Bytes of the largest entry that logs and learners take (`jute.maxbuffer` and its extra size). */
+  /**
+   * Maximum size of an entry that logs and learners accept, in bytes (`jute.maxbuffer` plus its extra size).
+   */
   readonly entryBytesMax: number;
   /** Logs the refusals that an operator has to act on. Clients can cause any number of them. */
   readonly log: Pick<Logger, "warn">;
   /** `maxTreeBytes`; Infinity for no limit. */
   readonly treeBytesMax: number;
-  /** A write to this path was refused because of {@link treeBytesMax}. */
+  /** Called when a write to `path` is refused because of {@link treeBytesMax}. */
   onTreeFull(path: string, session: SessionId): void;
 }
 
-/** What a leader checks a reconfiguration against. */
+/** The state that a leader uses to validate a reconfiguration. */
 export interface ReconfigContext extends ReconfigState {
   /** Called with the reason of a refusal, for the log. The client gets only an error code. */
   onRefused(refusal: ReconfigRefusal): void;
@@ -115,9 +117,9 @@ export class Preparation {
   readonly settings: PreparationSettings;
   readonly pending: PendingChanges;
   readonly treeLimit: TreeLimit;
-  /** The path in the request of the present op. */
+  /** The path in the request of the current op. */
   readonly path: RequestPath = new RequestPath();
-  /** The present op writes the txn's body here. */
+  /** The current op writes the txn's body here. */
   readonly txn: JuteWriter = new JuteWriter(1024, chunks);
   /** For a multi txn: the parts of {@link txn}. */
   readonly parts: TxnParts = new TxnParts(this.txn);
@@ -127,13 +129,16 @@ export class Preparation {
   quotaExceededAt: string | null = null;
   /** Set by a leader that accepts reconfigurations. If null, they fail with {@link reconfigRefusal}. */
   reconfigContext: ReconfigContext | null = null;
-  /** The error: RECONFIGDISABLED, or UNIMPLEMENTED on a standalone server with `reconfigEnabled=true`. */
+  /**
+   * The error code for a refused reconfig: RECONFIGDISABLED, or UNIMPLEMENTED on a standalone server with
+   * `reconfigEnabled=true`.
+   */
   reconfigRefusal: number = ErrorCode.reconfigDisabled;
   /** The new membership, if the last txn is a reconfiguration; else null. */
   newMembership: Membership | null = null;
-  /** True if the present op is part of a multi. */
+  /** True if the current op is part of a multi. */
   inMulti = false;
-  /** The origin of the present request, its zxid, and its time in ms. */
+  /** The origin of the current request, its zxid, and its time in ms. */
   sessionId: SessionId = 0n;
   authIds: readonly AuthId[] = [];
   zxid: Zxid;
@@ -187,7 +192,7 @@ export class Preparation {
     return error;
   }
 
-  /** Bytes by which the present txn may still grow. */
+  /** Bytes by which the current txn may still grow. */
   get roomBytes(): number {
     return this.entryBytesMax - txnDigestBytes - this.txn.length;
   }
@@ -241,7 +246,7 @@ export class Preparation {
     });
   }
 
-  /** Writes an ACL to the txn. @returns Bytes that it adds to the tree: 0 if a znode has the same one. */
+  /** Writes an ACL to the txn. @returns Bytes that the ACL adds to the tree; 0 if it is already in use. */
   writeAcl(acl: readonly Acl[]): number {
     const { txn } = this;
     const start = txn.length;
@@ -273,7 +278,7 @@ export class Preparation {
   }
 
   /**
-   * Counts bytes that the present op adds to the tree. An op must call it before it changes {@link pending}.
+   * Counts bytes that the current op adds to the tree. An op must call it before it changes {@link pending}.
    *
    * @returns True if they do not fit. Never in a multi, which is checked as a whole.
    */
@@ -282,7 +287,7 @@ export class Preparation {
     return !this.inMulti && this.treeLimit.refuses(this.sessionId);
   }
 
-  /** Counts the bytes that the present op frees by deleting a znode. */
+  /** Counts the bytes that the current op frees by deleting a znode. */
   countDeletion(znode: PendingZnode | ZnodeRef): void {
     const { store } = this.tree;
     this.treeLimit.growth -= typeof znode === "number"
@@ -290,7 +295,7 @@ export class Preparation {
       : this.countTreeBytes(znode.pathLength, znode.dataLength, znode.owner);
   }
 
-  /** @returns What a znode counts towards `maxTreeBytes`, without its ACL. */
+  /** @returns The bytes that a znode counts towards `maxTreeBytes`, excluding its ACL. */
   countTreeBytes(pathLength: number, dataLength: number, owner: bigint): number {
     const isEphemeral = ownerKind(owner, this.settings.ownerRules) === "ephemeral";
     return znodeBytes(pathLength, dataLength) + (isEphemeral ? ephemeralBytes(pathLength) : 0);
@@ -340,7 +345,7 @@ export class Preparation {
     this.zxid = zxid;
   }
 
-  /** Txn `zxid` was applied to the tree. */
+  /** Called after txn `zxid` has been applied to the tree. */
   onApplied(zxid: Zxid): void {
     this.pending.onApplied(zxid);
     this.treeLimit.onApplied(zxid);

@@ -22,7 +22,7 @@ export class RemovedSubtrees {
     return this.#removed.length;
   }
 
-  /** Txn `zxid` deletes the znode at `path` and all its descendants. */
+  /** Records that txn `zxid` deletes the znode at `path` and all its descendants. */
   add({ bytes, start, length }: RequestPath, zxid: Zxid): void {
     this.#removed.push({ path: new DataView(bytes.slice(start, start + length).buffer), zxid });
   }
@@ -42,7 +42,7 @@ export class RemovedSubtrees {
     this.#removed.length = count;
   }
 
-  /** Txn `zxid` was applied: the tree does not have these znodes any more. */
+  /** Forgets the subtrees removed by txns up to `zxid`, which has been applied to the tree. */
   onApplied(zxid: Zxid): void {
     while (this.#removed.length > 0 && this.#removed[0].zxid <= zxid) this.#removed.shift();
   }

@@ -34,7 +34,7 @@ export function estimateReplyBytes(
   }
 }
 
-/** Reads the whole request, if it can be a part of a multiRead. */
+/** Estimates the reply size of one read. Consumes the whole request if the read is allowed in a multiRead. */
 function estimateRead(store: ZnodeStore, code: number, body: JuteReader, skipsShared: boolean): number {
   switch (code) {
     case OpCode.getData: {
@@ -72,7 +72,11 @@ function findZnode(store: ZnodeStore, body: JuteReader, restBytes: number): Znod
   return ref;
 }
 
-/** Assumes that the first child is typical. @param hasDetails True if the reply has more than names. */
+/**
+ * Estimates the size of a child list from its first child.
+ *
+ * @param hasDetails True if the reply has Stats or data as well as names.
+ */
 function estimateList(store: ZnodeStore, parent: ZnodeRef, hasDetails: boolean): number {
   const child = parent === noZnode ? noZnode : store.firstChildOf(parent);
   if (child === noZnode) return 0;

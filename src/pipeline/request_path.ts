@@ -40,7 +40,7 @@ export class RequestPath {
   }
 
   set(text: string): void {
-    // One array for all paths, as closing a session may set thousands.
+    // Reuse one array for all paths, since closing a session may call this thousands of times.
     if (this.#own.length < 3 * text.length) this.#own = new Uint8Array(6 * text.length);
     const { written } = textEncoder.encodeInto(text, this.#own);
     this.#setBytes(this.#own);
@@ -92,8 +92,8 @@ export class RequestPath {
   }
 
   /**
-   * Quick check: true for a valid path of printable ASCII without names that begin with a dot. Most paths are
-   * so.
+   * Quick check: true for a valid path of printable ASCII without names that begin with a dot. Most paths
+   * pass.
    */
   #isPlain(): boolean {
     const { bytes, start, length } = this;

@@ -18,7 +18,10 @@ import type { Zxid } from "../protocol/zxid.ts";
 
 const shareFraction = 1 / 32;
 const shareBytesMax = 64 * 1024;
-/** Most sessions to track. Beyond it all shares are reset, so that ended sessions do not leak memory. */
+/**
+ * Maximum number of sessions to track. Above it, all shares are reset, so that ended sessions do not leak
+ * memory.
+ */
 const sessionsMax = 20_000;
 
 interface CountedTree {
@@ -30,7 +33,10 @@ export class TreeLimit {
   readonly #tree: CountedTree;
   readonly #bytesMax: number;
   readonly #reserveBytes: number;
-  /** Tree size above which writes use the reserve: the limit, unless the leader began far above it. */
+  /**
+   * Tree size above which writes use the reserve. Equals the limit, unless the tree was already far above the
+   * limit when this leader started.
+   */
   #reserveFrom: number;
   /** Bytes that each session has added, less those that it has freed, since the tree exceeded the limit. */
   readonly #used = new Map<SessionId, number>();
@@ -39,7 +45,7 @@ export class TreeLimit {
   readonly #growths = new Deque<number>();
   /** Sum of {@link #growths}. */
   #pendingGrowth = 0;
-  /** Bytes that the present txn adds to the tree; negative if it frees some. */
+  /** Bytes that the current txn adds to the tree; negative if it frees some. */
   growth = 0;
 
   /** @param bytesMax Infinity for no limit. */
@@ -50,7 +56,7 @@ export class TreeLimit {
     this.#reserveFrom = tree.bytes > bytesMax + this.#reserveBytes ? tree.bytes : bytesMax;
   }
 
-  /** @returns True if the present txn, which is from this session, must be refused. */
+  /** @returns True if the current txn, which is from this session, must be refused. */
   refuses(session: SessionId): boolean {
     if (this.growth <= 0) return false;
     if (this.#tree.store.size >= limits.znodesMax) return true;
@@ -60,7 +66,7 @@ export class TreeLimit {
     return (this.#used.get(session) ?? 0) + this.growth > share;
   }
 
-  /** Counts the growth of the txn that was just prepared as pending. */
+  /** Adds the growth of the txn that was just prepared to the pending growth. */
   endTxn(zxid: Zxid, session: SessionId): void {
     if (this.growth === 0) return;
     this.#zxids.push(zxid);
@@ -76,7 +82,7 @@ export class TreeLimit {
     } else if (used.size > 0) used.clear();
   }
 
-  /** Txn `zxid` and all before it are no longer pending. */
+  /** Forgets the pending growth of the txns up to and including `zxid`, which has been applied. */
   onApplied(zxid: Zxid): void {
     while (this.#zxids.length > 0 && this.#zxids.peek()! <= zxid) {
       this.#zxids.shift();

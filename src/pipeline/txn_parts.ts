@@ -9,7 +9,7 @@ export class TxnParts {
   readonly #txn: JuteWriter;
   #count = 0;
   #countAt = 0;
-  /** Where the present part begins. */
+  /** Offset at which the current part begins. */
   #partAt = 0;
   /**
    * One part of the request may become several parts of the txn. These are the offset of the first, and the
@@ -56,7 +56,7 @@ export class TxnParts {
     this.#count++;
   }
 
-  /** Marks the present part of the request. */
+  /** Remembers the current part of the request, for {@link dropFromMark}. */
   mark(): void {
     this.#markedAt = this.#firstAt;
     this.#markedCount = this.#countBefore;

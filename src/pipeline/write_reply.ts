@@ -37,7 +37,7 @@ export class WriteReplyBuilder implements TxnResults {
     if (this.#reply !== "nothing" && this.#reply !== "path") this.#store.writeStat(ref, this.body);
   }
 
-  /** The txn was applied. */
+  /** Finishes the reply, after the txn has been applied. */
   end(): void {
     if (this.#reply === "results") writeMultiEnd(this.body);
   }

@@ -8,12 +8,12 @@
  * - `<zoo.cfg>.bak`: zoo.cfg from before the first reconfiguration, with its server list.
  */
 
-/** @returns The file of a committed membership. */
+/** @returns The path of the file that stores a committed membership. */
 export function dynamicConfigPath(zooCfg: string, version: number): string {
   return `${zooCfg}.dynamic.${version.toString(16)}`;
 }
 
-/** @returns The file of a proposed membership. */
+/** @returns The path of the file that stores a proposed membership. */
 export function nextConfigPath(zooCfg: string): string {
   return `${zooCfg}.dynamic.next`;
 }

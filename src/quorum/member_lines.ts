@@ -163,7 +163,7 @@ function parseClient(text: string): ClientAddress | undefined {
   if (parts === undefined || parts.length > 2) return undefined;
   const port = parsePort(parts[parts.length - 1]);
   if (port === undefined) return undefined;
-  // In Java, no host and 0.0.0.0 both mean all addresses, including IPv6.
+  // In Java, both an omitted host and 0.0.0.0 mean all addresses, including IPv6.
   const isEvery = parts.length === 1 || parts[0] === "0.0.0.0";
   return { host: isEvery ? "" : parts[0], port };
 }

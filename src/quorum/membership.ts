@@ -23,7 +23,7 @@ export interface EnsembleMember {
   /** The server's addresses: at least one, and more only with `multiAddress.enabled`. */
   readonly addresses: readonly EnsembleAddress[];
   readonly observer: boolean;
-  /** The part after `;`. Undefined if the address is set by `clientPort` instead. */
+  /** The client address, which follows the `;`. Undefined if `clientPort` sets the address instead. */
   readonly client: ClientAddress | undefined;
   /**
    * The part after a second `;`, as from Apache 3.10 on. Missing if the address is set by `secureClientPort`
@@ -81,7 +81,7 @@ export function makeQuorum(membership: Membership): Quorum {
   return new Hierarchical(voters, membership.groups, membership.weights);
 }
 
-/** True if two lines have the same hosts and quorum ports. */
+/** True if two members have the same hosts and quorum ports. */
 export function sameQuorumAddresses(left: EnsembleMember, right: EnsembleMember): boolean {
   const listed = ({ addresses }: EnsembleMember) =>
     addresses.map(({ host, quorumPort }) => `${comparableHost(host)} ${quorumPort}`).sort().join(",");

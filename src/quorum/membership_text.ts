@@ -3,7 +3,7 @@ import { isMemberKey, type MemberLine, parseMemberLines } from "./member_lines.t
 import { type Membership, votersOf, weightOf } from "./membership.ts";
 import { parseProperties, type Property } from "./properties.ts";
 
-/** A text is not a valid membership. The message says why. */
+/** Thrown for text that is not a valid membership. The message says why. */
 export class MembershipTextError extends Error {
   override name = "MembershipTextError";
 }

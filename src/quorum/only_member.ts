@@ -13,7 +13,7 @@ export function formatOnlyMemberLines(member: EnsembleMember): string[] {
   ];
 }
 
-/** @returns The content of a zoo.cfg with that server as the only member. All other settings stay. */
+/** @returns The zoo.cfg text, rewritten with `member` as the only member. All other settings are kept. */
 export function withOnlyMember(zooCfg: string, member: EnsembleMember): string {
   const kept = withoutKeys(zooCfg, (key) => isMemberKey(key) || replaced.has(key));
   return `${kept}${formatOnlyMemberLines(member).join("\n")}\n`;

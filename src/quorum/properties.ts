@@ -50,7 +50,7 @@ export function withoutKeys(content: string, isUnwanted: (key: string) => boolea
   const kept = naturalLines.join("");
   if (kept === "") return "";
   const ended = /[\r\n]$/.test(kept) ? kept : `${kept}\n`;
-  // A trailing backslash would continue into the next line, so an empty line ends it.
+  // A trailing backslash would continue onto whatever is appended next, so add an empty line.
   return /\\(?:\r\n|\n|\r)$/.test(ended) ? `${ended}\n` : ended;
 }
 
@@ -67,9 +67,9 @@ export function escapeValue(value: string): string {
 
 interface LogicalLine {
   text: string;
-  /** Number of its first line in the file, counted from 1. */
+  /** The line number at which this logical line begins, counted from 1. */
   line: number;
-  /** Number of its last line. Differs from `line` if lines end in a backslash. */
+  /** The line number at which this logical line ends. Differs from `line` if a backslash continues it. */
   lineEnd: number;
 }
 

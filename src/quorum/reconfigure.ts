@@ -11,7 +11,7 @@ import {
 import { MembershipTextError, parseMembershipText } from "./membership_text.ts";
 import type { ServerId } from "./quorum.ts";
 
-/** A client's request for another membership. (ReconfigRequest) */
+/** A client's request to change the membership. (ReconfigRequest) */
 export interface ReconfigRequest {
   /** Servers to add or to change: `server.N=…;client`, separated by commas. */
   readonly joining: string | null;
@@ -19,7 +19,7 @@ export interface ReconfigRequest {
   readonly leaving: string | null;
   /** The whole new membership, with commas or newlines between lines. Overrides the two fields above. */
   readonly newMembers: string | null;
-  /** The version that the request changes; -1 for the current one. */
+  /** The membership version that the request expects to replace; -1 for the current version. */
   readonly fromVersion: number;
 }
 
@@ -45,7 +45,7 @@ export interface ReconfigRefusal {
   readonly reason: string;
 }
 
-/** True if {@link reconfigure} refused. */
+/** True if the result of {@link reconfigure} is a refusal. */
 export function isRefusal(result: Membership | ReconfigRefusal): result is ReconfigRefusal {
   return "refused" in result;
 }
@@ -90,7 +90,7 @@ export function reconfigure(
   return next;
 }
 
-/** @returns The membership, or the reason why there is none. */
+/** @returns The parsed membership, or an error message if the text is invalid. */
 function parseNewMembership(text: string, version: number): Membership | string {
   try {
     return { ...parseMembershipText(text.replaceAll(",", "\n")), version };
@@ -100,7 +100,9 @@ function parseNewMembership(text: string, version: number): Membership | string 
   }
 }
 
-/** @returns The membership after removing and adding servers, or the reason why there is none. */
+/**
+ * @returns The membership after removing and adding servers, or an error message if the change is invalid.
+ */
 function applyMembershipChange(
   { joining, leaving }: ReconfigRequest,
   { lastSeen, multiAddress }: ReconfigState,
@@ -118,7 +120,7 @@ function applyMembershipChange(
   for (const text of splitItems(joining, ",")) {
     const server = parseJoiningServer(text, multiAddress);
     if (typeof server === "string") return `"${text}" ${server}`;
-    // If all other lines have a client port, a line without one is a mistake. Apache always refuses it.
+    // Require a client port only if every existing member has one. Apache always requires it.
     if (!hasClientPort(server) && lastSeen.servers.every(({ client }) => client !== undefined)) {
       return `"${text}" must have a client port`;
     }

@@ -54,7 +54,7 @@ function findSourceProblem(source: unknown, isLasting: boolean): string | null {
     : "the first argument must be a client from connect() or openClient()";
 }
 
-/** Names of members, services and the like become names of znodes. */
+/** Checks the name of a member, service or the like, which is used as a znode name. */
 export const isName: Check = (value, name) =>
   typeof value === "string" && value !== "" && !value.includes("/")
     ? null

@@ -6,11 +6,11 @@ import { WaitTimeoutError } from "./errors.ts";
 
 /** Cancels a call or a stream. */
 export interface SignalOption {
-  /** When it aborts, the call or stream ends and throws the signal's reason. */
+  /** When this signal aborts, the call or stream ends and throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Limits of a wait. */
+/** The timeout and abort signal of a call that waits. */
 export interface WaitOptions extends SignalOption {
   /** Longest wait in ms, for all steps together. Default: no limit. */
   readonly timeoutMs?: number | undefined;
@@ -117,7 +117,7 @@ export class Deadline implements Disposable {
     this.#waiters.clear();
   }
 
-  /** Removes timer and listener. */
+  /** Cancels the timer and removes the abort listener. */
   [Symbol.dispose](): void {
     this.#timer?.cancel();
     this.#stopListening();

@@ -22,7 +22,7 @@ export class Readers<K, T> {
     this.#merge = merge;
   }
 
-  /** True if somebody reads the stream. */
+  /** True if the stream has at least one reader. */
   get isRead(): boolean {
     return this.#inboxes.size > 0;
   }

@@ -58,7 +58,10 @@ export function labelOf(layout: Layout, role: LineRole): NodeLabel {
   return labels[layout][role];
 }
 
-/** Numbers are padded to ten characters, a minus sign included. */
+/**
+ * Matches the end of a participant's name. Sequence numbers are padded to ten characters, including any minus
+ * sign.
+ */
 const placeName = /(lock-|latch-|__lock__|__WRIT__|__READ__|__rlock__)(\d{10}|-\d{9,10})$/;
 /** Length of the longest match of `placeName`. Skipping the UUID makes the search several times faster. */
 const placeNameMax = 20;
@@ -174,7 +177,7 @@ export class LockDeadline extends Deadline {
   }
 }
 
-/** A line of znodes below one parent. */
+/** The waiting line for a lock: the participants' znodes below one parent. */
 export interface Line {
   readonly session: RecipeSession;
   readonly parent: string;
@@ -261,7 +264,7 @@ async function waitUntilFirst(
   }
 }
 
-/** Waits until this client gives up its other place in the line, or until the session ends. */
+/** Waits until this client releases its other znode in the line, or until the session ends. */
 async function waitUntilGivenUp(
   own: EndingNode,
   { lease }: RecipeSession,

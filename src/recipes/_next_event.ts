@@ -102,13 +102,13 @@ export async function readWatched<T extends WithStat>(
       [Symbol.dispose]: forget,
     };
   } catch (error) {
-    // A read of several requests may have set the watch before it failed.
+    // A read that consists of several requests may have set the watch before it failed.
     if (!(error instanceof NoNodeError)) reading.then(forget, forget);
     throw error;
   }
 }
 
-/** {@linkcode readWatched} for a znode's data. @returns Null if it is missing. */
+/** Reads and watches a znode's data: see {@linkcode readWatched}. @returns Null if the znode is missing. */
 export function watchData(
   session: RecipeSession,
   deadline: Deadline,
@@ -118,7 +118,7 @@ export function watchData(
   return readWatched(session, deadline, { path, type: "data", read }).catch(ifMissing);
 }
 
-/** {@linkcode readWatched} for a znode's children. @throws {NoNodeError} */
+/** Lists and watches a znode's children: see {@linkcode readWatched}. @throws {NoNodeError} */
 export function watchChildren(
   session: RecipeSession,
   deadline: Deadline,

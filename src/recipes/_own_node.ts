@@ -34,11 +34,11 @@ export interface OwnNodeOptions {
   readonly label: NodeLabel | string;
   /** True to append a sequence number to a full name. Other znodes may have the same prefix. */
   readonly sequential?: boolean;
-  /** Default: empty. Null would break members of other libraries that read it. */
+  /** The znode's data. Default: empty, since null data would break other client libraries that read it. */
   readonly data?: DataInput | undefined;
   /** ACL of the znode, and of missing parents that are created for it. */
   readonly acl?: readonly Acl[] | undefined;
-  /** Default: `container`. */
+  /** The mode in which missing parents are created. Default: `container`. */
   readonly parentMode?: ParentMode;
 }
 
@@ -153,7 +153,7 @@ export class OwnNode implements EndingNode, Disposable {
     return this.#removing;
   }
 
-  /** The attempt has succeeded, so the znode outlives the `using` block that made it. */
+  /** Keeps the znode beyond the `using` block that created it. Called once the attempt has succeeded. */
   keep(): this {
     this.#isKept = true;
     return this;

@@ -19,7 +19,7 @@ import { RecipeStatus } from "./_status.ts";
 import { LockLostError, type LossReason } from "./errors.ts";
 import { hasNextSession, retryAcrossSessions, type SessionSource } from "./sessions.ts";
 
-/** The kind of znode. A sequential one is ephemeral, and has a number after its name. */
+/** The kind of znode. A "sequential" znode is also ephemeral, and has a number after its name. */
 export type PresenceMode = "ephemeral" | "sequential" | "persistent";
 
 /** Options of a {@linkcode Presence}. */
@@ -31,7 +31,7 @@ export interface PresenceOptions {
   readonly acl: readonly Acl[] | undefined;
 }
 
-/** How long a new client has to create its znode after it has deleted the old one, in ms. */
+/** Time that a new client has to create its own znode after deleting this client's znode, in ms. */
 const restoreMs = 500;
 
 /**
@@ -57,7 +57,7 @@ export class Presence {
   #creating: Promise<unknown> = Promise.resolve();
   /** True once the znode was created for the first time. */
   #hasJoined = false;
-  /** True if the program has asked for `signal`. */
+  /** True if the application has read the `signal` property. */
   #isObserved = false;
   #leaving: Promise<void> | null = null;
   #stopListening: () => void = () => {};
@@ -72,7 +72,7 @@ export class Presence {
     this.#data = options.data;
   }
 
-  /** Aborts when there is no session any more, or a newer znode has taken the name. */
+  /** Aborts when the session ends and no new one follows, or a newer znode has taken the name. */
   get signal(): AbortSignal {
     this.#isObserved = true;
     return this.#controller.signal;
@@ -122,7 +122,7 @@ export class Presence {
     return this.#controller.signal.aborted;
   }
 
-  /** Creates the znode in the present session, and follows the state of that session. */
+  /** Creates the znode in the current session, and follows the state of that session. */
   #join(): Promise<void> {
     return retryAcrossSessions(this.#source, async (session) => {
       await this.#createUntilDone(session);
@@ -150,7 +150,10 @@ export class Presence {
     );
   }
 
-  /** Creates the znode, with retries. Only the first create throws a refusal: later ones have no caller. */
+  /**
+   * Creates the znode, with retries. A refusal is thrown only on the first join: later there is no caller to
+   * catch it.
+   */
   async #createUntilDone(session: RecipeSession, create = () => this.#create(session)): Promise<void> {
     while (!this.#isOver) {
       try {
@@ -190,7 +193,9 @@ export class Presence {
     }
   }
 
-  /** The first create replaces a znode of the same name. Creates in later sessions leave it alone. */
+  /**
+   * The first create replaces any znode of the same name. Creates in later sessions keep an existing znode.
+   */
   async #createPersistent(session: RecipeSession): Promise<void> {
     const { path } = this;
     const { acl } = this.#options;
@@ -249,7 +254,7 @@ export class Presence {
     if (!this.#isOver && !session.isOver && this.#status.problem !== null) this.#status.reportReady();
   }
 
-  /** Ends the presence although the program did not ask for that. */
+  /** Ends the presence because of an error, not at the application's request. */
   #stop(why: LossReason, error: ZkError): void {
     if (this.#isOver) return;
     this.#end(why);

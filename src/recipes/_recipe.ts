@@ -17,7 +17,7 @@ export abstract class Recipe<Source extends SessionSource = ZooKeeper> {
   protected readonly source: Source;
   protected readonly acl: readonly Acl[] | undefined;
 
-  /** For the parameters see {@linkcode checkRecipe}. */
+  /** The parameters are described at {@linkcode checkRecipe}. */
   protected constructor(
     op: string,
     given: RecipeArguments<Source, AclOption>,

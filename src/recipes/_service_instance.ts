@@ -13,7 +13,7 @@ export interface ServiceInstance {
   readonly sslPort: number | null;
   /** Data for the instance's clients; any JSON. */
   readonly payload: unknown;
-  /** Milliseconds since 1970. */
+  /** Time of registration, in milliseconds since 1970. */
   readonly registrationTimeUTC: number;
   /**
    * `DYNAMIC` (the default) ends with its session. So does `DYNAMIC_SEQUENTIAL`, and several such instances
@@ -27,7 +27,7 @@ export interface ServiceInstance {
   readonly enabled: boolean;
 }
 
-/** @returns The data of the znode. */
+/** @returns The instance as JSON text, to be stored in its znode. */
 export function instanceToJson(instance: ServiceInstance): string {
   const { name, id, address, port, sslPort, payload, registrationTimeUTC, serviceType, uriSpec } = instance;
   return JSON.stringify({

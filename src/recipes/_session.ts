@@ -53,7 +53,7 @@ export class RecipeSession {
   readonly ownNodes = new Map<string, EndingNode>();
   /** Prints a warning for the operator of the program. */
   readonly warn: (message: string) => void;
-  /** Functions that end the pauses in progress. */
+  /** Callbacks that wake the pending `pause()` calls. */
   readonly #pauses = new Set<() => void>();
   /** Callbacks of `scheduleCheck()` that wait for the shared timer; null if it is not running. */
   #checks: Set<() => void> | null = null;
@@ -95,7 +95,10 @@ export class RecipeSession {
     return this.#uuidStart + (++this.#uuidCount).toString(16).padStart(12, "0");
   }
 
-  /** @returns True if a server refused a request, and the session lives on. A retry may succeed. */
+  /**
+   * @returns True if a server refused the request and the session is still alive, so that a retry may
+   * succeed.
+   */
   isRefusal(error: unknown): error is ZkError {
     if (error instanceof ClientClosedError || error instanceof ConnectionLossError) return false;
     return error instanceof ZkError && !this.isOver;
@@ -164,7 +167,7 @@ export class RecipeSession {
     }
   }
 
-  /** @returns Null if the znode is missing. */
+  /** Reads a znode's data and Stat. @returns Null if the znode is missing. */
   read(path: string): Promise<NodeContent | null> {
     return this.retryUntilAnswered(() => this.zk.getData(path)).catch(ifMissing);
   }

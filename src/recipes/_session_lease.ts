@@ -29,13 +29,16 @@ import type { LossReason } from "./errors.ts";
  * its timeout.
  */
 const leaseShare = 0.4;
-/** Like `leaseShare`, but counted from a contact that the leader knows about. */
+/**
+ * How long a session is certain to live after a contact that the leader knows of, as a fraction of its
+ * timeout.
+ */
 const knownShare = 0.95;
-/** Longest time until the leader learns of a contact, as a share of the session timeout. */
+/** Longest time until the leader learns of a contact, as a fraction of the session timeout. */
 const reportShare = 1 / 4;
-/** How often a write confirms the session, as a share of its timeout. */
+/** Interval between the writes that confirm the session, as a fraction of its timeout. */
 const confirmShare = 1 / 6;
-/** A healthy session always has this much of its lease left, as a share of its timeout. */
+/** Minimum lease time that a healthy session has left, as a fraction of its timeout. */
 export const restShare = 1 / 5;
 
 /** A recipe that relies on the session. */
@@ -45,9 +48,9 @@ export interface SessionLeaseHost {
    * the session ends.
    */
   readonly graceMs: number;
-  /** True to call `onLeaseEnd` at every lost connection. */
+  /** If true, `onLeaseEnd` is called whenever the connection is lost. */
   readonly strict: boolean;
-  /** The lease is about to end, or the session has ended. Called once. */
+  /** Called once, when the lease is about to end or the session has ended. */
   onLeaseEnd(why: LossReason): void;
 }
 
@@ -126,7 +129,7 @@ export class SessionLease {
     this.#timerAtMs = Infinity;
   }
 
-  /** A write that was sent at `sentMs` or later was answered. */
+  /** Records that a write sent at `sentMs` or later has been answered. */
   confirmed(sentMs: number): void {
     if (sentMs <= this.#confirmedMs) return;
     this.#confirmedMs = sentMs;

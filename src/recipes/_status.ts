@@ -35,7 +35,7 @@ export class RecipeStatus {
     emitEvent(this.#source, { recipe: this.#recipe, path: this.#path, type, reason });
   }
 
-  /** The recipe works, and has no problem. */
+  /** Reports that the recipe is working, and clears its last error. */
   reportReady(): void {
     this.#problem = null;
     this.#retryMs = firstRetryMs;

@@ -88,11 +88,11 @@ export class Cache implements AsyncDisposable {
    * connection is lost.
    */
   #isFollowing = false;
-  /** True if the server has the watch, or gets it again at each reconnect. */
+  /** True if the watch is set on the server, or will be set again on each reconnect. */
   #isWatching = false;
   /** True if the listeners were told that the cache is current. */
   #isReady = false;
-  /** False until the cache was current for the first time. */
+  /** True once the cache has caught up with the server for the first time. */
   #isOpen = false;
   #revision = 0;
   #stopListening: () => void = () => {};
@@ -129,7 +129,7 @@ export class Cache implements AsyncDisposable {
     return this.#isFollowing && this.#watchError === null && this.#reading.size + this.#toRead.size === 0;
   }
 
-  /** Why the cache has stopped, or lacks a znode that it keeps trying to read. Otherwise null. */
+  /** The error that stopped the cache, or that keeps it from reading a znode; null if there is none. */
   get problem(): ZkError | null {
     return this.#end?.error ?? this.#watchError ?? this.#refused.values().next().value ?? null;
   }
@@ -200,7 +200,7 @@ export class Cache implements AsyncDisposable {
     return this.close();
   }
 
-  /** Begins to follow the subtree in the present session. */
+  /** Begins to follow the subtree in the current session. */
   #follow(): void {
     const { zk } = this.#session;
     this.#isWatching = false;
@@ -231,7 +231,7 @@ export class Cache implements AsyncDisposable {
     }
   }
 
-  /** Called when the connection is lost. Everything is read again once a server serves the session. */
+  /** Called when the connection is lost. Everything is read again after the client reconnects. */
   #pause(): void {
     this.#isFollowing = this.#isReady = false;
     this.#toRead.clear();
@@ -246,7 +246,7 @@ export class Cache implements AsyncDisposable {
     this.#isFollowing = true;
     if (!this.#isWatching) this.#watch();
     this.#read(this.path, true);
-    // A znode below an unreadable parent is in no list of children, so read it directly.
+    // The children of an unreadable parent cannot be listed, so read the cached children directly.
     for (const parent of this.#children.keys()) {
       if (!this.#nodes.has(parent)) this.#readCachedChildren(parent);
     }
@@ -344,7 +344,9 @@ export class Cache implements AsyncDisposable {
     if (this.isCurrent) this.#onCurrent();
   }
 
-  /** A server has refused to read this znode. Its children have ACLs of their own, so they stay. */
+  /**
+   * Leaves out a znode that the server refused to read. Its children stay, since they have their own ACLs.
+   */
   #omitUnreadable(path: string, error: ZkError): void {
     const isNew = !this.#refused.has(path);
     this.#refused.set(path, error);
@@ -419,7 +421,7 @@ export class Cache implements AsyncDisposable {
     this.#emitChange({ type: before === null ? "created" : "changed", path, node, before });
   }
 
-  /** The znode and its descendants were deleted. */
+  /** Removes a deleted znode and its descendants from the cache. */
   #removeSubtree(path: string): void {
     for (const name of this.#children.get(path) ?? []) this.#removeSubtree(childPath(path, name));
     this.#refused.delete(path);

@@ -57,9 +57,9 @@ export class Config<T> implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #readers = new Readers<null, T>((_older, newer) => newer);
   #value!: T;
-  /** The txn that wrote the newest data; undefined if the znode is missing. */
+  /** Zxid of the txn that wrote the newest data; undefined if the znode is missing. */
   #mzxid: Zxid | undefined;
-  /** Why the schema refuses the data of that txn; null if it accepts it. */
+  /** The validation error for the newest data; null if the schema accepts it. */
   #invalid: InvalidDataError | null = null;
   #isOpen = false;
 

@@ -16,7 +16,7 @@ export type CounterFormat = "text" | "int32" | "int64";
 
 /** Options of a {@linkcode Counter}. */
 export interface CounterOptions extends AclOption {
-  /** Default: `text`. */
+  /** How the number is encoded in the znode. Default: `text`. */
   readonly format?: CounterFormat | undefined;
 }
 
@@ -24,7 +24,7 @@ const counterOptions: OptionChecks = {
   checks: { format: isOneOf("text", "int32", "int64"), acl: findAclTypeProblem },
 };
 
-/** Longest wait before an addition is tried again after another client changed the number, in ms. */
+/** Maximum backoff before an addition is retried after a conflict with another client, in ms. */
 const backoffMsMax = 200;
 
 /**
@@ -78,7 +78,7 @@ export class Counter extends Recipe {
         } catch (error) {
           if (!(error instanceof MultiError && error.cause instanceof BadVersionError)) throw error;
         }
-        // The wait is random, or clients that collided would collide again.
+        // Randomize the wait, so that clients that collided do not collide again.
         await deadline.race(session.pause(backoffMs * session.random.uint32() / 2 ** 32));
       }
     });

@@ -20,7 +20,7 @@ export interface Member {
 /** This client's membership in a {@linkcode Group}. */
 export interface Membership extends AsyncDisposable {
   readonly id: string;
-  /** Aborts when there is no session any more, or another client has joined under this id. */
+  /** Aborts when the session ends and no new one follows, or another client has joined under this id. */
   readonly signal: AbortSignal;
   /** Replaces this member's `data`. @throws {LockLostError} If another client has joined under this id. */
   update(data: DataInput, options?: WaitOptions): Promise<void>;

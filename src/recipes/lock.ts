@@ -20,7 +20,7 @@ import {
  * may do.
  */
 export interface Lock extends AsyncDisposable {
-  /** The lock's own znode. */
+  /** Path of the znode that holds the lock. */
   readonly path: string;
   /**
    * Fencing token, a zxid. Each later holder has a higher one, so a store that remembers the highest token
@@ -29,7 +29,7 @@ export interface Lock extends AsyncDisposable {
   readonly token: Zxid;
   /** True if it is certain that nobody else has the lock now. Reads the clock at each call. */
   readonly held: boolean;
-  /** Aborts when the lock ends: before anybody else can get it, or when it is released. */
+  /** Aborts when the lock is released or lost. A loss is signalled before another client can acquire it. */
   readonly signal: AbortSignal;
   /**
    * Begins a transaction that takes effect only if the lock is still held. Otherwise `commit()` throws a
@@ -142,7 +142,7 @@ export abstract class Lockable {
 
   /** Whether the lock is shared with others on the same path. */
   protected abstract get claim(): Claim;
-  /** @returns Null if the lock is not free, and the caller does not wait. */
+  /** Acquires the lock. @returns Null if the lock is not free and `waits` is false. */
   protected abstract take(options: WaitOptions, waits: boolean): Promise<Lock | null>;
 
   /** @returns The locks that count as held within `run()`. */
@@ -225,7 +225,7 @@ export async function retryUnderLock<T>(
  * nested calls are not found.
  */
 
-/** What `AsyncLocalStorage` of `node:async_hooks` offers. */
+/** The part of `AsyncLocalStorage` (`node:async_hooks`) that locks use. */
 export interface AsyncContext<T> {
   getStore(): T | undefined;
   run<R>(store: T, callback: () => R): R;

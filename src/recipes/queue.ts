@@ -124,7 +124,7 @@ export class Queue extends Recipe {
       );
       if (item !== null) return item;
       if (rest().timeoutMs === 0) throw timeoutError();
-      // Only one of all waiting clients watches the queue, so that a new item wakes one client.
+      // Waiting clients take turns watching the queue, so that a new item wakes only one of them.
       const line = new Mutex(this.source, childPath(this.path, "waiting"), { acl: this.acl });
       await using _turn = await line.acquire(rest());
       return await this.within("take", rest(), (_session, deadline) => this.#waitForItem(session, deadline));

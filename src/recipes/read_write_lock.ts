@@ -65,7 +65,8 @@ export class ReadWriteLock {
     using deadline = new LockDeadline(session, this.path, options);
     using reader = new OwnNode(session, this.path, { label, data, acl });
     deadline.check();
-    // If the write lock's znode still exists after this one was created, nobody else had the lock in between.
+    // If the writer's znode still exists once the reader's is created, no other client held the lock in
+    // between.
     const names = await deadline.race(reader.create());
     if (!names.includes(writer)) throw lost();
     await deadline.race(session.lease.ensureTimeLeft());

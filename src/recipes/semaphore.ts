@@ -50,7 +50,7 @@ export class Semaphore extends Lockable {
     ) {
       return null;
     }
-    // Only the first client in line waits for a free place, so that a release wakes one client.
+    // Only the first client in line waits for a free permit, so that a release wakes only one client.
     const turn = await acquireInLine(line, deadline, waits);
     if (turn === null) return null;
     try {
@@ -90,7 +90,7 @@ export class Semaphore extends Lockable {
     }
   }
 
-  /** Waits until a place is free. @returns The names of the places that are taken. */
+  /** Waits until a permit is free. @returns The znode names of the permits that are taken. */
   async #waitForFreePlace(
     session: RecipeSession,
     names: string[],

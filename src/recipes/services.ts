@@ -39,7 +39,7 @@ export interface Registration extends Partial<ServiceInstance> {
  */
 export interface RegisteredService extends AsyncDisposable {
   readonly instance: ServiceInstance;
-  /** Aborts when there is no session any more, or another instance has taken this id. */
+  /** Aborts when the session ends and no new one follows, or another instance has taken this id. */
   readonly signal: AbortSignal;
   /**
    * Changes what others see, such as `{ enabled: false }` before maintenance. `serviceType` cannot change.
@@ -78,7 +78,7 @@ const instanceChecks: Readonly<Record<keyof ServiceInstance, Check>> = {
   enabled: isFlag,
 };
 
-/** @param registration What `register()` takes. */
+/** Validates the argument of `register()`. @returns An error message, or null. */
 function findRegistrationProblem(registration: unknown): string | null {
   const { name, address } = (registration ?? {}) as Partial<Registration>;
   if (typeof registration !== "object" || typeof address !== "string") {
@@ -87,7 +87,7 @@ function findRegistrationProblem(registration: unknown): string | null {
   return isName(name, "a service's name") ?? findOptionValueProblem(registration, instanceChecks);
 }
 
-/** @param changes What `update()` takes. */
+/** Validates the argument of `update()`. @returns An error message, or null. */
 function findUpdateProblem(changes: Partial<ServiceInstance>, instance: ServiceInstance): string | null {
   const fixed = (["name", "id", "serviceType"] as const)
     .find((field) => (changes?.[field] ?? instance[field]) !== instance[field]);
@@ -221,7 +221,7 @@ export class Service implements AsyncDisposable {
     return this.#cache.isCurrent;
   }
 
-  /** Why the service has stopped, or lacks an instance that it keeps trying to read. Otherwise null. */
+  /** The error that stopped the service, or that keeps it from reading an instance; null if there is none. */
   get problem(): ZkError | null {
     return this.#cache.problem;
   }

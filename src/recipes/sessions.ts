@@ -21,7 +21,7 @@ export class Sessions implements AsyncDisposable {
   #client: ZooKeeper;
   #isClosed = false;
 
-  /** @param open Begins to open a session and does not wait for it, as `openClient()` does. */
+  /** @param open Returns a client at once, without waiting for its session, as `openClient()` does. */
   constructor(open: () => ZooKeeper) {
     if (typeof open !== "function") {
       throw badArguments("sessions", null, "the argument must be a function: () => openClient(…)");
@@ -73,7 +73,7 @@ export class Sessions implements AsyncDisposable {
           `Sessions will not open another session, because the login failed: ${reason}`,
         );
       }
-      // The next session begins at once, even if no recipe asks for it.
+      // Open the next session at once, even if no recipe asks for it.
       void this.client;
     });
     return client;
@@ -109,7 +109,7 @@ export function hasNextSession(source: SessionSource, { zk }: RecipeSession): bo
 }
 
 /**
- * Calls `work` with the present session, and again with the next one each time it fails because its session
+ * Calls `work` with the current session, and again with the next one each time it fails because its session
  * has expired.
  *
  * @throws The error of `work`, if there is no other session.

@@ -42,7 +42,7 @@ export class ApplySlices {
     return true;
   }
 
-  /** A txn of this size was applied; {@link isPaused} says whether the next one may be. */
+  /** Counts an applied txn of this size. Afterwards {@link isPaused} is true if the next txn must wait. */
   onApplied(bytes: number): void {
     const { eventCount } = this.#host.watches;
     this.#work += bytes + txnWork * (1 + eventCount - this.#eventCount);

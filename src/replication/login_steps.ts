@@ -6,7 +6,7 @@ import { decodeQuorumAuth, encodeQuorumAuth, QuorumAuthStatus } from "../protoco
 import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
 import { Opening } from "./opening.ts";
 
-/** A packet of the login, from the other side. */
+/** A login packet received from the peer. */
 interface Packet {
   readonly status: number;
   readonly token: Uint8Array;
@@ -20,9 +20,9 @@ const earlyBytesMax = 2 * limits.electionMessageBytesMax;
 
 /** Receives the outcome of a login. Exactly one of these methods is called, once. */
 export interface LoginEnd {
-  /** @returns The owner of the connection from now on. */
+  /** Called when the login is over. @returns The handler that takes over the connection. */
   done(): SocketEvents;
-  /** @param reason Text that follows the other side's name in a message. */
+  /** Called when the login fails. @param reason Completes a sentence that begins with the peer's name. */
   failed(reason: string): void;
 }
 
@@ -136,7 +136,7 @@ const remedy = "which needs quorum.auth.enableSasl=true there";
 
 export interface IncomingLoginRules {
   readonly clock: Clock;
-  /** If false, a server that fails to log in, or does not try, may continue. */
+  /** If false, a server may connect even if it fails to log in or does not try. */
   readonly isRequired: boolean;
   readonly limitMs: number;
 }

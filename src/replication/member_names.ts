@@ -3,7 +3,9 @@ import type { Clock, Timer } from "../base/clock.ts";
 import type { HostNames } from "../base/host_names.ts";
 import type { Logger } from "../base/log.ts";
 
-/** A name that is new or has failed is looked up at every check, and other names at every tenth. */
+/**
+ * Interval between checks, in ms. New and failed names are looked up at every check, the rest at every tenth.
+ */
 const checkMs = 1000;
 const checksPerRefresh = 10;
 

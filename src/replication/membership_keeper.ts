@@ -26,14 +26,17 @@ import type { LoggedEntry } from "../consensus/committed_log.ts";
 export interface MembershipKeeperOptions {
   readonly self: ServerId;
   readonly config: EnsembleConfig;
-  /** Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
+  /** Absolute path of zoo.cfg. If undefined, membership changes are kept in memory only. */
   readonly zooCfg: string | undefined;
   readonly logger: Logger;
   /** Runs the disk work synchronously. @throws {DiskError} */
   writeAtStart(work: DiskWork): void;
   /** See `Database.writeOtherFiles`. */
   write(work: DiskWork, holdsLog: boolean, done: WorkDone): void;
-  /** A proposed membership could not be written. It counts until the next start, but must not be acked. */
+  /**
+   * Called if a proposed membership cannot be written. It stays in force until a restart, but must not be
+   * acked.
+   */
   onRefused(): void;
 }
 
@@ -117,7 +120,7 @@ export class MembershipKeeper {
     return findMember(this.#committed, this.#self);
   }
 
-  /** Like {@link own}. For a non-member: its last entry, or the entry that it started with. */
+  /** Like {@link own}, but a non-member gets its last membership entry, or the entry that it started with. */
   get ownLast(): EnsembleMember | undefined {
     return this.#ownLast;
   }
@@ -189,7 +192,9 @@ export class MembershipKeeper {
     if (this.#files !== null) this.#options.writeAtStart(this.#files.backUp());
   }
 
-  /** A newer membership was proposed. It counts from now on, and is durable before the next txn. */
+  /**
+   * Records a newly proposed membership. It is in force from now on, and is made durable before the next txn.
+   */
   propose(membership: Membership): void {
     if (!this.isChangeable || membership.version < this.#lastSeen.version) return;
     this.#setLastSeen(membership);
@@ -316,7 +321,9 @@ export class MembershipKeeper {
   }
 }
 
-/** @param newer A proposed membership that is not on disk yet. A crash must not leave only the older one. */
+/**
+ * @param newer A proposed membership that is not on disk yet. A crash must not leave only `membership` there.
+ */
 function* storeCommitted(
   files: DynamicConfig,
   membership: Membership,

@@ -34,13 +34,13 @@ export abstract class Opening implements SocketEvents {
     this.#owner?.onClose(error);
   }
 
-  /** Calls `run` once if the handshake is not complete by then. A later call replaces an earlier one. */
+  /** Calls `run` if the handshake is not complete after `delayMs`. Replaces any earlier deadline. */
   protected setDeadline(clock: Clock, delayMs: number, run: () => void): void {
     this.#timer?.cancel();
     this.#timer = clock.setTimer(delayMs, run);
   }
 
-  /** The owner takes over, and gets the bytes that were not used. */
+  /** Passes the connection and any unconsumed bytes to its new owner. */
   protected handOver(makeOwner: () => SocketEvents): void {
     const rest = this.bytes;
     this.finish();

@@ -41,9 +41,9 @@ export interface PeerLoginHost {
 
 export interface PeerLoginOptions {
   readonly sasl: QuorumSaslConfig;
-  /** Limit for a login of another server, ms. */
+  /** Timeout for another server's login, in ms. */
   readonly limitMs: number;
-  /** @returns The hosts of all members. The principal of a Kerberos login has one of them. */
+  /** @returns The hosts of all members. A Kerberos principal must name one of these hosts. */
   memberHosts(): readonly string[];
 }
 
@@ -63,7 +63,7 @@ export class PeerLogins implements Network {
   readonly #pending = new Set<IncomingLogin>();
   /** Number of connections that ended because no login succeeded. */
   refusedCount = 0;
-  /** Addresses of servers that failed to log in and may continue. Each is logged once. */
+  /** Addresses of servers that were accepted although their login failed. Each is logged once. */
   readonly #tolerated = new Set<string>();
 
   /** @throws {GssError} If there is no key for logins by Kerberos. */

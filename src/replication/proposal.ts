@@ -55,7 +55,7 @@ export class Proposal implements LoggedEntry {
     return this.client as Connection;
   }
 
-  /** The entry without the client, to be kept after the reply. */
+  /** The log entry alone, without references to the client, so that it can be kept after the reply. */
   get entry(): LoggedEntry {
     const { zxid, bytes, start, end } = this;
     return { zxid, bytes, start, end };

@@ -38,9 +38,9 @@ export interface QuorumLinkHost {
 
 export interface QuorumLinkEffects {
   onPacket(packet: QuorumPacket): void;
-  /** All packets of one read have been handled. */
+  /** Called after all packets of one socket read have been handled. */
   onInputEnd?(): void;
-  /** A read brought bytes, but did not complete a packet: the packet is large, or the link is slow. */
+  /** Called when a socket read does not complete a packet: the packet is large, or the link is slow. */
   onPartOfPacket?(): void;
   /** The connection ended. No event follows. */
   onLinkClosed(reason: string): void;
@@ -83,7 +83,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   readonly socket: Socket;
   /** Id of the other server; -1 while unknown. */
   peer = -1;
-  /** Maximum bytes of data that this server reads, and that the other server reads. */
+  /** Maximum size of a packet's data that this server accepts, and that the peer accepts, in bytes. */
   readonly fieldBytesMax: number;
   peerFieldBytesMax: number;
   /** The content of the other side's LEADERINFO. Null unless the other side is a Zoon leader. */

@@ -1,9 +1,9 @@
-/** How many bits of a request number are the counter. */
+/** Number of bits of a request number that hold the counter. */
 const counterBits = 17;
 const counterMask = (1 << counterBits) - 1;
 /** Bits that tell the processes of one server apart: `serverProcessesMax` is 64. */
 const processBits = 6;
-/** Set in every request number. Clients' xids are positive, so they never equal one. */
+/** This bit is set in every request number. Client xids are positive, so the two never collide. */
 const isForwarded = 1 << 31;
 
 /**
@@ -35,7 +35,7 @@ export class RequestNumbers {
   }
 
   next(): number {
-    // Skip the highest count: with it, all bits could be set, as in `moveMarkCxid`.
+    // Skip the highest counter value: it could make a number with all bits set, which is `moveMarkCxid`.
     this.#count = (this.#count + 1) % counterMask;
     return this.#prefix | this.#count;
   }

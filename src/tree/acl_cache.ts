@@ -49,7 +49,7 @@ export class AclCache {
   #lastKey = 0;
   #bytes = 0;
 
-  /** Number of ACLs, without the open one. */
+  /** Number of distinct ACLs, not counting the open ACL. */
   get size(): number {
     return this.#byKey.size;
   }
@@ -59,14 +59,14 @@ export class AclCache {
     return this.#bytes;
   }
 
-  /** @returns By how much {@link bytes} grows if a znode gets the ACL in `bytes[start, end)`. */
+  /** @returns The amount by which {@link bytes} grows if a znode gets the ACL in `bytes[start, end)`. */
   computeGrowth(bytes: Uint8Array, start: number, end: number): number {
     const isKnown = isOpen(bytes, start, end) ||
       this.#find(crc32(this.#lists.of(bytes), start, end, 0), bytes, start, end) !== undefined;
     return isKnown ? 0 : aclBytes(end - start);
   }
 
-  /** The newest key. Later ACLs get larger ones. */
+  /** The most recently assigned key. Keys only increase. */
   get lastKey(): number {
     return this.#lastKey;
   }
@@ -136,7 +136,11 @@ export class AclCache {
     this.#decodedBytes = 0;
   }
 
-  /** Finds or adds a snapshot's ACL, which no znode uses yet. @returns Its key here, not the file's key. */
+  /**
+   * Finds or adds an ACL from a snapshot, without counting a reference.
+   *
+   * @returns The ACL's key in this cache, which may differ from its key in the file.
+   */
   load(bytes: Uint8Array, start: number, end: number): number {
     const key = this.internBytes(bytes, start, end);
     const entry = this.#byKey.get(key);

@@ -182,7 +182,7 @@ export class CellPages {
       if (this.#pageUsed[pages[at]] < this.#pageUsed[pages[emptiest]]) emptiest = at;
     }
     const page = pages[emptiest];
-    // The first page stays even if it is empty: the next record of this size needs it again.
+    // Keep the first page even if it is empty: the next record of this size would allocate it again.
     if (pages.length === 1 && this.#bytes[page].length <= firstPageBytes) return;
     const free = sizeClass.cells - sizeClass.used;
     if (free < this.#pageCells[page]) return;
@@ -271,7 +271,7 @@ const ownPage = -1;
 const noBytes = new Uint8Array(0);
 const noView = new DataView(noBytes.buffer);
 
-/** The class of the smallest cells that hold `bytes`, or {@link ownPage}. */
+/** @returns The smallest size class whose cells hold `bytes`, or {@link ownPage}. */
 function findSizeClass(bytes: number): number {
   if (bytes <= exactSizeMax) return (bytes + 3) >>> 2;
   if (bytes > sharedCellMax) return ownPage;

@@ -100,7 +100,7 @@ export class DataTree {
     return this.#derived.highCounters.highest;
   }
 
-  /** @returns What a znode adds to the tree digest: a CRC32, as an int32. */
+  /** @returns The znode's contribution to the tree digest: a CRC32, as an int32. */
   digestOf(ref: ZnodeRef): number {
     return this.#derived.digest.of(ref);
   }
@@ -171,7 +171,7 @@ export class DataTree {
     this.#addFirstZnodes();
   }
 
-  /** Must be called for each znode of a snapshot that was added to the store. @param crc Its digest. */
+  /** Must be called for each znode loaded from a snapshot into the store. @param crc The znode's digest. */
   onLoaded(ref: ZnodeRef, aclKey: number, crc: number): void {
     this.acls.retain(aclKey);
     this.#derived.onLoaded(ref, crc);

@@ -37,7 +37,7 @@ export class DigestAudit {
    */
   #isReported = false;
   #agreedZxid: Zxid = -1;
-  /** The newest txn with a digest that differed from the tree's; -1 if a later one agreed. */
+  /** The newest txn whose digest differed from the tree's; -1 if a later txn's digest matched. */
   #contradictedZxid: Zxid = -1;
   readonly #digest: TreeDigest;
   readonly #logger: Logger;
@@ -89,7 +89,7 @@ export class DigestAudit {
     return this.#contradictedZxid < 0 ? null : { zxid: this.#contradictedZxid, agreedZxid: this.#agreedZxid };
   }
 
-  /** The digest of every 128th zxid: the newest 1024, oldest first (`hash`). */
+  /** The digests of every 128th zxid, for the `hash` command: the newest 1024, oldest first. */
   get history(): ZxidDigest[] {
     this.compareNewest();
     const digests: ZxidDigest[] = [];

@@ -17,7 +17,7 @@ export class EphemeralIndex {
     this.#store = store;
   }
 
-  /** Ephemeral znodes of all sessions. */
+  /** Number of ephemeral znodes across all sessions. */
   get count(): number {
     return this.#count;
   }
@@ -56,7 +56,7 @@ export class EphemeralIndex {
     this.#bytes += ephemeralBytes(this.#store.pathLengthOf(ref));
   }
 
-  /** The znode must still be in the store. */
+  /** Removes an ephemeral from the index. The znode must still be in the store. */
   remove(session: SessionId, ref: ZnodeRef): void {
     const refs = this.#bySession.get(session);
     if (refs === undefined || !refs.delete(ref)) return;
@@ -79,12 +79,12 @@ export class EphemeralIndex {
     for (const ref of refs) if (this.#store.has(ref)) deleteZnode(ref);
     this.#count -= refs.size;
     this.#bytes -= bytes;
-    // A `dump` may still be reading the set.
+    // Empty the set, since a `dump` command may still be iterating over it.
     refs.clear();
   }
 
   clear(): void {
-    // A `dump` may still be reading a set.
+    // Empty each set, since a `dump` command may still be iterating over one.
     for (const refs of this.#bySession.values()) refs.clear();
     this.#bySession.clear();
     this.#count = 0;

@@ -17,7 +17,7 @@ const savedChunkBytes = 64 * 1024;
  * of the tree. So the cursor gives up when too much is saved.
  */
 export class ExactSnapshotCursor extends TreeSnapshotCursor {
-  /** Bytes that the whole tree will take. */
+  /** Size of the complete snapshot, in bytes. */
   readonly byteLength: number;
   /** A bit for each znode, set once the znode is written, or copied to be written later. */
   #taken: Int32Array<ArrayBuffer>;
@@ -33,7 +33,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
     this.#taken = new Int32Array((tree.store.size >>> 5) + 1);
     let aclBytes = 0;
     for (const { bytes } of tree.acls.entries()) aclBytes += 8 + bytes.length;
-    // The root's path is empty here and one byte in `approximateBytes`. The end is the string "/".
+    // A snapshot stores the root's path as "", but `approximateBytes` counts one byte. The end marker is "/".
     const znodeBytes = tree.store.approximateBytes - 1 + tree.store.size * znodeFixedBytes;
     this.byteLength = 4 + tree.sessions.size * 12 + 4 + aclBytes + znodeBytes + 5;
   }

@@ -2,7 +2,7 @@ import { ignoredNumber, type NamespaceTraffic, type TreeTraffic } from "../metri
 import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
-/** The namespace of each znode. It is found when the znode is first read or written, and then remembered. */
+/** Maps each znode to its namespace, which is computed on the znode's first read or write and then cached. */
 export class Namespaces {
   readonly #store: ZnodeStore;
   readonly #traffic: TreeTraffic;

@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef } from "./znode_record.ts";
 
-/** The records of a {@link PathTable}. */
+/** Gives a {@link PathTable} access to the records that it indexes. */
 export interface PathRecords {
   /** @returns True if the path of the record is `view[start, start + length)`. */
   hasPath(ref: ZnodeRef, view: DataView, start: number, length: number): boolean;
@@ -38,7 +38,7 @@ const movedPerChange = 8;
  * high.
  */
 const expectedMax = 8192;
-/** Replaces an entry of the old table that was moved or removed. */
+/** Tombstone for an entry of the old table that was moved or removed. */
 const moved = 1;
 
 export class PathTable {
@@ -53,7 +53,10 @@ export class PathTable {
   #old: Int32Array | null = null;
   #oldScale = 0;
   #oldNext = 0;
-  /** Never used. It keeps the compiler from removing the reads of {@link prefetch}. */
+  /**
+   * The value is never used: storing it keeps the compiler from optimizing away the reads in
+   * {@link prefetch}.
+   */
   #prefetched = 0;
 
   constructor(records: PathRecords) {
@@ -97,7 +100,7 @@ export class PathTable {
     this.#prefetched ^= this.#table[((hash >>> 0) * this.#scale) | 0];
   }
 
-  /** Adds a record that the table does not have. */
+  /** Adds a record, which must not be in the table yet. */
   insert(hash: number, ref: ZnodeRef): void {
     if (this.#old !== null) this.#moveEntries(movedPerChange);
     if (this.#count >= this.#table.length * loadMax) {
@@ -109,7 +112,7 @@ export class PathTable {
     this.#count++;
   }
 
-  /** Removes a record that the table has. */
+  /** Removes a record, which must be in the table. */
   remove(ref: ZnodeRef): void {
     const hash = this.#hashes.of(ref);
     if (this.#old !== null) this.#moveEntries(movedPerChange);
@@ -155,7 +158,7 @@ export class PathTable {
       const entry = table[at];
       if (entry === 0) break;
       const home = ((this.#hashes.of(entry >>> tagBits) >>> 0) * this.#scale) | 0;
-      // An entry stays if its home position is after the gap. The table is a ring.
+      // An entry stays if its home slot is after the gap. Slots wrap around at the end of the table.
       const isAfterGap = gap <= at ? home > gap && home <= at : home > gap || home <= at;
       if (isAfterGap) continue;
       table[gap] = entry;

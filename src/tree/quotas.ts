@@ -217,7 +217,7 @@ function isQuotaZnode(path: string, name: string): boolean {
     (path.length === quotaRoot.length + name.length || path.charAt(quotaRoot.length) === "/");
 }
 
-/** @returns The path with the quota; "" for the root. */
+/** @returns The path that a quota znode applies to; "" for the root. */
 function extractQuotaTargetPath(path: string, name: string): string {
   return path.slice(quotaRoot.length, path.length - name.length);
 }

@@ -16,7 +16,7 @@ import type { ZnodeRef } from "./znode_record.ts";
 /** Space reserved before and after a copy, for a reply's header and trailer: see `SharedBytes.between`. */
 const marginBytes = 512;
 
-/** The copies of one part of the znodes: their data, or the names of their children. */
+/** Copies that replies share, of either the znodes' data or their child lists. */
 export class SharedCopies {
   /** Bytes of all copies, including those whose znode has changed. */
   bytes = 0;

@@ -27,7 +27,7 @@ const goldenRatio = 0.618_033_988_75;
 export class SubtreeSearch {
   readonly #store: ZnodeStore;
   readonly #sampleBytes: number;
-  /** Sampled paths. Each represents all bytes since the previous sample. */
+  /** Sampled paths. Each sample stands for all bytes scanned since the previous sample. */
   readonly #samples: Subtree[] = [];
   #next = 1;
   #bytes = 0;

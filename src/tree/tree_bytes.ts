@@ -6,12 +6,15 @@
 /** Bytes of a znode without its path and data: the stat, and its entries in the tables. */
 export const znodeOverheadBytes = 64;
 
-/** @param dataLength -1 for null. */
+/** @returns The bytes that a znode counts towards `maxTreeBytes`. @param dataLength -1 for null data. */
 export function znodeBytes(pathLength: number, dataLength: number): number {
   return znodeOverheadBytes + pathLength + Math.max(dataLength, 0);
 }
 
-/** Extra bytes of an ephemeral: in the list of its session, and in the txn that ends the session. */
+/**
+ * @returns The extra bytes of an ephemeral, for its entries in its session's list and in the closeSession
+ * txn.
+ */
 export function ephemeralBytes(pathLength: number): number {
   return 80 + pathLength;
 }

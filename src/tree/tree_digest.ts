@@ -15,7 +15,7 @@ const initialWords = 8;
 export class TreeDigest {
   readonly #store: ZnodeStore;
   readonly #sum = new DigestSum();
-  /** What each znode adds to the sum; 0 while it is stale. */
+  /** Each znode's contribution to the sum; 0 while the znode is stale. */
   readonly #crcs = new ZnodeNumbers();
   /** A bit for each znode, set if it is stale. */
   #staleBits = new Int32Array(initialWords);
@@ -45,13 +45,13 @@ export class TreeDigest {
     return this.#sum.value;
   }
 
-  /** @returns What a znode adds to the digest: a CRC32, as an int32. */
+  /** @returns The znode's contribution to the digest: a CRC32, as an int32. */
   of(ref: ZnodeRef): number {
     if (this.#isStale(ref)) this.#hashAndAdd(ref);
     return this.#crcs.of(ref);
   }
 
-  /** A znode is new, or has changed. */
+  /** Marks a new or changed znode as stale, so that it is hashed later. */
   onChanged(ref: ZnodeRef): void {
     if (this.#isStale(ref)) return;
     if (this.#staleCount === staleMax) this.#update();

@@ -93,7 +93,7 @@ export class TreeSnapshotCursor implements TreeWalker {
       if (writer.length + skippedBytes >= enough) return false;
       const ref = this.#next;
       if (this.isNew(ref)) {
-        // All descendants of a new znode are even newer.
+        // Skip the whole subtree: the descendants of a new znode are new, too.
         this.#next = this.#findNextAfterSubtree(ref);
         skippedBytes += skipCostBytes;
       } else {
@@ -186,7 +186,7 @@ const prefetchedZnodes = 32;
 export class TreeSnapshotLoader {
   readonly #tree: DataTree;
   readonly #fieldBytesMax: number;
-  /** From ACL keys in the file to those in the tree. */
+  /** Maps the ACL keys in the file to the keys in the tree. */
   readonly #aclKeys = new Map<number, number>();
   readonly #steps = this.#load();
   #done = false;
@@ -218,7 +218,7 @@ export class TreeSnapshotLoader {
     return this.#done;
   }
 
-  /** Bytes that the next call of {@link push} needs at least. */
+  /** Minimum number of bytes that the next call of {@link push} needs. */
   get wanted(): number {
     return this.#wanted;
   }
@@ -240,7 +240,7 @@ export class TreeSnapshotLoader {
     return this.#position - start;
   }
 
-  /** Loads the parts in their order. Yields whenever the next record is not complete. */
+  /** Loads the sections of the snapshot in order. Yields whenever the next record is incomplete. */
   *#load(): Generator<void> {
     for (const take of [() => this.#readSession(), () => this.#readAcl()]) {
       while (!this.#hasBytes(4)) yield;
@@ -356,7 +356,7 @@ export class TreeSnapshotLoader {
     this.#position = stat + statPersistedBytes;
 
     const keyInFile = longAt(view, stat - 8);
-    // If the map lacks the ACL, replay sets it (DataTree.createNode).
+    // If the snapshot lacks the ACL, replaying the log will set it (DataTree.createNode).
     const aclKey = keyInFile === openAclKey ? openAclKey : this.#aclKeys.get(keyInFile) ?? unknownAclKey;
     const crc = tree.digestEnabled && isDigested(bytes, path, pathLength)
       ? znodeDigest(contentCrc(pathCrc(view, path, pathLength), view, data, dataLength), view, stat)

@@ -53,7 +53,7 @@ export class TxnApplier {
   #zxid: Zxid = 0;
   #timeMs = 0;
   #events: TreeEvents | null = null;
-  /** The znode of the txn, or of the latest part of a multi, for the reply. */
+  /** The znode that the txn, or the latest part of a multi, applied to. Used for the reply. */
   #resultRef: ZnodeRef = noZnode;
   /** True if the latest `check` replaces a create whose znode existed already: see {@link createdVersion}. */
   #standsForCreate = false;
@@ -202,7 +202,8 @@ export class TxnApplier {
       if (reader.remaining >= 4) parentCversion = reader.int();
     } else {
       parentCversion = reader.int();
-      // EphemeralType.TTL.toEphemeralOwner. The leader has checked the time to live.
+      // Encode the owner as EphemeralType.TTL.toEphemeralOwner does. The leader has already validated the
+      // TTL.
       owner = type === OpCode.createTTL ? reader.long() | ttlBits : containerOwner;
     }
 
@@ -216,7 +217,8 @@ export class TxnApplier {
       this.#derived.beforeChange(present);
       this.#acls.release(store.aclKeyOf(present));
       store.setAclKey(present, aclKey);
-      // Apache raises the cversion for type 1 only, although other creates change the parent, too.
+      // Apache raises the cversion only for a plain create (type 1), although the other creates change the
+      // parent, too.
       this.#raiseCversion(parent, parentCversion);
       this.#resultRef = present;
       return ErrorCode.nodeExists;
@@ -403,7 +405,7 @@ export class TxnApplier {
     }
   }
 
-  /** The session of the txn. Read only where it is needed, since bigints are slow. */
+  /** The txn's session id. Read only on demand, since bigints are slow. */
   get #clientId(): SessionId {
     return this.#reader.dataView.getBigInt64(this.#start);
   }

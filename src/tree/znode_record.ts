@@ -289,7 +289,7 @@ export function ownerIn(view: DataView, at: number): bigint {
   return view.getBigInt64(groupIn(view, at, groups.owned));
 }
 
-/** This setter and all below it need the record to have the fields' group: see {@link beginGroup}. */
+/** This setter and those below require that the record has the field group: see {@link beginGroup}. */
 export function setModifiedIn(view: DataView, at: number, version: number, zxid: Zxid, timeMs: number): void {
   const start = groupIn(view, at, groups.modified);
   setLongNumber(view, start, zxid);

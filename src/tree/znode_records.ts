@@ -197,7 +197,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     if (isMoving) this.#slots[ref] = this.#pages.allocate(wanted);
     const newBytes = this.bytesOf(ref);
     const newAt = this.recordOffsetOf(ref);
-    // Move the bytes after the group first. Within the same cell, that makes room for the group.
+    // Move the bytes after the group first. If the record stays in its cell, this makes room for the group.
     newBytes.set(bytes.subarray(tail, tailEnd), newAt + tail - at + bytesOfGroup(group));
     if (isMoving) newBytes.set(bytes.subarray(at, tail), newAt);
     beginGroup(this.viewOf(ref), newAt, group);
@@ -234,7 +234,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return this.#slotsUsed++;
   }
 
-  /** Copies path or data into a record's page, to `at`. */
+  /** Copies a path or data to offset `at` in the record's page. */
   #copyIn(from: Uint8Array, start: number, length: number, ref: ZnodeRef, at: number): void {
     if (length <= wordCopyMax) copyWords(this.#sources.of(from), start, length, this.viewOf(ref), at);
     else this.bytesOf(ref).set(from.subarray(start, start + length), at);

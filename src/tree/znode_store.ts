@@ -69,7 +69,7 @@ export class ZnodeStore {
   readonly #records: ZnodeRecords;
   #size = 0;
   #approximateBytes = 0;
-  /** What {@link findParent} found last. Siblings often follow each other. */
+  /** Caches the last result of {@link findParent}, since consecutive look-ups are often for siblings. */
   #lastParent = noZnode;
   readonly #scratch = new Uint8Array(256);
   readonly #scratchView = new DataView(this.#scratch.buffer);
@@ -415,7 +415,7 @@ export class ZnodeStore {
     this.#writeStat(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref), writer);
   }
 
-  /** Does {@link writeData} and {@link writeStat}, and looks for the record only once. */
+  /** Equivalent to {@link writeData} followed by {@link writeStat}, but looks up the record only once. */
   writeDataAndStat(ref: ZnodeRef, writer: JuteWriter): void {
     const view = this.#records.viewOf(ref);
     const at = this.#records.recordOffsetOf(ref);
@@ -441,7 +441,7 @@ export class ZnodeStore {
     if (writer.inserts === null) return this.#writeNames(ref, writer);
     const shared = this.sharedLists.get(ref);
     if (shared !== undefined) return writer.insert(shared);
-    // The size of a list is known only when it is written.
+    // The size of a child list is known only after it has been written.
     const at = writer.length;
     this.#writeNames(ref, writer);
     if (writer.length - at <= limits.smallReplyBytesMax) return;

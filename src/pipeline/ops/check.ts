@@ -6,7 +6,7 @@ import type { WriteOp } from "../op.ts";
 import { skipPathAndFields } from "./_skim.ts";
 import { nextVersion } from "./set_data.ts";
 
-/** check: a multi fails if the znode has another version. Not allowed outside a multi. */
+/** check: fails the multi if the znode's version is not the expected one. Not allowed outside a multi. */
 export const check: WriteOp = {
   kind: "write",
   code: OpCode.check,

@@ -16,7 +16,7 @@ import { skipPathAndFields } from "./_skim.ts";
  */
 interface Condition {
   readonly code: number;
-  /** Bytes of the request after the path. */
+  /** Size of the request's fields after the path, in bytes. */
   readonly bytes: number;
   /**
    * Reads the request after the path.
@@ -52,7 +52,7 @@ const hasStat: Condition = {
   },
 };
 
-/** checkNotExists: NODEEXISTS if the znode exists and has the version, which may be -1 for any. */
+/** checkNotExists: fails with NODEEXISTS if the znode exists with the given version (-1 matches any). */
 export const checkNotExists: ReadOp = makeStandaloneOp(notExists);
 export const checkNotExistsInMulti: WriteOp = makeMultiPartOp(notExists);
 /**

@@ -92,7 +92,7 @@ function measureReply(
   return bytes;
 }
 
-/** Writes a vector of Stats and one of data. Those that the client did not ask for are empty. */
+/** Writes the children's Stats and their data as two vectors. A vector is empty unless it was requested. */
 function writeFields(
   { tree: { store } }: ReadContext,
   children: readonly ZnodeRef[],

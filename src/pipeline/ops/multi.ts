@@ -134,7 +134,7 @@ export function encodeRefusedMulti(request: Uint8Array, error: number): Uint8Arr
   return reply.view();
 }
 
-/** @returns The operation that a part of this type has; undefined if no multi may have it. */
+/** @returns The operation with this opcode; undefined if the opcode is not allowed in a multi. */
 export function findMultiOp(type: number): WriteOp | undefined {
   return opsInMulti.get(type);
 }

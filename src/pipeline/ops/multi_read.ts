@@ -24,7 +24,7 @@ import {
   multiHeaderBytes,
 } from "../../protocol/field_sizes.ts";
 
-/** The reads that ClickHouse may put into a multiRead, and the bytes that each has after its path. */
+/** The reads that ClickHouse may put in a multiRead, each with the size of its fields after the path. */
 const clickHouseParts: ReadonlyMap<number, readonly [op: ReadOp, restBytes: number]> = new Map([
   [OpCode.exists, [exists, flagBytes]],
   [OpCode.getData, [getData, flagBytes]],
@@ -69,7 +69,7 @@ export class MultiReadParts {
   /** The limit that the request exceeds. The request then fails as a whole, with BADARGUMENTS. */
   problem: string | null = null;
   #count = 0;
-  /** Bytes of data, and of names with their lengths, in the reply so far (FinalRequestProcessor). */
+  /** Reply size so far, counted as in FinalRequestProcessor: data, and names with their length prefixes. */
   #responseBytes = 0;
 
   /**

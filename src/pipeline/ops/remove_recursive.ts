@@ -89,7 +89,7 @@ function collectSubtree(
     });
   }
   if (error !== ErrorCode.ok) return error;
-  // Pending txns may create more descendants. A parent's path is shorter than its children's.
+  // Add the descendants that pending txns create. Sorting by path length puts parents before children.
   const changed = [...pending.changedZnodes()].filter((znode) => znode.isBelow(top));
   if (changed.length === 0) return znodes;
   const known = new Set(znodes);

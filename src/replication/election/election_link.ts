@@ -72,14 +72,14 @@ export class ElectionLink implements SocketEvents, FrameHandler {
 
 /** Events of an {@link IncomingElectionLink}. */
 export interface IncomingElectionLinkHost {
-  /** Called when the handshake has arrived, or never will. */
+  /** Called when the handshake has arrived, or the connection has ended without one. */
   done(): void;
-  /** @returns The owner of the connection from now on. */
+  /** Called with the peer's handshake. @returns The handler that takes over the connection. */
   introduced(handshake: Handshake): SocketEvents;
   refused(reason: string): void;
 }
 
-/** An accepted connection, until its handshake has arrived. */
+/** An accepted connection that is still waiting for its handshake. */
 export class IncomingElectionLink extends Opening {
   readonly #port: IncomingElectionLinkHost;
 

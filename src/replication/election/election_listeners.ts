@@ -18,7 +18,7 @@ export interface ElectionListenersOptions {
   readonly log: Logger;
   /** How many times to try to open the port, once per second; 0 means no limit (`electionPortBindRetry`). */
   readonly bindAttempts: number;
-  /** Called for each connection. @returns The handler of its events. */
+  /** Called for each accepted connection. @returns The handler of the connection's events. */
   accept(socket: Socket): SocketEvents;
 }
 
@@ -74,7 +74,7 @@ export class ElectionListeners {
     }
   }
 
-  /** Closes all ports for good. */
+  /** Closes all ports permanently. */
   close(): void {
     this.#isClosed = true;
     for (const listener of this.#listeners.values()) listener.close();

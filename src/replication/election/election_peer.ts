@@ -18,7 +18,7 @@ export class ElectionPeer {
   awaitsConnection = false;
   /** Attempts to connect since the last good connection. */
   redials = 0;
-  /** True once the log has said that the peer cannot be reached. */
+  /** True once it has been logged that the peer cannot be reached. */
   isReported = false;
   /** A connection that has been silent for too long. */
   silentLink: ElectionLink | null = null;
@@ -58,14 +58,14 @@ export class ElectionPeer {
     this.#silenceTimer = timer;
   }
 
-  /** The peer did not answer in time. */
+  /** Called when the peer does not answer in time. */
   onSilent(): void {
     this.#silences++;
     this.silentLink = this.link;
     this.wasSilent = true;
   }
 
-  /** The connection works, so a new one may be made at once if it breaks. */
+  /** Resets the retry counters once the connection works, so that it is redialed at once if it breaks. */
   onGoodLink(): void {
     this.redials = 0;
     this.earlyCloses = 0;

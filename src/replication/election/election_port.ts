@@ -35,9 +35,9 @@ export interface ElectionPortHost {
 
 export interface ElectionPortOptions {
   readonly self: ServerId;
-  /** Limit for opening a connection, ms (`cnxTimeout`). */
+  /** Timeout for opening a connection, in ms (`cnxTimeout`). */
   readonly connectMs: number;
-  /** Limit for an incoming handshake, ms: `syncLimit` ticks. */
+  /** Timeout for an incoming handshake, in ms: `syncLimit` ticks. */
   readonly handshakeMs: number;
   /** How many times to try to open the port, once per second; 0 means no limit (`electionPortBindRetry`). */
   readonly bindAttempts: number;
@@ -48,11 +48,13 @@ export interface ElectionPortOptions {
 }
 
 export interface ElectionPortEvents {
-  /** The body of a notification; `bytes` are valid during the call. */
+  /** Called with the body of each notification. `bytes` is valid only during the call. */
   onMessage(from: ServerId, bytes: Uint8Array): void;
-  /** There is a new connection. */
+  /** Called when a connection to server `sid` is established. */
   onLinkUp(sid: ServerId): void;
-  /** The connection broke, or the server cannot be reached. Called once until {@link onLinkUp}. */
+  /**
+   * Called when the connection breaks or the server is unreachable; not called again before {@link onLinkUp}.
+   */
   onLinkDown(sid: ServerId): void;
 }
 
@@ -194,7 +196,7 @@ export class ElectionPort {
       socket.destroy();
       return null;
     }
-    // The peer may have restarted with a new address, which this server must know before DNS fails.
+    // The peer may have restarted with a new address. Look it up now, in case DNS fails later.
     for (const { host } of this.#options.addressesOf(sid)) void this.#host.network.resolve?.(host);
     if (sid > this.#options.self) return this.#establish(peer, socket);
     socket.end();
@@ -246,7 +248,7 @@ export class ElectionPort {
     const { self } = this.#options;
     // If the peer has connected meanwhile, drop this connection: a handshake would close the peer's.
     if (this.#closed || (peer.sid > self && peer.link !== null && peer.link !== peer.silentLink)) {
-      // Not destroy(): with TLS, the other side would take the reset for a failed handshake.
+      // Use end(), not destroy(): with TLS, the other side would mistake a reset for a failed handshake.
       socket.end();
       return false;
     }
@@ -258,7 +260,7 @@ export class ElectionPort {
     return true;
   }
 
-  /** The handshake was sent, and the login is over, if there is one. */
+  /** Called after the handshake has been sent and any login has completed. */
   #onConnected(peer: ElectionPeer, socket: Socket): SocketEvents {
     if (this.#closed) {
       socket.destroy();
@@ -341,7 +343,7 @@ export class ElectionPort {
     this.#onDown(peer);
   }
 
-  /** An attempt to connect failed. */
+  /** Called when an attempt to connect fails. */
   #onUnreachable(peer: ElectionPeer, reason: string): void {
     // The peer connected meanwhile, or was only slow to answer.
     const isGood = peer.link !== null && peer.link !== peer.silentLink;
@@ -376,7 +378,7 @@ export class ElectionPort {
     this.#log.warn("Closed an election connection", fields);
   }
 
-  /** @returns Undefined if there are too many servers. */
+  /** @returns The peer with this id, added if necessary; undefined if there are too many peers. */
   #getOrAddPeer(sid: ServerId): ElectionPeer | undefined {
     let peer = this.#peers.get(sid);
     if (peer === undefined) {

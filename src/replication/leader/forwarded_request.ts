@@ -14,16 +14,16 @@ import type { Session, SessionTracker } from "../../session/session_tracker.ts";
 
 /** A client's request that a learner forwarded (REQUEST). */
 export interface ForwardedRequest {
-  /** The learner, or the worker. It owns the sessions of its clients. */
+  /** The learner or worker that forwarded the request. It owns the sessions of its clients. */
   readonly from: unknown;
   readonly sessionId: SessionId;
-  /** The global session of that id; null if there is none. */
+  /** The global session with id `sessionId`; null if there is none. */
   readonly session: Session | null;
   /** False if the learner says that the session is global. */
   readonly mayBeLocal: boolean;
   readonly cxid: number;
   readonly code: number;
-  /** Null if the operation is not a write, or if no client may request it. */
+  /** The write operation; null if the opcode is not a write, or clients are not allowed to send it. */
   readonly op: WriteOp | null;
   readonly authIds: readonly AuthId[];
   /**

@@ -11,15 +11,15 @@ import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 /** A voter that is up to date. */
 export interface Follower {
   readonly id: ServerId;
-  /** True if the follower keeps up, and enough servers understand a hand-over. */
+  /** True if the follower is keeping up, and enough servers support hand-overs. */
   readonly canTakeOver: boolean;
   readonly ackedZxid: Zxid;
-  /** True if the follower is in its own `preferredLeaders`. */
+  /** True if the follower lists itself in its own `preferredLeaders` setting. */
   readonly isPreferred: boolean;
   readonly isSick: boolean;
-  /** When the follower became up to date, monotonic ms. */
+  /** When the follower became up to date, in monotonic ms. */
   readonly sinceMs: number;
-  /** When the follower was last heard from, monotonic ms. */
+  /** When the follower was last heard from, in monotonic ms. */
   readonly heardMs: number;
 }
 
@@ -73,7 +73,10 @@ export class LeaderFollowers {
     });
   }
 
-  /** How long each late follower has owed an ack, in ms. Followers that report being sick are left out. */
+  /**
+   * @returns How long each late follower's ack has been outstanding, in ms. Followers that report being sick
+   * are left out.
+   */
   findLateAcks(nowMs: number): Map<ServerId, number> {
     const lags = this.#voters(null).filter(({ progress }) => !progress.isSick)
       .map(({ progress }) => [progress.serverId, progress.ackLagMs(nowMs)] as const);

@@ -26,7 +26,7 @@ import { sendMissingHistory } from "./learner_sync.ts";
 import { dropSlowNonMembers } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 
-/** Maximum number of servers that are remembered because they could not join. */
+/** Maximum number of refused servers to remember. */
 const refusedMax = 64;
 
 /**
@@ -38,7 +38,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   readonly broadcast: LearnerBroadcast;
   readonly committedLog: Database["committedLog"];
   readonly requests: LearnerRequests;
-  /** Null until a quorum follows. */
+  /** The leader's role; null until a quorum follows this leader. */
   role: LeaderRole | null = null;
   followers: LeaderFollowers | null = null;
   hasEnded = false;
@@ -58,7 +58,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
    * later ones are not logged.
    */
   readonly #refused = new Set<ServerId>();
-  /** When followers may leave unless they get another heartbeat, monotonic ms. */
+  /** The time after which followers may leave unless they get another heartbeat, in monotonic ms. */
   #heartbeatExpiresMs = Infinity;
   #nextLink = 1;
   #quorums: readonly Quorum[];
@@ -186,7 +186,10 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#heartbeatExpiresMs = hasTimeout ? nowMs + heartbeatTimeoutMs : Infinity;
   }
 
-  /** With heartbeats, a waiting learner need not wait for initLimit if this leader freezes. */
+  /**
+   * Sends a heartbeat to a learner that is still joining, so that it need not wait for initLimit if this
+   * leader freezes.
+   */
   #sendEarlyHeartbeat({ link, features, progress }: LearnerLink): void {
     if (progress.phase === "broadcast" || (features & LearnerFeature.earlyHeartbeats) === 0) return;
     link.sendNow(PacketType.heartbeat, this.#options.peer.heartbeatTimeoutMs ?? noTimeout);
@@ -208,7 +211,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     if (!this.hasEnded) this.#protocol.checkQuorum(nowMs);
   }
 
-  /** A membership was proposed or committed. */
+  /** Called when a membership is proposed or committed. */
   setMembership(quorums: readonly Quorum[], configVersion: Zxid): void {
     this.#quorums = quorums;
     this.#protocol.setMembership(quorums, configVersion);
@@ -341,7 +344,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       serverId: self,
       tree: database.tree,
       preparation,
-      // Use the newest membership: a quorum of it has synchronized, too.
+      // Use the newest membership: a quorum of its voters has synchronized, too.
       commits: new CommitTracker(this.#quorums[this.#quorums.length - 1], start),
       log: database.log,
       learners: this,
@@ -426,7 +429,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     }
   }
 
-  /** An epoch that cannot be written ends the leadership, not the server. Other errors are thrown again. */
+  /** Steps down after a disk error, such as a failed write of the epoch. Rethrows any other error. */
   onThrown(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
     this.#options.database.onSyncFailed(error);

@@ -7,26 +7,28 @@ import type { LeaderRoleOptions } from "./leader_role_options.ts";
 
 /** What a `LeaderPeer` asks of the server around it. */
 export interface LeaderPeerHost {
-  /** A quorum follows: clients are served from now on. */
+  /** Called once a quorum follows this leader. Clients are served from then on. */
   onEstablished(role: LeaderRole, epoch: number): void;
   /** The leadership has ended. The server cleans up at the end of the event-loop turn. */
   onLeadershipEnded(reason: string): void;
-  /** The disk failed to write an epoch or a txn. */
+  /** Called when the disk fails to write an epoch or a txn. */
   onDiskFailed(): void;
   /** The timeout that this server's heartbeats carry. */
   readonly heartbeatTimeoutMs?: number;
-  /** Announces work of about this duration, in ms, later in this event-loop turn. */
+  /** Announces that about `ms` milliseconds of work will run later in this event-loop turn. */
   announceWork?(ms: number): void;
-  /** A follower asks for the leadership. */
+  /** Called when a follower asks this leader to hand over the leadership. */
   onLeadershipAsked?(follower: ServerId): void;
 }
 
 export interface LeaderMembership {
   /** The configuration that learners get with NEWLEADER, as text. */
   configText(): string;
-  /** A new membership was proposed: it counts from now on, beside the old one. */
+  /**
+   * Called when a new membership is proposed. From then on both the old and the new membership are in force.
+   */
   onReconfigProposed(proposal: Proposal): void;
-  /** A new membership is committed. @returns The server that leads from now on. */
+  /** Called when a new membership is committed. @returns The server that leads from now on. */
   onReconfigCommitted(proposal: Proposal): ServerId;
 }
 
@@ -37,7 +39,7 @@ type Settings =
 
 /** The dependencies of a `LeaderPeer` and its helpers. */
 export interface LeaderPeerOptions extends PeerOptions, Settings {
-  /** After this time without followers the leader steps down if a voter looks for a leader, ms. */
+  /** If no follower has joined after this many ms, the leader steps down when a voter looks for a leader. */
   readonly epochWaitMs: number;
   readonly peer: LeaderPeerHost;
   readonly membership: LeaderMembership;

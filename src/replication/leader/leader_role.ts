@@ -54,7 +54,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** Txns proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
   readonly #proposals = new Deque<Proposal>(1024);
   #committedCount = 0;
-  /** Number of proposals, the newest ones, that neither the log nor the followers have yet. */
+  /**
+   * Number of proposals at the end of the queue that have not been passed to the log and the followers yet.
+   */
   #batchCount = 0;
   /** Number of {@link pause} calls that are in force. */
   #pauses = 0;
@@ -148,7 +150,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    */
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     const { preparation, host, metrics } = this.#options;
-    // The write stays pending, for the next leader.
+    // Leave the write pending: the next leader will handle it.
     if (this.#isEnding()) return ErrorCode.ok;
     if (this.#isRollingBack) return ErrorCode.systemError;
     if (this.#proposals.length >= limits.proposalsOutstandingMax) return ErrorCode.throttledOp;
@@ -218,7 +220,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   createSession(session: Session, connection: Connection | null): boolean {
-    // The upgrade of a local session stays pending, and so does the write after it.
+    // Leave the upgrade of the local session pending, along with the write that follows it.
     if (this.#isEnding()) return true;
     if (!this.#mayPropose()) return false;
     this.#proposeCreateSession(session, connection);
@@ -326,7 +328,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     else learners.whenConfirmed(() => done(ending));
   }
 
-  /** A quorum was still following this leader when this round of `Learners.confirm` began. */
+  /**
+   * Called when a quorum has confirmed that it still followed this leader at the start of `round` (see
+   * `Learners.confirm`).
+   */
   onConfirmed(round: number): void {
     this.#moves.onConfirmed(round);
     this.#syncs.onConfirmed(round);
@@ -365,12 +370,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#onAck(this.#options.serverId, zxid);
   }
 
-  /** A learner has made all txns up to `zxid` durable. */
+  /** Called when a learner acks that all txns up to `zxid` are durable on its disk. */
   onLearnerAck(from: ServerId, zxid: Zxid): void {
     if (!this.#isSteppingDown) this.#onAck(from, zxid);
   }
 
-  /** A learner was synchronized again: it has nothing after `zxid`, whatever it acked before. */
+  /** Called when a learner has resynchronized. It has no txns after `zxid`, even if it acked them earlier. */
   onLearnerResynced(from: ServerId, zxid: Zxid): void {
     this.#options.commits.onResynced(from, zxid);
   }
@@ -485,7 +490,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     commits.propose(zxid);
     if (membership !== null) commits.onReconfigProposed(zxid, makeQuorum(membership));
     trace?.({ kind: "propose", zxid, entry: bytes.subarray(start, end) });
-    // A new membership counts from its proposal on.
+    // A new membership takes effect as soon as it is proposed, so send it at once.
     if (membership !== null) this.#sendBatch();
     metrics.proposals.add(1);
     metrics.txnsQueuedForLog.add(1);

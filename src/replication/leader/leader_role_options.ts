@@ -10,13 +10,13 @@ import type { RoleOptions } from "../peer_options.ts";
 
 /** The leader's own log. It reports the outcome of each txn through `onDurable` or `onRefused`. */
 export interface ProposalLog {
-  /** Duration of the latest fsync; 0 if there was none. */
+  /** Duration of the latest fsync, in ms; 0 if there was none. */
   readonly lastFsyncMs: number;
-  /** Takes a copy of the entry `bytes[start, end)`. */
+  /** Appends a copy of the entry `bytes[start, end)`. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void;
 }
 
-/** Sends txns to the learners of a leader. Calls only queue work. */
+/** Sends txns to the learners of a leader. The methods only queue the work. */
 export interface Broadcast {
   /** Sends a proposal to every follower. */
   onProposed(proposal: Proposal): void;
@@ -26,10 +26,10 @@ export interface Broadcast {
   onCommitted(proposal: Proposal): void;
 }
 
-/** The learners of a leader. Calls only queue work. */
+/** The learners of a leader. The methods only queue the work. */
 export interface Learners {
   readonly broadcast: Broadcast;
-  /** Keeps each txn for some time after its commit. */
+  /** The log of recently committed txns. */
   readonly committedLog: CommittedLog;
   /**
    * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was
@@ -44,7 +44,10 @@ export interface Learners {
    * @returns The round that `LeaderRole.onConfirmed` reports.
    */
   confirm(): number;
-  /** Pauses the role until a quorum confirms it, if this leader was silent for longer than it promised. */
+  /**
+   * If this leader was silent for longer than its heartbeat timeout, pauses the role until a quorum confirms
+   * that it still leads.
+   */
   confirmAfterPause(): void;
   /** Ends this leadership: the disk refused txns that followers have, or the epoch is out of zxids. */
   stepDown(reason: string): void;

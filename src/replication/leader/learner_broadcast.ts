@@ -11,7 +11,7 @@ import type { LearnerRequests } from "./learner_requests.ts";
 import type { Proposal } from "../proposal.ts";
 import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 
-/** A full backlog is checked again after this time, ms. */
+/** Interval at which a full backlog is checked again, in ms. */
 const recheckMs = 20;
 
 /**
@@ -26,12 +26,14 @@ export class LearnerBroadcast implements Broadcast {
   readonly #requests: LearnerRequests;
   /** Learners that are synchronized, or are being synchronized. */
   #receivers: LearnerLink[] = [];
-  /** Null while this leader makes no txns yet. */
+  /** The preparation that creates txns; null until this leader starts to propose. */
   #preparation: Preparation | null = null;
   #isBacklogFull = false;
-  /** Runs while the backlog is full, since a stopped follower causes no event. */
+  /** Rechecks the backlog while it is full, since a stalled follower triggers no event. */
   #timer: Timer | null = null;
-  /** The newest txn on the leader's disk, and when that disk last made progress or had a short queue. */
+  /**
+   * The newest durable txn on the leader, and the last time that its disk made progress or had a short queue.
+   */
   #durableZxid = -1;
   #diskActiveMs = 0;
 
@@ -40,7 +42,7 @@ export class LearnerBroadcast implements Broadcast {
     this.#requests = requests;
   }
 
-  /** The learner gets all txns from now on. */
+  /** Adds a learner, which receives all txns from now on. */
   add(learner: LearnerLink): void {
     assert(!this.#receivers.includes(learner), "a learner gets each txn once");
     this.#receivers.push(learner);
@@ -96,7 +98,10 @@ export class LearnerBroadcast implements Broadcast {
     }
   }
 
-  /** The followers commit without the leader's disk, but the leader must step down if its queue overflows. */
+  /**
+   * True if the leader's disk has a long queue but is still making progress. Followers can commit without
+   * this disk, but the leader must step down if the queue overflows.
+   */
   #isOwnDiskBehind(): boolean {
     const { database: { log }, host: { budget, turn } } = this.#options;
     const isQueueLong = log.waitingBytes > budget.logQueueBytesMax / 2;
@@ -119,7 +124,7 @@ export class LearnerBroadcast implements Broadcast {
     this.#requests.onCommitted(zxid);
   }
 
-  /** Commits a new membership. The packets begin with the server that leads from now on. */
+  /** Commits a new membership. Each packet begins with the id of the server that leads from now on. */
   #sendReconfig(proposal: Proposal): void {
     const { zxid, bytes, start, end } = proposal;
     const data = new JuteWriter(256);

@@ -26,9 +26,12 @@ export class LearnerLink implements QuorumLinkEffects {
   readonly revalidations = new Deque<{ readonly id: SessionId; isValid: boolean | null }>();
   /** Bits of `LearnerFeature`. */
   features = 0;
-  /** The newest committed txn when the learner was synchronized. Its ack of NEWLEADER covers all up to it. */
+  /**
+   * The newest committed txn when the learner synchronized. The ack of NEWLEADER covers all txns up to this
+   * one.
+   */
   syncedUpTo: Zxid = -1;
-  /** When the learner was sent UPTODATE, monotonic ms. */
+  /** When the learner was sent UPTODATE, in monotonic ms. */
   upToDateMs = Infinity;
   /**
    * The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one

@@ -27,7 +27,10 @@ export class LearnerRequests {
   readonly #options: RoleOptions;
   readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
-  /** Each move is answered by the time its mark commits, so a later mark cannot overtake the answer. */
+  /**
+   * Pending session moves. Each is answered by the time its move mark commits, so a later mark cannot
+   * overtake the answer.
+   */
   readonly #moves = new PendingMoves();
   readonly #syncs = new PendingSyncs<{ readonly link: QuorumLink; readonly isMember: boolean }>(
     ({ link, isMember }) => {
@@ -100,7 +103,7 @@ export class LearnerRequests {
   }
 
   #whenConfirmed({ link, progress }: LearnerLink, answer: () => void, asker?: LearnerProgress): void {
-    // Read this now: the membership may change before the answer.
+    // Read `isMember` now: the membership may change before the answer is sent.
     const { isMember } = progress;
     if (!isMember) this.#limits.onNonWriteRequest(link);
     const waits = this.#learners.whenConfirmed(() => {
@@ -112,19 +115,22 @@ export class LearnerRequests {
     link.close("too many session lookups are waiting for the quorum to be confirmed");
   }
 
-  /** A quorum was still following this leader when this round of `Learners.confirm` began. */
+  /**
+   * Called when a quorum has confirmed that it still followed this leader at the start of `round` (see
+   * `Learners.confirm`).
+   */
   onConfirmed(round: number, lastCommitted: Zxid): void {
     this.#moves.onConfirmed(round);
     this.#syncs.onConfirmed(round);
     this.#syncs.answer(lastCommitted, lastCommitted);
   }
 
-  /** Txn `zxid` is about to be sent to the learners as committed. */
+  /** Called just before the commit of txn `zxid` is sent to the learners. */
   onCommitting(zxid: Zxid): void {
     this.#syncs.answer(zxid - 1, zxid);
   }
 
-  /** Txn `zxid` was sent to the learners as committed. */
+  /** Called after the commit of txn `zxid` has been sent to the learners. */
   onCommitted(zxid: Zxid): void {
     this.#limits.onCommitted(zxid);
     this.#moves.answer(zxid);
@@ -141,7 +147,7 @@ export class LearnerRequests {
 
   /** A sync is answered after all txns that were proposed before it. */
   #onSync({ link, progress }: LearnerLink, { lastProposed, lastCommitted }: LeaderRole): void {
-    // Read this now: the membership may change before the answer.
+    // Read `isMember` now: the membership may change before the answer is sent.
     const isMember = progress.isMember;
     if (!isMember) this.#limits.onNonWriteRequest(link);
     this.#syncs.push({ link, isMember }, lastProposed, lastProposed, this.#learners.confirm());

@@ -19,14 +19,14 @@ export class NonMemberLimits {
   readonly #paused = new Set<QuorumLink>();
   #bytes = 0;
 
-  /** A non-member's write was proposed as txn `zxid`. */
+  /** Called when a non-member's write is proposed as txn `zxid`. */
   onProposed(link: QuorumLink, zxid: Zxid, requestBytes: number): void {
     const bytes = requestBytes + overheadBytes;
     this.#writes.push({ zxid, bytes });
     this.#add(link, bytes);
   }
 
-  /** All txns up to `zxid` are committed. */
+  /** Called when all txns up to `zxid` have been committed. */
   onCommitted(zxid: Zxid): void {
     for (
       let next = this.#writes.peek();

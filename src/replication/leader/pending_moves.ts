@@ -1,14 +1,16 @@
 import { Deque } from "../../base/deque.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 
-/** The mark of a session's move (protocol/session_move.ts). */
+/** A move mark: the txn that records a session's move to another connection (protocol/session_move.ts). */
 export interface Move {
   readonly zxid: Zxid;
-  /** The `QuorumCheck` round that began after the mark was sent; null if only the mark's commit counts. */
+  /**
+   * The `QuorumCheck` round that began after the mark was sent; null if the move waits only for its commit.
+   */
   readonly round: number | null;
 }
 
-/** Clients that wait to continue their sessions, oldest first. Bound: the outstanding proposals. */
+/** Clients that are waiting to resume their sessions, oldest first. Bounded by the outstanding proposals. */
 export class PendingMoves {
   readonly #answers = new Map<Zxid, () => void>();
   readonly #unconfirmed = new Deque<Move>();
@@ -18,7 +20,7 @@ export class PendingMoves {
     this.#answers.set(move.zxid, answer);
     if (move.round === null) return;
     this.#unconfirmed.push(move);
-    // A leader that is its own quorum has confirmed the round already.
+    // If the leader alone is a quorum, the round is already confirmed.
     this.onConfirmed(this.#confirmed);
   }
 

@@ -17,10 +17,10 @@
 import { Deque } from "../../base/deque.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 
-/** A batch of this size gains nothing from growing. */
+/** A batch stops waiting for more writes once it has this many writes, or this many bytes. */
 const writesMax = 256;
 const bytesMax = 256 * 1024;
-/** A batch does not wait for sessions that would add less than this share to it. */
+/** A batch waits for more writes only if they would grow it by more than this fraction. */
 const gainMin = 0.15;
 /**
  * A session gains a point for each prompt write, and loses several for each other write. Clients with a fixed
@@ -31,26 +31,26 @@ const scoreMax = 24;
 const latePoints = 3;
 /** On a fast disk, a session's write counts as a reaction to a commit if it comes within this many ms. */
 const promptMsMax = 2;
-/** A disk is fast if its fsyncs take less than this, ms. The time includes the wait for the event loop. */
+/** A disk counts as fast if its fsyncs take less than this many ms, including the wait for the event loop. */
 const fastDiskMs = 1.9;
-/** On a fast disk, a batch waits for most of the concurrent writes if there are at least this many. */
+/** Minimum number of concurrent writes at which a batch on a fast disk waits for most of them. */
 const concurrentMin = 8;
-/** Longest wait for concurrent writes, ms, unless such writes did arrive for the previous batch. */
+/** Longest wait for concurrent writes, in ms, if the previous batch did not reach the expected size. */
 const briefMs = 0.8;
-/** Cap on the fsync duration, ms. A longer fsync is a disk fault, and does not lengthen the waits. */
+/** Cap on the fsync duration, in ms. A longer fsync is a disk fault, and does not lengthen the waits. */
 const fsyncMsMax = 50;
 
 class Batch {
   writes = 0;
   bytes = 0;
-  /** Number of this batch's sessions that are expected to write again after the commit, and have not yet. */
+  /** Number of sessions in this batch that are expected to write again after the commit, but have not yet. */
   awaited = 0;
   lastZxid: Zxid = -1;
   firstWriteMs = 0;
   sentMs = 0;
   /** A session's write before this time counts as a reaction to this batch's commit. Set at the commit. */
   promptUntilMs = 0;
-  /** The next batch waits until this time at most. */
+  /** The latest time until which the next batch waits. */
   deadlineMs = 0;
 }
 
@@ -58,14 +58,14 @@ export class ProposalBatching {
   #open = new Batch();
   #previous = new Batch();
   readonly #uncommitted = new Deque<Batch>();
-  /** For each session: the batch of its last write, and its score. */
+  /** For each session: the batch of its last write, and its score for writing promptly after commits. */
   readonly #writers = new WeakMap<object, { batch: Batch; score: number }>();
-  /** Moving average of the fsync duration, ms. */
+  /** Moving average of the fsync duration, in ms. */
   #fsyncMs = 0;
   /** The recent peak number of writes in flight. */
   #concurrent = 0;
 
-  /** A write joins the open batch. @param session Null if no known session waits for it. */
+  /** Adds a write to the open batch. @param session Null if no known session waits for the write. */
   add(session: object | null, bytes: number, nowMs: number): void {
     const batch = this.#open;
     if (batch.writes === 0) batch.firstWriteMs = nowMs;
@@ -99,7 +99,7 @@ export class ProposalBatching {
     return writes < wanted && nowMs < firstWriteMs + waitMs;
   }
 
-  /** The open batch was sent. @param inFlight Number of writes that are not committed. */
+  /** Called when the open batch has been sent. @param inFlight Number of uncommitted writes. */
   onSent(lastZxid: Zxid, inFlight: number, nowMs: number): void {
     const batch = this.#previous = this.#open;
     this.#open = new Batch();
@@ -107,16 +107,18 @@ export class ProposalBatching {
     this.#concurrent = Math.max(0.97 * this.#concurrent, Math.min(inFlight, writesMax));
     batch.lastZxid = lastZxid;
     batch.sentMs = nowMs;
-    // The batch may wait for an fsync in flight. If it takes even longer, the disks are not the limit.
+    // Allow for two fsyncs, as one may already be in flight. If the commit takes longer, the disks are not
+    // the bottleneck.
     batch.deadlineMs = nowMs + 2 * this.#fsyncMs + this.#promptMs;
   }
 
-  /** @param ownFsyncMs Duration of this server's latest fsync. */
+  /** Called when the txns up to `zxid` commit. @param ownFsyncMs Duration of this server's latest fsync. */
   onCommitted(zxid: Zxid, ownFsyncMs: number, nowMs: number): void {
     const batches = this.#uncommitted;
     while (batches.length > 0 && batches.peek()!.lastZxid <= zxid) {
       const batch = batches.shift()!;
-      // The disks of the quorum may be faster than this one. A single spike counts little.
+      // Cap the sample: the quorum's disks may be faster than this server's, and one spike should count
+      // little.
       const sampleMs = Math.min(ownFsyncMs, nowMs - batch.sentMs, 2 * this.#fsyncMs + 1, fsyncMsMax);
       this.#fsyncMs += (sampleMs - this.#fsyncMs) / 8;
       batch.promptUntilMs = nowMs + this.#promptMs;

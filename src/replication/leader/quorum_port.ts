@@ -77,7 +77,7 @@ export class QuorumPort {
     return links;
   }
 
-  /** This server does not lead: closes the connections of learners that waited. */
+  /** Closes the connections of waiting learners, because this server is not the leader. */
   refuseEarlyLearners(): void {
     for (const link of this.#early) link.close(notLeading);
     this.#early.clear();
@@ -109,7 +109,7 @@ export class QuorumPort {
     const members = new Set<ServerId>();
     let victim: QuorumLink | undefined;
     let isSilent = false;
-    // From the newest to the oldest: of several connections of one server only the newest is kept.
+    // Iterate from newest to oldest, so that only the newest connection of each server is kept.
     for (const link of [...this.#early].toReversed()) {
       const id = link.announcedId;
       if (id !== undefined && this.#options.isMember(id) && !members.has(id)) members.add(id);

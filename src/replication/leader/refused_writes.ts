@@ -20,7 +20,7 @@ export class RefusedWrites {
     this.#host = host;
   }
 
-  /** @param write A proposal that the disk refused, or a worker's request that came after it. */
+  /** @param write A proposal that the disk refused, or a worker's request that came after such a proposal. */
   add(write: Proposal | ForwardedRequest): void {
     this.#writes.push(write);
   }
@@ -36,7 +36,7 @@ export class RefusedWrites {
   #answerProposal({ session, op, client, connection, request, bytes, start, from }: Proposal): void {
     const { clients, tree } = this.#host;
     if (from !== null) {
-      // A txn begins with the session and the number of its request.
+      // A txn begins with the session id and the cxid.
       this.#notifyWorker({ from, sessionId: int64At(bytes, start), cxid: int32At(bytes, start + 8) });
     }
     if (session !== null && op === null) return clients.onSessionRefused(session, client);

@@ -29,7 +29,7 @@ import { LearnerRole } from "./learner_role.ts";
 
 /** What a {@link FollowerPeer} asks of the server around it. */
 export interface FollowerPeerHost {
-  /** The other server answered as a leader. Its data follows. */
+  /** Called when the other server answers with LEADERINFO. The leader's data follows. */
   onLeaderInfo?(): void;
   /** This server is up to date: clients are served from now on. */
   onUpToDate(role: LearnerRole, epoch: number): void;
@@ -43,7 +43,7 @@ export interface FollowerPeerHost {
   onHandedOver?(successor: ServerId): void;
   /** The disk failed to write an epoch, a txn, or the leader's snapshot. */
   onDiskFailed(wasSnapshot: boolean): void;
-  /** @returns True if there is a connection to this server on the election port. */
+  /** @returns True if there is an election connection to `server`. */
   isLinked(server: ServerId): boolean;
   /** The data directory cannot be read: the server must stop. */
   onFatal(error: Error): void;
@@ -54,7 +54,10 @@ export interface FollowerMembership {
   onTreeLoaded(): void;
   /** NEWLEADER brought the leader's configuration. It is in force from UPTODATE on. */
   onLeaderConfig(text: string): void;
-  /** A txn was proposed. If it contains a new membership, both the old and the new one count from now on. */
+  /**
+   * Called for each proposed txn. If it has a new membership, the old and the new are both in force from now
+   * on.
+   */
   onProposal(entry: LoggedEntry): void;
   /** A new membership is committed, and `designatedLeader` leads from now on. */
   onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void;
@@ -66,7 +69,7 @@ export interface FollowerPeerOptions extends LeaderConnectorOptions, FollowerSyn
    * used.
    */
   readonly wantsSnapshot: boolean;
-  /** Additional bits of `LearnerFeature`. */
+  /** Extra `LearnerFeature` bits to announce to the leader. */
   readonly features?: number;
   /** See LearnerProtocolOptions. */
   readonly hasVouched?: boolean;
@@ -90,14 +93,14 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   #status: "running" | "ended" | "needs disk" = "running";
   /** The connection to the leader. It does not change after LEADERINFO. */
   #link: QuorumLink | null = null;
-  /** Set once, at UPTODATE. */
+  /** The learner's role; null until UPTODATE, and never replaced. */
   #role: LearnerRole | null = null;
-  /** From the leader's last heartbeat; null before the first. */
+  /** The timeout in the leader's last heartbeat; null before the first heartbeat. */
   #heartbeatTimeoutMs: number | null = null;
   #hasSentHeartbeat = false;
   #isToldSick = false;
   #leaderZxid: Zxid = 0;
-  /** When the leader was last heard from, monotonic ms. */
+  /** When the leader was last heard from, in monotonic ms. */
   #heardMs: number;
 
   constructor(options: FollowerPeerOptions) {
@@ -144,7 +147,10 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     return this.#link;
   }
 
-  /** How long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  /**
+   * How long an ack of the epoch or of NEWLEADER has been waiting for the disk, in ms; 0 if no ack is
+   * waiting.
+   */
   get ackWaitMs(): number {
     return this.#sync.ackWaitMs;
   }
@@ -162,13 +168,15 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     return this.#leaderZxid;
   }
 
-  /** Clients cannot be held if the last leader did not mark the moves of sessions. */
+  /**
+   * Whether clients can be held through a leader change. They cannot if the last leader wrote no move marks.
+   */
   get hold(): HoldOrReason {
     if (leaderHasFeature(this.#link?.leaderInfo, "handOver")) return { heardMs: this.#heardMs };
     return { reason: "the last leader was Apache's, or a release of Zoon before 0.2" };
   }
 
-  /** Syncs of clients that are not answered, for `mntr`. */
+  /** Number of unanswered client syncs, for `mntr`. */
   get pendingSyncs(): number {
     return this.#role?.pendingSyncs ?? 0;
   }
@@ -200,7 +208,10 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     this.#end(`the leader was silent for ${this.#silenceMsMax} ms`);
   }
 
-  /** This process did not run for `ms`: the leader's packets wait in the socket, so it was not silent. */
+  /**
+   * Discounts a pause of this process from the leader's silence: the leader's packets may be waiting in the
+   * socket.
+   */
   onPause(ms: number): void {
     this.#heardMs = Math.min(this.#heardMs + ms, this.#options.clock.monotonicMs());
   }

@@ -68,11 +68,16 @@ export interface FollowerSyncHost {
   /** Called only after the leader has sent a packet. */
   getLink(): QuorumLink;
   hasEnded(): boolean;
-  /** Counts as hearing from the leader: it is sending a snapshot, or this server is busy with its disk. */
+  /**
+   * Resets the leader's silence timeout, while a snapshot is arriving or this server is busy with its disk.
+   */
   onProgress(): void;
-  /** The leader's tree is complete. */
+  /** Called when the leader's snapshot has been received completely. */
   onSnapshot(): void;
-  /** Must end the connection at once: the next packet would build on the step that failed. */
+  /**
+   * Called when a step fails. Must close the connection at once, since the next packet would depend on that
+   * step.
+   */
   onError(error: StorageError): void;
 }
 
@@ -84,12 +89,14 @@ interface WaitingStep {
 export class FollowerSync implements LearnerSyncEffects {
   readonly #options: FollowerSyncOptions;
   readonly #host: FollowerSyncHost;
-  /** Held clients may wait for the txns of the synchronization. */
+  /** Applies the txns of the synchronization, and answers any held clients that are waiting for them. */
   readonly #delivery: TxnDelivery;
   #state: State = { name: "equal" };
-  /** The steps that wait for the disk, oldest first; "without disk" once steps no longer wait for it. */
+  /**
+   * The steps that are waiting for the disk, oldest first; "without disk" after {@link stopWaitingForDisk}.
+   */
   #waiting: Set<WaitingStep> | "without disk" = new Set();
-  /** When this server acked the leader's epoch, monotonic ms. */
+  /** When this server acked the leader's epoch, in monotonic ms. */
   #beganMs = 0;
 
   constructor(options: FollowerSyncOptions, host: FollowerSyncHost) {
@@ -107,7 +114,10 @@ export class FollowerSync implements LearnerSyncEffects {
     return this.#state.name === "receiving" || this.#state.name === "replacing";
   }
 
-  /** How long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  /**
+   * How long an ack of the epoch or of NEWLEADER has been waiting for the disk, in ms; 0 if no ack is
+   * waiting.
+   */
   get ackWaitMs(): number {
     if (this.#waiting === "without disk") return 0;
     const [oldest] = this.#waiting;
@@ -120,7 +130,10 @@ export class FollowerSync implements LearnerSyncEffects {
     this.#state = state;
   }
 
-  /** The protocol begins with the epochs and txns of the last role, which may still wait for the disk. */
+  /**
+   * Watches the log's pending writes: the protocol starts from the previous role's epochs and txns, which may
+   * not be durable yet.
+   */
   start(): void {
     const { log } = this.#options.database;
     if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });
@@ -165,7 +178,7 @@ export class FollowerSync implements LearnerSyncEffects {
     }
   }
 
-  // Epochs and acks.
+  // Handling of epochs and acks.
 
   acceptEpoch(epoch: number): void {
     this.#saveEpoch("acceptedEpoch", epoch);
@@ -174,7 +187,7 @@ export class FollowerSync implements LearnerSyncEffects {
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
     const { clock, leader, trace } = this.#options;
     this.#afterDisk(() => {
-      // -1 marks an ack that must not count.
+      // An epoch of -1 tells the leader not to count this ack.
       const epoch = this.#waiting === "without disk" ? -1 : currentEpoch;
       const data = new Uint8Array(4);
       new DataView(data.buffer).setInt32(0, epoch);
@@ -229,7 +242,7 @@ export class FollowerSync implements LearnerSyncEffects {
     if (error !== null && !this.#host.hasEnded()) this.#host.onError(error);
   }
 
-  // DIFF.
+  // Synchronization by DIFF.
 
   logAndApply(entries: readonly LoggedEntry[]): void {
     const { database: { log }, isLogged } = this.#options;
@@ -259,7 +272,7 @@ export class FollowerSync implements LearnerSyncEffects {
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
   }
 
-  // TRUNC and SNAP.
+  // Synchronization by TRUNC and SNAP.
 
   truncate(zxid: Zxid, { data }: ToldData, then: (isCut: boolean) => void): void {
     const { host, database, membership } = this.#options;
@@ -324,7 +337,10 @@ export class FollowerSync implements LearnerSyncEffects {
     this.#changeFiles((done) => this.#options.database.replaceByTree(leader, done), then);
   }
 
-  /** The leader's next packets wait until the change is done. After an error the state stays as it is. */
+  /**
+   * Changes the files, and holds back the leader's packets until that is done. An error leaves the state
+   * unchanged.
+   */
   #changeFiles<Result = void>(
     change: (done: WorkDone<Result>) => void,
     then: (result: Result) => void,

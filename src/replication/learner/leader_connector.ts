@@ -11,11 +11,13 @@ export interface LeaderConnectorOptions extends PeerOptions {
   readonly network: Network;
   /** Time for all attempts to connect, in ticks (`connectToLearnerMasterLimit`). */
   readonly connectLimitTicks: number;
-  /** Shortens two limits: the time to connect, and the longest silence of the leader during the sync. */
+  /**
+   * If set, shortens the time to connect and the time that the leader may be silent during synchronization.
+   */
   readonly joinTimeoutMs?: number;
   /** True if the leader may be an Apache server. */
   readonly opensPortLate: boolean;
-  /** Wait between attempts after the first few, ms. */
+  /** Delay between connection attempts after the first few, in ms. */
   readonly redialMs: number;
 }
 
@@ -24,11 +26,11 @@ export interface LeaderConnectorHost {
   isLeaderRunning(): boolean;
   /** Called when there is a connection. @returns The handler of its events. */
   onConnected(socket: Socket): SocketEvents;
-  /** No attempt succeeded. */
+  /** Called when all connection attempts have failed. */
   onFailed(reason: string): void;
 }
 
-/** The first attempts follow each other after 10, 20, 30 and 40 ms. */
+/** Number of quick retries, which are made after 10, 20, 30 and 40 ms. */
 const quickAttempts = 4;
 /** Maximum number of attempts, unless the leader is running. */
 const attemptsMax = quickAttempts + 5;
@@ -42,7 +44,7 @@ const attemptsMax = quickAttempts + 5;
 export class LeaderConnector {
   readonly #options: LeaderConnectorOptions;
   readonly #host: LeaderConnectorHost;
-  /** When the election ended, monotonic ms. */
+  /** When the election ended, in monotonic ms. */
   readonly #beganMs: number;
   #attempts = 0;
   #timer: Timer | null = null;

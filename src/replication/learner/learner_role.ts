@@ -46,7 +46,7 @@ export interface LearnerRoleOptions extends RoleOptions, Pick<PeerOptions, "make
 
 /** Bytes before the request in a REQUEST packet: session id, request number and type. */
 const requestHeadBytes = 16;
-/** Interval at which the leader is told that a large proposal is still arriving, ms. */
+/** Interval at which the leader is told that a large proposal is still arriving, in ms. */
 const partAckMs = 50;
 
 /**
@@ -80,7 +80,9 @@ export class LearnerRole implements Role {
   #committed: Zxid;
   /** Syncs without an answer from the leader, oldest first. */
   readonly #syncsAsked = new Deque<[SyncClaimant, ClientRequest]>();
-  /** The leader's answers about syncs and sessions. Each is passed on right after its zxid is applied. */
+  /**
+   * The leader's answers to syncs and session requests. Each is delivered right after txn `after` is applied.
+   */
   readonly #answers = new Deque<{ readonly after: Zxid; pass(): void }>();
   readonly #out = new JuteWriter(256);
   #isApplying = false;
@@ -110,7 +112,7 @@ export class LearnerRole implements Role {
     return this.#entries.length;
   }
 
-  /** Syncs of clients that are not answered. */
+  /** Number of unanswered client syncs. */
   get pendingSyncs(): number {
     return this.#syncsAsked.length + this.#answers.length;
   }
@@ -194,7 +196,9 @@ export class LearnerRole implements Role {
     return this.#unacked.length > 0 && this.#unacked.peek()! <= durable;
   }
 
-  /** This server leaves its leader. If the tree has one of these txns already, the data is loaded again. */
+  /**
+   * Leaves the leader because the disk refused txns. If any of them is already applied, the tree is reloaded.
+   */
   onRefused(firstZxid: Zxid, error: DiskError): void {
     this.#options.logger.error("The disk does not take writes: this server leaves its leader until it does", {
       error: error.code,
@@ -250,7 +254,7 @@ export class LearnerRole implements Role {
     this.onCommit(kept.zxid);
   }
 
-  /** The leader answers the oldest sync. */
+  /** Handles the leader's answer to the oldest pending sync. */
   onSynced(): void {
     const asked = this.#syncsAsked.shift();
     if (asked !== undefined) this.#afterCommitted(() => asked[0].onSyncDone(asked[1]));
@@ -264,7 +268,10 @@ export class LearnerRole implements Role {
     this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid, moveZxid));
   }
 
-  /** The leader answers the oldest renewal. Sessions that the leader ended earlier are closed here first. */
+  /**
+   * Handles the leader's answer to the oldest renewal. Sessions that the leader ended earlier are closed here
+   * first.
+   */
   onRenewed(ending: ReadonlySet<SessionId>): void {
     this.#afterCommitted(() => this.sessions.onRenewed(ending));
   }

@@ -54,7 +54,7 @@ export class LearnerSessions {
     this.#send(PacketType.revalidate, -1, [{ id: noSession, timeoutMs: 0 }]);
   }
 
-  /** The leader answers the oldest renewal. */
+  /** Handles the leader's answer to the oldest pending renewal. */
   onRenewed(ending: ReadonlySet<SessionId>): void {
     this.#renewals.shift()?.(ending);
   }
@@ -79,7 +79,8 @@ export class LearnerSessions {
     const { clients } = this.#host;
     const { claimant, timeoutMs } = first;
     if (claimant.isClosed) {
-      // The client had given up its earlier connection, whose writes may still arrive.
+      // Detach the session: the client has abandoned its earlier connection, from which writes may still
+      // arrive.
       if (isValid) clients.detach(id, claimant);
       return;
     }
@@ -131,7 +132,7 @@ export function onActiveSessions(packet: QuorumPacket, { clients, turn }: Client
   return known;
 }
 
-/** Answers RENEW. */
+/** Sends the answer to a RENEW packet. */
 export function sendRenewed(link: QuorumLink, ending: ReadonlySet<SessionId>): void {
   const answer = new JuteWriter(16);
   for (const id of ending) answer.long(id);

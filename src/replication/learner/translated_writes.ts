@@ -16,7 +16,7 @@ import type { DataTree } from "../../tree/data_tree.ts";
 /** Maximum number of times that a write is translated while other clients keep changing its znodes. */
 const roundsMax = 5;
 
-/** What {@link TranslatedWrites} ask of the learner's role. */
+/** What {@link TranslatedWrites} needs from the learner's role. */
 export interface TranslatedWritesHost {
   readonly tree: DataTree;
   readonly turn: Pick<EventLoopTurn, "wallMs">;
@@ -162,7 +162,7 @@ export class TranslatedWrites {
     this.#answer(connection, zxid, plain.writeReply(this.#reply, results, failure));
   }
 
-  /** Answers the client's oldest write, and goes on with the later ones. */
+  /** Answers the client's oldest write, then processes its later writes. */
   #answer(connection: Connection, zxid: Zxid, error: number): void {
     const line = this.#lines.get(connection)!;
     connection.requests.onWriteDone(line[0].request, zxid, error, this.#reply);
@@ -171,7 +171,8 @@ export class TranslatedWrites {
       if (next.isTranslated) return this.#sync(connection, next);
       const refusal = this.#host.forward(connection, next.op, next.request, new JuteReader(next.body));
       if (refusal !== ErrorCode.ok) {
-        // If the leader still has an earlier write, that write's reply would have to come first.
+        // Replies must stay in order, so close the connection if an earlier write is still pending at the
+        // leader.
         const isInTurn = connection.requests.oldestWrite === next.request;
         return isInTurn ? this.#answer(connection, zxid, refusal) : connection.close();
       }
