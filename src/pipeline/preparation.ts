@@ -207,7 +207,7 @@ export class Preparation {
    * @throws {JuteError}
    */
   checkSize(): void {
-    if (this.roomBytes < 0) throw new JuteError(`a txn of more than ${this.entryBytesMax} bytes`);
+    if (this.roomBytes < 0) throw new JuteError(`the txn takes more than ${this.entryBytesMax} bytes`);
   }
 
   /**

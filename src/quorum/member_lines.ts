@@ -50,7 +50,7 @@ export function parseMemberLines<Line extends MemberLine>(
     if (kind !== "server") hierarchical = true;
     const number = parseId(key.slice(key.indexOf(".") + 1));
     if (number === undefined) {
-      problems.push({ line, rule: `must be named ${kind}.N with N a whole number` });
+      problems.push({ line, rule: `must be named ${kind}.N, where N is a whole number` });
       continue;
     }
     if (kind === "server") {
@@ -91,7 +91,7 @@ export function parseMemberLines<Line extends MemberLine>(
       const line = groupLines.get(group)!;
       const rule = server === undefined
         ? `names server ${id}, but there is no line server.${id}`
-        : `names server ${id}, but that is an observer`;
+        : `names server ${id}, which is an observer`;
       problems.push({ line, rule });
     }
   }
@@ -150,7 +150,7 @@ export function parseServer(id: ServerId, text: string, multiAddress: boolean): 
     if (kindText === undefined) continue;
     const ownKind = kindText.trim().toLowerCase();
     if (ownKind !== "participant" && ownKind !== "observer") {
-      return "must end in :participant or :observer, or in neither";
+      return "must have the role :participant or :observer, or no role";
     }
     if (kind !== undefined && kind !== ownKind) return "must give all its addresses the same role";
     kind = ownKind;

@@ -186,6 +186,6 @@ export function findPlaintextMembers({ servers }: Membership): EnsembleMember[] 
 export function formatPlaintextPortWarning({ id, client }: EnsembleMember): string {
   return `server.${id} opens port ${
     client!.port
-  } for clients without TLS, and other members have no such port. ` +
-    'If that is not intended, end its line with ";;" and its port for TLS';
+  } for clients without TLS, but other members have no such port. ` +
+    'If that is not intended, end its line with ";;" followed by its TLS port';
 }

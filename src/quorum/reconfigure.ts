@@ -70,9 +70,9 @@ export function reconfigure(
     };
   }
   if (request.fromVersion !== -1 && request.fromVersion !== lastSeen.version) {
-    const reason = `it is for version ${formatVersion(request.fromVersion)}, but the current version is ${
-      formatVersion(lastSeen.version)
-    }`;
+    const reason = `the request expects version ${
+      formatVersion(request.fromVersion)
+    }, but the current version is ${formatVersion(lastSeen.version)}`;
     return { refused: "other version", reason };
   }
   const next = request.newMembers === null
@@ -84,7 +84,9 @@ export function reconfigure(
 
   const synced = new Set(votersOf(next).map(({ id }) => id).filter((id) => state.isSynced(id)));
   if (!makeQuorum(next).contains(synced)) {
-    const reason = `too few of its voters are connected and up to date: ${[...synced].join(", ") || "none"}`;
+    const reason = `too few voters of the new membership are connected and up to date: ${
+      [...synced].join(", ") || "none"
+    }`;
     return { refused: "no quorum", reason };
   }
   return next;
@@ -146,7 +148,7 @@ function parseJoiningServer(text: string, multiAddress: boolean): EnsembleMember
   const [key, value, ...rest] = splitItems(text, "=");
   if (value === undefined || rest.length > 0) return "must look like server.N=host:port:port;clientPort";
   const id = parseId(key.slice(key.lastIndexOf(".") + 1));
-  if (id === undefined) return "must be named server.N with N a whole number";
+  if (id === undefined) return "must be named server.N, where N is a whole number";
   return parseServer(id, value, multiAddress);
 }
 

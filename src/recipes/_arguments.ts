@@ -45,7 +45,9 @@ export function checkRecipe(
 
 function findSourceProblem(source: unknown, isLasting: boolean): string | null {
   if (source instanceof Sessions) {
-    return isLasting ? null : "this recipe ends with its session: pass sessions.client, not the Sessions";
+    return isLasting
+      ? null
+      : "this recipe ends with its session: pass sessions.client, not the Sessions object";
   }
   const { getData, then } = (source ?? {}) as { readonly getData?: unknown; readonly then?: unknown };
   if (typeof getData === "function") return null;

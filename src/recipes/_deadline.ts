@@ -106,7 +106,7 @@ export class Deadline implements Disposable {
   }
 
   protected onTimeout(timeoutMs: number): void {
-    this.end(new WaitTimeoutError(this.op, this.path, `not done within ${timeoutMs} ms`));
+    this.end(new WaitTimeoutError(this.op, this.path, `did not finish within ${timeoutMs} ms`));
   }
 
   /** Aborts the wait: pending and later calls of `race()` reject with `reason`. */

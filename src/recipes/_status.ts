@@ -64,7 +64,9 @@ export class RecipeStatus {
     this.report("stopped", error.reason);
     if (isObserved) return;
     const isExpired = error instanceof SessionExpiredError && !(this.#source instanceof Sessions);
-    const remedy = isExpired ? ". To continue in a new session, pass it Sessions in place of a client" : "";
+    const remedy = isExpired
+      ? ". To continue in a new session, give the recipe a Sessions object instead of a client"
+      : "";
     this.#warn?.(`The ${this.#recipe} ${this.#path} has stopped: ${error.reason}${remedy}`);
   }
 

@@ -159,12 +159,12 @@ export abstract class Lockable {
   protected join({ claim, lock }: Scope): Lock {
     if (this.options.reentrant !== true) {
       const reason =
-        "called within run() of this lock, it would wait for itself; pass the lock on, or set reentrant";
+        "acquiring this lock inside its own run() would deadlock; pass the held lock along, or set reentrant";
       throw new SelfDeadlockError("lock", this.path, reason);
     }
     if (this.claim === "exclusive" && claim === "shared") {
       const reason =
-        "called within run() of the read lock, the write lock would wait forever; acquire the write lock first";
+        "acquiring the write lock inside the read lock's run() would deadlock; acquire the write lock first";
       throw new SelfDeadlockError("lock", this.path, reason);
     }
     // Only the outer call releases the lock.

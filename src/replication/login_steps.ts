@@ -114,7 +114,9 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
   }
 
   protected onPacket({ status, token }: Packet): void {
-    if (status === QuorumAuthStatus.error) return this.fail("refused the login, check name and password");
+    if (status === QuorumAuthStatus.error) {
+      return this.fail("refused the login; check the user name and password");
+    }
     this.continueWith(() => this.#mechanism.next(token), (step) => {
       if (step.kind === "failed") this.fail(step.reason);
       else if (step.kind === "done") this.succeed();
@@ -123,16 +125,16 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
   }
 
   protected onNonLoginPacket(): void {
-    this.fail(`does not let servers log in, ${remedy}`);
+    this.fail(`does not accept logins from servers; ${remedy}`);
   }
 
   protected onEnd(): void {
-    this.fail(this.isBusy ? noTicket : `closed the connection during the login, ${remedy}`);
+    this.fail(this.isBusy ? noTicket : `closed the connection during the login; ${remedy}`);
   }
 }
 
-const noTicket = "waits for a login, and the KDC has not given this server a ticket yet";
-const remedy = "which needs quorum.auth.enableSasl=true there";
+const noTicket = "expects a login, but the KDC has not issued a ticket to this server yet";
+const remedy = "make sure that quorum.auth.enableSasl=true is set there";
 
 export interface IncomingLoginRules {
   readonly clock: Clock;
@@ -209,7 +211,7 @@ export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
   protected onNonLoginPacket(): void {
     if (this.#hasBegun) this.fail("did not finish its login");
     else if (this.#rules.isRequired) {
-      this.fail("did not log in, which quorum.auth.serverRequireSasl requires");
+      this.fail("did not log in, although quorum.auth.serverRequireSasl is on");
     } else this.succeed();
   }
 }

@@ -125,7 +125,7 @@ export class PeerLogins implements Network {
     this.#pending.add(login);
     if (this.#pending.size > limits.peerLoginsMax) {
       const [oldest] = this.#pending;
-      oldest.fail("did not log in, and too many others are waiting");
+      oldest.fail("has not logged in yet, and too many other logins are pending");
     }
     login.begin();
     return login;

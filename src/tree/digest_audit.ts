@@ -201,7 +201,7 @@ export class DigestAudit {
     this.#mismatches++;
     if (this.#isReported) return;
     this.#isReported = true;
-    this.#logger.error("Digest mismatch: the data differs from what this txn should lead to", {
+    this.#logger.error("Digest mismatch: the data differs from the expected result of this txn", {
       zxid: `0x${zxidToHex(zxid)}`,
       agreed: this.#agreedZxid < 0 ? "never" : `0x${zxidToHex(this.#agreedZxid)}`,
       expected,

@@ -147,7 +147,7 @@ export class Quotas {
     if (path === "") return;
     const statsRef = this.#store.findPath(quotaRoot + path + statsName);
     if (statsRef === noZnode) {
-      this.#logger.warn("A quota has no znode for its usage", { path: quotaRoot + path + statsName });
+      this.#logger.warn("The stats znode of a quota is missing", { path: quotaRoot + path + statsName });
       return;
     }
     let count = 0;

@@ -90,7 +90,9 @@ export class TxnApplier {
     if (type === OpCode.multi) {
       this.#applyMulti(results);
     } else {
-      if (type === OpCode.check) throw new UnknownTxnError("a txn of type 13 is outside a multi");
+      if (type === OpCode.check) {
+        throw new UnknownTxnError("a check txn (type 13) is only valid inside a multi");
+      }
       const error = this.#applyOne(type);
       if (results !== null) results.onTxn(type, error, this.#resultRef);
     }

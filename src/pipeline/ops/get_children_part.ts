@@ -21,7 +21,7 @@ export const getChildrenPart: ReadOp = {
     const ref = openForRead(context, body, "child");
     const part = body.int();
     const parts = body.int();
-    if (part < 0 || part >= parts) throw new JuteError(`there is no part ${part} of ${parts}`);
+    if (part < 0 || part >= parts) throw new JuteError(`part ${part} is out of range for ${parts} parts`);
     if (ref < 0) return ref;
     const { store } = context.tree;
     const at = reply.length;

@@ -289,7 +289,8 @@ export class ElectionPort {
         }
         this.#events.onMessage(peer.sid, bytes);
       },
-      onBadLength: (length) => this.#warnClosed({ server: peer.sid, reason: `a message of ${length} bytes` }),
+      onBadLength: (length) =>
+        this.#warnClosed({ server: peer.sid, reason: `invalid message length ${length}` }),
       onClose: () => {
         if (peer.link === link) this.#onBroken(peer);
       },
@@ -300,7 +301,7 @@ export class ElectionPort {
     peer.setTimer(null);
     peer.earlyCloses++;
     peer.state = "up";
-    this.#host.log[peer.isReported ? "info" : "debug"]("Connected for elections", {
+    this.#host.log[peer.isReported ? "info" : "debug"]("Election connection established", {
       server: peer.sid,
       address: socket.remoteAddress,
     });
@@ -348,7 +349,7 @@ export class ElectionPort {
     // The peer connected meanwhile, or was only slow to answer.
     const isGood = peer.link !== null && peer.link !== peer.silentLink;
     if (isGood && (peer.wasSilent || peer.sid > this.#options.self)) return;
-    this.#host.log[peer.isReported ? "debug" : "warn"]("Cannot connect to a server for elections", {
+    this.#host.log[peer.isReported ? "debug" : "warn"]("Cannot connect to a server's election port", {
       server: peer.sid,
       reason,
     });

@@ -407,7 +407,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   onRefused(firstZxid: Zxid, error: DiskError): void {
     const { commits, logger, learners } = this.#options;
     if (!this.#isDiskFull) {
-      logger.error("The disk does not take writes: they are refused until it does", {
+      logger.error("The disk does not take writes: client writes are refused until it recovers", {
         error: error.code,
         file: error.path,
         zxid: `0x${zxidToHex(firstZxid)}`,

@@ -200,11 +200,14 @@ export class LearnerRole implements Role {
    * Leaves the leader because the disk refused txns. If any of them is already applied, the tree is reloaded.
    */
   onRefused(firstZxid: Zxid, error: DiskError): void {
-    this.#options.logger.error("The disk does not take writes: this server leaves its leader until it does", {
-      error: error.code,
-      file: error.path,
-      zxid: `0x${zxidToHex(firstZxid)}`,
-    });
+    this.#options.logger.error(
+      "The disk does not take writes: this server stops following until the disk recovers",
+      {
+        error: error.code,
+        file: error.path,
+        zxid: `0x${zxidToHex(firstZxid)}`,
+      },
+    );
     this.#refusedFrom = Math.min(this.#refusedFrom, firstZxid);
     while (this.#entries.length > 0 && this.#entries.at(this.#entries.length - 1)!.zxid >= firstZxid) {
       this.#entries.pop();

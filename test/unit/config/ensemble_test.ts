@@ -56,7 +56,7 @@ describe("the server list", () => {
 
   for (
     const [line, rule] of [
-      ["server.x=a:1:2", "must be named server.N with N a whole number"],
+      ["server.x=a:1:2", "must be named server.N, where N is a whole number"],
       ["server.1=a", "must look like host:quorumPort:electionPort"],
       ["server.1=a:1", "must look like host:quorumPort:electionPort"],
       ["server.1=a:1:2:observer:x", "must look like host:quorumPort:electionPort"],
@@ -67,7 +67,7 @@ describe("the server list", () => {
       ["server.1=a:1:1", "must have different quorum and election ports"],
       ["server.1=a b:1:2", "must have hosts without blanks, commas, brackets or backslashes"],
       ["server.1=a:1:2;b,c:3", "must have hosts without blanks, commas, brackets or backslashes"],
-      ["server.1=a:1:2:leader", "must end in :participant or :observer, or in neither"],
+      ["server.1=a:1:2:leader", "must have the role :participant or :observer, or no role"],
       ["group.1=1:x", "must be server ids separated by colons, such as 1:2:3"],
       ["weight.1=x", "must be a whole number of votes"],
     ]
@@ -128,7 +128,7 @@ describe("the server list", () => {
     );
     const observer = "server.4=d:1:2:observer\n";
     expect(refusal({ cfg: `${base}${list}${observer}group.1=1:2:3:4\n`, files: withId("1") })).toBe(
-      "zoo.cfg:8: group.1=1:2:3:4 names server 4, but that is an observer",
+      "zoo.cfg:8: group.1=1:2:3:4 names server 4, which is an observer",
     );
   });
 });

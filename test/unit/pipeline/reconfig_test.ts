@@ -159,14 +159,14 @@ describe("reconfig", () => {
           {},
           { from: 4 },
           ErrorCode.badVersion,
-          "it is for version 0x4, but the current version is 0x100000000",
+          "the request expects version 0x4, but the current version is 0x100000000",
         ],
         [{}, { leaving: "1,2" }, ErrorCode.badArguments, "it would leave 1 voter, and 2 are needed"],
         [
           { isSynced: (id: number) => id === 1 },
           { leaving: "2" },
           ErrorCode.newConfigNoQuorum,
-          "too few of its voters are connected and up to date: 1",
+          "too few voters of the new membership are connected and up to date: 1",
         ],
       ] as const
     ) {

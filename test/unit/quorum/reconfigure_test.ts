@@ -109,7 +109,10 @@ describe("an incremental change", () => {
       [{ leaving: "server.3" }, '"server.3" is not the id of a server'],
       [{ joining: "server.4" }, '"server.4" must look like server.N=host:port:port;clientPort'],
       [{ joining: "server.4=a=b" }, '"server.4=a=b" must look like server.N=host:port:port;clientPort'],
-      [{ joining: "server.x=d:1:2;5" }, '"server.x=d:1:2;5" must be named server.N with N a whole number'],
+      [
+        { joining: "server.x=d:1:2;5" },
+        '"server.x=d:1:2;5" must be named server.N, where N is a whole number',
+      ],
       [{ joining: "server.4=d:1:2" }, '"server.4=d:1:2" must have a client port'],
       [{ joining: "server.4=d:1:1;5" }, '"server.4=d:1:1;5" must have different quorum and election ports'],
       [
@@ -199,7 +202,7 @@ describe("the state decides", () => {
   test("a change from another version is refused, and from this one or any is not", () => {
     expect(refusalOf({ leaving: "3", fromVersion: 0x99 })).toEqual({
       refused: "other version",
-      reason: "it is for version 0x99, but the current version is 0x100000000",
+      reason: "the request expects version 0x99, but the current version is 0x100000000",
     });
     expect(linesAfter({ leaving: "3", fromVersion: 0x100000000 })).toHaveLength(3);
   });
@@ -216,11 +219,11 @@ describe("the state decides", () => {
     const isSynced = (synced: number[]) => ({ isSynced: (id: number) => synced.includes(id) });
     expect(refusalOf({ joining }, isSynced([1, 2, 3]))).toEqual({
       refused: "no quorum",
-      reason: "too few of its voters are connected and up to date: 1, 2",
+      reason: "too few voters of the new membership are connected and up to date: 1, 2",
     });
     expect(linesAfter({ joining }, isSynced([1, 4, 5]))).toHaveLength(6);
     expect(refusalOf({ joining }, isSynced([])).reason).toBe(
-      "too few of its voters are connected and up to date: none",
+      "too few voters of the new membership are connected and up to date: none",
     );
     const newMembers = "server.1=a:1:2,server.2=b:1:2,group.1=1,group.2=2,weight.2=0";
     expect(linesAfter({ newMembers }, isSynced([1]))).toHaveLength(7);

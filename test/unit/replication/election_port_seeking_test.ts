@@ -213,11 +213,11 @@ describe("while a leader is looked for", () => {
     world.network.unresolved.add("host1");
     two.port.connect([1]);
     await world.pass(20_000);
-    expect(two.warnings()).toEqual(["Cannot connect to a server for elections 1"]);
+    expect(two.warnings()).toEqual(["Cannot connect to a server's election port 1"]);
     world.network.unresolved.clear();
     await world.takes(portOf(1));
     await world.pass(2000);
-    const told = ["Cannot connect to a server for elections 1", "Connected for elections 1"];
+    const told = ["Cannot connect to a server's election port 1", "Election connection established 1"];
     expect(two.warnings()).toEqual(told);
     world.network.unresolved.add("host1");
     for (const socket of world.network.sockets) socket.destroy();

@@ -97,7 +97,7 @@ describe("on the election port", () => {
     await world.pass(3000);
     expect([one.port.linked, two.port.linked]).toEqual([[], []]);
     expect(one.warnings()).toContain("A server failed to log in; its connection is closed");
-    expect(two.warnings()).toEqual(["Cannot connect to a server for elections 1"]);
+    expect(two.warnings()).toEqual(["Cannot connect to a server's election port 1"]);
   });
 
   test("a server without a login is refused if one is required", async () => {
@@ -171,7 +171,9 @@ describe("on the quorum port", () => {
   test("a refused login names both sides and the user, never the password", async () => {
     const { heard, problem, lines } = await meet(wrong, secured);
     expect(heard).toEqual([]);
-    expect(problem).toBe('leader:2888 refused the login, check name and password (DIGEST-MD5, user "qp")');
+    expect(problem).toBe(
+      'leader:2888 refused the login; check the user name and password (DIGEST-MD5, user "qp")',
+    );
     expect(lines).toEqual([
       'A server failed to log in; its connection is closed {"from":"127.0.0.1","reason":"user qp: wrong password"}',
     ]);
