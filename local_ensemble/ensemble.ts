@@ -32,7 +32,7 @@ export interface EnsembleOptions {
  */
 export interface EnsembleServer {
   readonly id: number;
-  /** `host:port` for clients of this server alone. */
+  /** The `host:port` that connects a client to this server only. */
   readonly address: string;
   /**
    * Kills the server with SIGKILL. When this resolves, clients in this process know that they are
@@ -44,7 +44,7 @@ export interface EnsembleServer {
    * run for a quorum.
    */
   start(): Promise<void>;
-  /** Stops the process with SIGSTOP. Connections stay open, and nobody answers. */
+  /** Suspends the process with SIGSTOP. Connections stay open, but the server does not answer. */
   pause(): Promise<void>;
   /** Continues the process after {@linkcode pause}. */
   resume(): Promise<void>;
@@ -78,7 +78,7 @@ export interface Ensemble extends AsyncDisposable {
    * @throws {ZkError} The client is closed.
    */
   expire(zk: ZooKeeper): Promise<void>;
-  /** Ends the servers and deletes their files. The end of the test's process does the same. */
+  /** Stops the servers and deletes their files. This also happens when the test process exits. */
   stop(): Promise<void>;
 }
 
@@ -98,7 +98,7 @@ const leaderPollMs = 20;
  */
 const retryMs = 500;
 
-/** Fake timers of the test do not stop this clock. */
+/** A real clock, unaffected by the test's fake timers. */
 const clock = new SystemClock();
 const sleep = (delayMs: number) => new Promise<void>((done) => clock.setTimer(delayMs, done));
 
@@ -222,7 +222,7 @@ class SupervisorProcess {
     const file = fileURLToPath(
       new URL(`./supervisor${extname(fileURLToPath(import.meta.url))}`, import.meta.url),
     );
-    // Detached, so that Ctrl-C ends only the test. The supervisor ends when its stdin does.
+    // Detach the supervisor, so that Ctrl-C reaches only the test. It exits when its stdin is closed.
     const child = spawn(bun, [file], {
       stdio: ["pipe", "pipe", "inherit"],
       detached: true,
@@ -268,7 +268,9 @@ class SupervisorProcess {
     await this.#ended;
   }
 
-  /** Keeps the test's process from ending by itself. That is needed only while it waits for an answer. */
+  /**
+   * Sets whether the supervisor keeps the test process alive, which is needed only while a reply is pending.
+   */
   #keepProcessAlive(isHeld: boolean): void {
     const word = isHeld ? "ref" : "unref";
     this.#child[word]();

@@ -17,7 +17,7 @@ const blocksInAll = 240;
 const blocks: Promise<number>[] = [];
 let portsGiven = 0;
 
-/** @returns A free TCP port of 127.0.0.1, which no other process gets while this one runs. */
+/** @returns A free TCP port on 127.0.0.1. No other process can reserve it while this process runs. */
 export async function freePort(): Promise<number> {
   const perBlock = blockSize - 1;
   for (let attempt = 0; attempt < blocksMax * perBlock; attempt++) {
@@ -29,7 +29,7 @@ export async function freePort(): Promise<number> {
   throw new Error(`All ${blocksMax * perBlock} ports that this process may reserve are in use`);
 }
 
-/** @returns True if this user can listen on the port of 127.0.0.1, and nobody answers at localhost. */
+/** @returns True if this user can bind the port on 127.0.0.1, and nothing listens on it at localhost. */
 export async function isPortFree(port: number): Promise<boolean> {
   const probe = await listenOn(port);
   if (probe === undefined) return false;

@@ -27,7 +27,7 @@ export class HandshakeRewriter {
     this.#address = address;
   }
 
-  /** @returns The bytes to pass on now. */
+  /** Processes the next chunk of the stream. @returns The bytes that can be forwarded now. */
   take(chunk: Uint8Array): Uint8Array {
     if (this.#done) return chunk;
     const held = new Uint8Array(this.#held.length + chunk.length);

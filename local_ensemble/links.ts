@@ -6,15 +6,15 @@ export type Place = number;
 /** All clients together count as one endpoint of a link. */
 export const clients: Place = 0;
 
-/** The traffic from one place to another, in this direction alone: `from>to`. */
+/** One direction of traffic between two endpoints, written as `from>to`. */
 export type Link = `${Place}>${Place}`;
 
-/** The link that carries what `from` sends to `to`. */
+/** @returns The link for traffic from `from` to `to`. */
 export function link(from: Place, to: Place): Link {
   return `${from}>${to}`;
 }
 
-/** Both directions between two places. */
+/** @returns The links for both directions between two endpoints. */
 export function linkBothWays(a: Place, b: Place): Link[] {
   return [link(a, b), link(b, a)];
 }

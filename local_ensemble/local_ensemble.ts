@@ -47,7 +47,7 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
   readonly #dir: string;
   #network: ProxyNetwork | undefined;
 
-  /** @param members Servers whose files exist already. */
+  /** @param members Servers whose files have already been created. */
   constructor(members: readonly S[], options: LocalEnsembleOptions) {
     this.members = [...members];
     this.#options = options;
@@ -175,7 +175,7 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
     }
   }
 
-  /** @returns The servers with their modes and the ends of their logs. */
+  /** @returns A report with each server's mode and the tail of its log. */
   async describe(logTail = 3000): Promise<string> {
     const parts = await Promise.all(this.members.map(async (member) => {
       const mode = member.isRunning ? await member.mode() ?? "not serving" : "not running";

@@ -21,12 +21,12 @@ export type EndSignal = "SIGKILL" | "SIGTERM";
 export interface ServerPlace {
   readonly id: number;
   readonly isObserver: boolean;
-  /** Directory for its zoo.cfg and its data. */
+  /** Directory for the server's zoo.cfg and data. */
   readonly home: string;
-  /** File to which its stderr is appended. */
+  /** File to which the server's stderr is appended. */
   readonly logFile: string;
   readonly ports: ServerPorts;
-  /** `host:port` of its proxy for clients, if the ensemble has proxies. */
+  /** `host:port` of the server's client proxy, if the ensemble has proxies. */
   readonly proxy?: string;
 }
 
@@ -36,7 +36,7 @@ export interface ServerProgram {
   command(zooCfg: string): readonly string[];
   /** True if the command has `--faults-by-stdin`. */
   readonly hasInput?: boolean;
-  /** True to run it in its own process group, which Ctrl-C does not reach. */
+  /** True to run the server in its own process group, so that Ctrl-C does not reach it. */
   readonly isDetached?: boolean;
   /**
    * Called when the process has ended.
@@ -58,7 +58,7 @@ export class LocalServer {
   readonly zooCfg: string;
   readonly dataDir: string;
   readonly logFile: string;
-  /** What {@linkcode configure} last wrote. */
+  /** The zoo.cfg keys that {@linkcode configure} last wrote. */
   protected cfg: Cfg = {};
   readonly #proxy: string | undefined;
   readonly #program: ServerProgram;
@@ -172,7 +172,7 @@ export class LocalServer {
     this.#ready = Promise.race([served, this.#ended.then(() => false)]);
   }
 
-  /** Ends the server with SIGKILL, or asks it to end. Resolves when it has ended. */
+  /** Sends the server a signal (default: SIGKILL). Resolves when the server has exited. */
   async end(signal: EndSignal = "SIGKILL"): Promise<void> {
     if (this.#sent !== "SIGKILL") this.#sent = signal;
     // On Windows every signal kills.
@@ -227,12 +227,12 @@ export class LocalServer {
     this.#fsyncDelayMs = delayMs;
   }
 
-  /** @returns Its log since its last start, or the last `tailBytes` of that; "" if it cannot be read. */
+  /** @returns The server's log since its last start, limited to the last `tailBytes`; "" if unreadable. */
   log(tailBytes = Infinity): string {
     return readLogTail(this.logFile, tailBytes, this.#logStart);
   }
 
-  /** @returns Its answer to a four-letter word; "" if there is none. */
+  /** @returns The server's reply to a four-letter word; "" if it does not reply. */
   async word(word: string, timeoutMs = 2_000): Promise<string> {
     if (!this.isRunning || this.isPaused) return "";
     return await fourLetterWord(this, word, timeoutMs).catch(() => "");

@@ -25,13 +25,13 @@ class Lane {
   readonly #sink: Socket;
   readonly #rewriter: HandshakeRewriter | null;
   readonly link: Link;
-  /** Both ends are connected. */
+  /** True once both ends are connected. */
   #open = false;
   #blocked = false;
   #full = false;
   #ended = false;
   #delayMs = 0;
-  /** Chunks that wait for their delay, or for the end of a block. One queue keeps their order. */
+  /** Chunks held back by a delay or a blocked link. A single queue preserves their order. */
   readonly #held: { readonly bytes: Uint8Array; readonly dueMs: number }[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -91,7 +91,7 @@ class Lane {
     else this.#source.resume();
   }
 
-  /** Passes on the chunks that are due, and after the last one the end of the connection. */
+  /** Forwards the chunks that are due. If the source has closed, closes the target after the last chunk. */
   #forwardDueChunks(): void {
     clearTimeout(this.#timer);
     if (this.#blocked) return;

@@ -143,7 +143,7 @@ async function end(): Promise<void> {
 process.on("SIGTERM", () => {});
 const answer = (number: number, content: SupervisorAnswer) =>
   process.stdout.write(`${JSON.stringify({ ...content, number })}\n`);
-// The test may have ended. Then stdin ends, too, and that is handled below.
+// Ignore write errors: the test may have exited. That also closes stdin, which is handled below.
 process.stdout.on("error", () => {});
 let count = 0;
 const input = createInterface({ input: process.stdin });

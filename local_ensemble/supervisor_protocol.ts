@@ -1,6 +1,6 @@
 /** The messages between a test and the process that runs its servers. */
 
-/** The first message. */
+/** The first message from the test: how to start the ensemble. */
 export interface SupervisorOptions {
   /** The command line that starts `zoon`. */
   readonly command: readonly string[];
@@ -10,7 +10,7 @@ export interface SupervisorOptions {
   readonly config: Readonly<Record<string, string>>;
 }
 
-/** Any message after the first. */
+/** A later message from the test: an action for the supervisor to perform. */
 export interface SupervisorOrder {
   readonly action: "kill" | "start" | "pause" | "resume" | "cut" | "heal" | "delayFsyncs" | "leader";
   /** The server's id; 0 for the action `leader`. */
@@ -24,7 +24,7 @@ export interface KeptServerPlace {
   readonly id: number;
   /** `host:port` for clients. */
   readonly address: string;
-  /** Path of its log. */
+  /** Path of the server's log file. */
   readonly log: string;
 }
 

@@ -129,7 +129,8 @@ export function defineShellCommand() {
           isZkCli: flags.asZkcli === true && !isScript && !(flags.json || flags.strict || flags.pipeline),
         }, words);
       } finally {
-        // An open session or standard input would keep the process alive. An error is printed before this.
+        // An open session or stdin would keep the process alive. The exit is deferred so that an error can be
+        // printed first.
         setImmediate(() => process.exit());
       }
     });

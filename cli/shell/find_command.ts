@@ -23,7 +23,7 @@ const elsewhere: ReadonlyMap<string, string> = new Map([
   ["write", "set"],
 ]);
 
-/** Commands of `zoon` that people look for in the shell. */
+/** Subcommands of `zoon` that users may mistake for shell commands. */
 export const zoonCommands: ReadonlySet<string> = new Set(
   ("at backup barrier bench console diff discover doctor elect health lock mirror restore snapshot " +
     "top txn-log undelete").split(" "),

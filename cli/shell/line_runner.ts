@@ -1,12 +1,12 @@
 import type { Failure } from "../lib/kit/error_text.ts";
 
-/** A line of a script, or one that was typed. */
+/** A line from a script or from the prompt. */
 export interface Line {
   readonly number: number;
   readonly text: string;
 }
 
-/** How a line ended. */
+/** The result of running a line. */
 export interface Outcome {
   /** 0: success; 1: refused or failed; 2: wrong usage; 3: a yes/no check or a write got no reply. */
   readonly exitCode: number;

@@ -31,7 +31,7 @@ export function findMisplacedWords(
 export const notWaitsTimeout =
   "The shell's --timeout is the session timeout, so wait has no time limit. Put --timeout after wait";
 
-/** @returns The time with a unit, as it was probably meant. */
+/** @returns The timeout that the user probably meant, with a unit. */
 function suggestTimeout(ms: number): string {
   return isTooShort(ms) ? `${ms}s` : formatTimeout(ms).replace(" ", "");
 }
@@ -64,7 +64,7 @@ function findServerAfterCommand(
   );
 }
 
-/** If V is `-p`, then `create /a "$V"` is a valid call that stores no data. */
+/** Detects data that was parsed as a flag. If V is `-p`, `create /a "$V"` is valid, but stores no data. */
 function findDataReadAsFlag(command: ShellCommand, words: readonly string[]): string | null {
   const last = words.at(-1)!;
   const mayLackData = command.operands[1]?.kind === "data" && command.operands[1].optional === true;
@@ -76,7 +76,7 @@ function findDataReadAsFlag(command: ShellCommand, words: readonly string[]): st
       call.text(0)
     } gets no data. Data that begins with - comes after --`;
   } catch {
-    // The command reports the error itself.
+    // Ignore the parse error: it is reported when the command runs.
     return null;
   }
 }

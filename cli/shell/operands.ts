@@ -21,7 +21,7 @@ export function makeIntegerParser(what: string, least = -0x80000000): (word: Wor
   };
 }
 
-/** Reads a time to wait. A number alone means seconds. @returns Milliseconds. @throws {CliError} */
+/** Parses a duration. A bare number means seconds. @returns Milliseconds. @throws {CliError} */
 export function parseWaitMs({ text }: Word): number {
   const ms = parseDuration(text, "s");
   if (ms !== null && ms <= waitMsMax) return ms;
@@ -30,7 +30,7 @@ export function parseWaitMs({ text }: Word): number {
   );
 }
 
-/** @param of Names the versioned part of the znode in the help, such as "its data". */
+/** Defines the `-v` flag. @param of What the version applies to in the help text, such as "its data". */
 export function defineVersionFlag(of: string) {
   const about = `Only if ${of} has this version`;
   return { short: "v", value: "version", read: makeIntegerParser("-v"), about } as const satisfies FlagSpec;

@@ -64,7 +64,7 @@ export class Output implements ShellOutput {
     if (this.#backlog > backlogMax || (this.#backlog > 0 && !this.#isPipeAt(this.#out))) return written;
   }
 
-  /** Resolves when all has been written. Never rejects. */
+  /** Resolves when all output has been written. Never rejects. */
   flush(): Promise<void> {
     while (this.#writing === null && this.#chunks.length > 0) {
       const { descriptor, text } = this.#chunks.shift()!;
@@ -95,7 +95,7 @@ export class Output implements ShellOutput {
     });
   }
 
-  /** @returns A promise if the bytes are not written yet. */
+  /** @returns A promise if the write is still pending; undefined if it has finished. */
   #write(descriptor: number, bytes: Uint8Array): Promise<void> | undefined {
     if (descriptor === this.#out && this.isLost) return undefined;
     this.#directBytesLeft -= bytes.length;

@@ -29,7 +29,7 @@ export interface CallContext {
 export interface ParsedCall {
   readonly call: Call;
   readonly help: boolean;
-  /** The words without a comment at their end. */
+  /** The words of the line, without a trailing comment. */
   readonly words: readonly Word[];
   /** Warnings about operands that may not do what the user intended. */
   readonly warnings: readonly string[];
@@ -64,7 +64,7 @@ export function parseCall(
   const data = isBase64 ? decodeBase64(dataWord.text) : dataWord?.data ?? null;
   const pending = words.filter(({ isPending }) => isPending);
   const call = new Arguments(flags, checked, data, json, pending.map(({ text }) => text));
-  // The check needs no real path or data, so it can run with placeholders for those operands.
+  // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
   const warnings: string[] = [];
@@ -113,7 +113,7 @@ export function usageLine(command: ShellCommand): string {
   return `${command.name} ${formatUsage(command)}`.trimEnd();
 }
 
-/** @returns The command's `usageError`, followed by each flag that it leaves out. */
+/** @returns The command's `usage` text, followed by the flags that the text does not mention. */
 export function formatUsage({ usage, flags }: ShellCommand): string {
   const named = findFlagsInUsage(usage).map((word) => findFlagName(flags, word));
   const others = Object.entries(flags).filter(([long]) => !named.includes(long))
@@ -183,13 +183,13 @@ function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[],
   return { given, operands, words: at < words.length ? words.slice(0, at) : words };
 }
 
-/** @param hasFile The data comes from a file, so there is no operand for it. */
+/** @returns The definition of the next operand. @param hasFile True if `--file` replaces the data operand. */
 function nextOperand(command: ShellCommand, count: number, hasFile: boolean): OperandSpec | undefined {
   const operands = hasFile ? command.operands.filter(({ kind }) => kind !== "data") : command.operands;
   return operandAt({ operands }, count);
 }
 
-/** Data may begin with `#`, and so may a file's name or a password. */
+/** True if a word that begins with `#` starts a comment, rather than data, a file name or a password. */
 function isComment({ text }: Word, expected: OperandSpec | undefined): boolean {
   return expected?.kind !== "data" && (expected?.kind !== "text" || text === "#");
 }
@@ -301,7 +301,7 @@ function guessDataWords(
   operands: readonly Word[],
   flags: Call["flags"],
 ): Word[] {
-  // As in `wait /a --data two words`.
+  // The data may be the unquoted value of a flag, as in `wait /a --data two words`.
   const value = words.find((_, at) => at > 0 && findFlag(command, words[at - 1].text)?.value === "text");
   if (value !== undefined) {
     const excess = operands.slice(command.operands.length);
@@ -328,7 +328,7 @@ export function suggestQuoting(name: string, words: readonly Word[], parts: read
   return `${advice}: ${name} ${line.join(" ")}${formatCommentHint(parts[0])}`;
 }
 
-/** @returns The operand; a path as an absolute one. */
+/** Validates an operand. @returns The operand, made absolute if it is a path. */
 function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], place: string | null): Word {
   if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
   if (!word.isPending) spec.check?.(word);
@@ -366,7 +366,10 @@ function formatCommentHint(data: Word): string {
     : "";
 }
 
-/** If V is `-h`, then `set /a "$V"` in a script must not exit with 0, as if it had written. */
+/**
+ * Builds the error for `-h` combined with operands. If V is `-h`, then `set /a "$V"` in a script must not
+ * exit with 0 as if the write had succeeded.
+ */
 function helpWithOperandsError({ name, operands }: ShellCommand, words: readonly Word[]): CliError {
   const asData = operands.some(({ kind }) => kind === "data") ? `; for -h as data: ${name} -- PATH -h` : "";
   const hasValue = words.slice(0, -1).some(({ text }) => text === "-h");

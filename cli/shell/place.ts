@@ -16,7 +16,7 @@ import type { Use, Word } from "./words.ts";
 export function resolvePath(word: Word, place: string | null, sequential = false): string {
   refuseEmptyVariable(word);
   const { bare, hasValue, source } = word;
-  // A value that is not known yet may be an absolute path.
+  // A variable whose value is not known yet may hold an absolute path.
   const mayBeAbsolute = source.uses[0]?.isFirst === true && source.uses[0].value.isPending === true;
   const text = mayBeAbsolute ? word.text.replace(/^\/?/, "/") : word.text;
   if (place === null || text === "") return checkPath(text, sequential);
@@ -51,7 +51,7 @@ export function findPathWarnings({ text, source: { uses, unquoted } }: Word, pla
 
 function findValueProblem({ text, isFirst }: Use, path: string, place: string | null): string | null {
   if (text.trim() !== text) return "begins or ends with whitespace, which becomes part of the path";
-  // In `$base/x` and `/backup$path` the value begins with a slash, and is meant to be a path.
+  // A leading slash is fine: in `$base/x` and `/backup$path` the value is meant to be a path.
   if (text.indexOf("/") > 0) return "has a slash, so it adds more than one level to the path";
   if (path === "/") return "is /, so the path names the root";
   const leavesPlace = isFirst && text.startsWith("/") && place !== null &&

@@ -1,4 +1,4 @@
-/** A read whose connection breaks is sent again, since that is harmless. A write never is. */
+/** Retries reads after a connection loss, which is harmless. Writes are never retried. */
 import { ConnectionLossError, type ZooKeeper } from "../../mod.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 

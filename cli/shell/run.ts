@@ -86,7 +86,8 @@ function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<
         if (!printedWarnings.has(text)) shell.warn(text);
       };
       let mustExplainTimeout = options.hasTimeoutFlag;
-      // --strict allows this: a script may need both a session timeout and an unlimited `wait`.
+      // This warning does not fail --strict: a script may need both a session timeout and an unlimited
+      // `wait`.
       const onRun = ({ command, call }: Statement, { number }: Line) => {
         if (!mustExplainTimeout || command.name !== "wait" || call.flags.timeout !== undefined) return;
         mustExplainTimeout = false;
@@ -130,7 +131,7 @@ function withShell(
   });
 }
 
-/** Prints the mistakes and warnings of scripts. @returns True if they may run. */
+/** Checks the scripts, and prints their errors and warnings. @returns True if the scripts may run. */
 async function passesCheck(options: ShellOptions, scripts: readonly Script<string[]>[]): Promise<boolean> {
   const { variables, checkOnly, isStrict, json } = options;
   const { checkScripts } = await import("./script/check_script.ts");

@@ -16,7 +16,7 @@ import type { Word } from "./words.ts";
 
 /** One flag. Its key in {@linkcode ShellCommand} is the long name: `stat` means `--stat`. */
 export interface FlagSpec {
-  /** Apache's name after one `-`: a letter or a word such as `file`. */
+  /** The single-dash name, as in Apache's shell: a letter, or a word such as `file`. */
   readonly short?: string;
   /** Name of the flag's value in the help; absent if the flag takes no value. */
   readonly value?: string;
@@ -89,7 +89,7 @@ export interface Call<F extends FlagTable = FlagTable> {
 /** The result that `name = command` stores in a variable. */
 export interface Kept {
   readonly data: Uint8Array | string | null;
-  /** The source of fields such as `${name.version}`. */
+  /** The Stat that fields such as `${name.version}` are read from. */
   readonly stat?: Stat | null;
   /** True while a script is checked, if `data` is only a placeholder. */
   readonly isPending?: boolean;
@@ -135,10 +135,14 @@ export interface RunnerSession {
    * @throws {CliError} The session is closed, or no server can be reached.
    */
   client(): Promise<ZooKeeper>;
-  /** Closes the session and opens another. Null means the same servers. @throws {CliError} */
+  /** Closes the session and opens a new one, on the same servers if `servers` is null. @throws {CliError} */
   connect(servers: string | null): Promise<void>;
   close(): Promise<void>;
-  /** Adds credentials to this session, and to those that replace it on expiry. @throws {AuthFailedError} */
+  /**
+   * Adds credentials to this session, and to any session that replaces it after it expires.
+   *
+   * @throws {AuthFailedError}
+   */
   addAuth(scheme: string, auth: Uint8Array): Promise<void>;
 }
 
@@ -153,11 +157,11 @@ export interface Shell {
   readonly commands: readonly ShellCommand[];
   /** The client. It is connected if the command needs a session. */
   readonly client: ZooKeeper;
-  /** For the commands that open, close or replace the session. */
+  /** The shell's session, used by the commands that open, close or replace it. */
   readonly session: RunnerSession;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;
-  /** Lets a command defer Ctrl-C during a critical section. Replaced after each Ctrl-C. */
+  /** Lets a command defer Ctrl-C during a critical section. The shell creates a new one after each Ctrl-C. */
   readonly interruption: Interruption;
   /** Null if the results go to a pipe or file. */
   readonly screen: Screen | null;
@@ -185,7 +189,7 @@ export interface Shell {
    *   a watch that is set twice then fires once, as in Apache's shell.
    */
   watcher(path: string): WatchListener;
-  /** To be called when the session has created an ephemeral znode. */
+  /** Records that the session has created an ephemeral znode. */
   onEphemeral(path: string): void;
   /**
    * @throws {CliError} Once, if a script's session has expired with ephemeral znodes: the script relies
@@ -226,7 +230,7 @@ export interface DryRun extends Shell {
   isSettled(file: string): boolean;
   /** Records that a line will write this local file or directory. @throws {CliError} If not writable. */
   willWrite(file: string): void;
-  /** Records that a line will wait, during which other programs may write files. */
+  /** Records that a line will block. Other programs may change files in the meantime. */
   willWait(): void;
 }
 
@@ -241,7 +245,11 @@ export type StepSpec<F extends FlagTable> =
     add(call: Call<F>, multi: Transaction, shell: Shell): void;
     answer(call: Call<F>, result: TransactionResult, shell: Shell): Answer;
   } | {
-    /** Does any reads it needs, then adds its operations. @returns A function to call after the commit. */
+    /**
+     * Reads what the command needs, then adds its operations.
+     *
+     * @returns A function to call after the commit.
+     */
     join(call: Call<F>, multi: PendingWrites, shell: Shell): Promise<() => Promise<Answer>>;
   });
 
@@ -288,7 +296,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * @param isPipeline True with `--pipeline`, which accepts more requests and less advice in an error.
    */
   sendsAtOnce?(call: Call<F>, isPipeline: boolean): boolean;
-  /** For a command with `sendsAtOnce`: true if it changes znodes. */
+  /** True if the command changes znodes. Only relevant for commands that define `sendsAtOnce`. */
   readonly writes?: boolean;
   /**
    * Absent for the words of the language, such as `begin`, which the interpreter runs itself.

@@ -21,9 +21,9 @@ export interface ShellOptions {
   readonly json: boolean;
   /** True if a script continues after a failure. */
   readonly keepGoing: boolean;
-  /** With `keepGoing`: true to pipeline lines with `-p` or `-v`, too. */
+  /** True to also pipeline lines that use `-p` or `-v`. Implies `keepGoing`. */
   readonly isPipeline: boolean;
-  /** The scripts of `-f`. */
+  /** The script files given with `-f`. */
   readonly files: readonly string[];
   /** True to parse the script without running it. */
   readonly checkOnly: boolean;
@@ -62,7 +62,7 @@ const valueFlags: ReadonlySet<string> = new Set([
 /** Flags that make `zkCli.sh` behave like `zoon shell`. */
 const scriptFlags = /^(?:-f|--(?:file|var|check|strict|json|pipeline))(?:=|$)/;
 
-/** Our one-dash flags: combined, as in `-rk`, or with a value, as in `-szk1:2181`. Not `-force`. */
+/** Matches our short flags, combined (`-rk`) or with a value (`-szk1:2181`), but not a word like `-force`. */
 const shortFlags = /^-(?:[rk]+|[sfh]|[sf].*[^A-Za-z].*)$/;
 
 /**

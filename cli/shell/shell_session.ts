@@ -63,7 +63,7 @@ export class ShellSession {
   #closed = false;
   /** True once this client has connected. */
   #served = false;
-  /** Credentials of this session. They are also added to the sessions that follow it. */
+  /** The credentials of this session. Later sessions reuse them. */
   #credentials: Credentials[];
   #sasl: ClientOptions["sasl"];
 
@@ -95,7 +95,7 @@ export class ShellSession {
     return state === "connected" || state === "connectedReadOnly" ? this.#client : null;
   }
 
-  /** The state as the prompt shows it. */
+  /** The session state, as shown in the prompt. */
   get stateName(): string {
     return this.#client === null ? "CLOSED" : stateNames[this.#client.state];
   }

@@ -35,7 +35,7 @@ const lastWordsMs = 1_500;
 
 /** The environment in which a shell runs. */
 export interface ShellHost {
-  /** Where its commands come from: the command line, a file, standard input, or a person. */
+  /** Where the shell reads its commands: the command line, a file, standard input, or the prompt. */
   readonly source: "words" | "file" | "stdin" | "prompt";
   /**
    * True if the shell is to behave as Apache's, which prints no notes of its own, and the same for a terminal
@@ -46,7 +46,7 @@ export interface ShellHost {
   readonly screen: Screen | null;
   /** True if stderr is a terminal. */
   readonly showsProgress: boolean;
-  /** All results are printed as JSON. */
+  /** True if all results are printed as JSON. */
   readonly json: boolean;
   /** Stops reading from the terminal; the returned function resumes it. */
   readonly pauseTerminal?: () => () => void;
@@ -70,7 +70,7 @@ export class ShellState implements Shell {
   quitting = false;
   /** True if a watch was set: its events may then come between any two results. */
   hasWatched = false;
-  /** True from a server fault until the connection has been tested. */
+  /** Set when a server fault is injected, and cleared once the connection has been tested. */
   mayBeDisconnected = false;
   interruption = new Interruption((line) => this.warn(line));
   /** Resolves when the running command has ended or been abandoned. */
@@ -80,7 +80,7 @@ export class ShellState implements Shell {
   #writesSent = 0;
   #hasTakenStdin = false;
   #progress: Progress | null = null;
-  /** One of the ephemeral znodes that a script has created, and its session. */
+  /** An ephemeral znode that the script has created, and the client whose session owns it. */
   #ephemeral: { readonly path: string; readonly owner: ZooKeeper } | null = null;
 
   constructor(commands: readonly ShellCommand[], session: RunnerSession, host: ShellHost) {
@@ -141,7 +141,7 @@ export class ShellState implements Shell {
     });
   }
 
-  /** Sends the steps of a transaction. @returns Their answers. @throws As {@link sendSteps}. */
+  /** Commits a transaction. @returns The answer of each step. @throws The errors of {@link sendSteps}. */
   commit(steps: readonly Step[]): Promise<Answer[]> {
     return this.perform(async () => {
       await this.connect();
@@ -188,7 +188,7 @@ export class ShellState implements Shell {
       abandon.removeEventListener("abort", onAbandon);
       interruption.isDelayed = false;
       this.#progress?.end();
-      // The command's result or error is printed first.
+      // After an interruption, let the command's result or error be printed before the shell becomes idle.
       if (signal.aborted) setImmediate(idle.resolve);
       else idle.resolve();
     }
@@ -198,7 +198,7 @@ export class ShellState implements Shell {
     const { signal } = this;
     this.#useClient(await this.session.client());
     if (this.mayBeDisconnected) {
-      // Test with a read, which is repeated on the next connection. A write would be lost.
+      // Test the connection with a read, which is retried after a reconnect. A write would be lost.
       await this.client.sync("/").catch(() => {});
       this.mayBeDisconnected = signal.aborted;
       this.#useClient(await this.session.client());
@@ -265,7 +265,7 @@ export class ShellState implements Shell {
     if (text === null) return;
     if (isExact === true) this.host.output.print(text);
     else if (typeof text === "string") this.printLine(text);
-    // One write, so that the lines of shells that share a pipe stay whole.
+    // Use a single write, so that lines do not interleave when several shells share a pipe.
     else this.host.output.print(Buffer.concat([text, Buffer.from("\n")]));
   }
 

@@ -19,7 +19,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /** The value of a variable. */
 export interface Value {
   readonly data: Uint8Array | null;
-  /** True while a script is checked, if only a server can tell the value. `data` is a placeholder then. */
+  /** True if the script is only being checked and the value depends on a server. `data` is a placeholder. */
   readonly isPending?: boolean;
   /** The name of an empty variable that this value was built from, as in `path = echo /$tenant`. */
   readonly emptyPart?: string;
@@ -40,16 +40,16 @@ export interface Use {
   readonly isFirst: boolean;
 }
 
-/** How a word of a line was typed. */
+/** How a word was typed: its position, quoting and variables. */
 export interface Source {
   /** The word's offset in the line, including the quote. */
   readonly start: number;
   /** The text between the double quotes at the start of the word. */
   readonly quoted: string;
-  /** The text outside of quotes. */
+  /** The unquoted part of the word. */
   readonly unquoted: string;
   readonly uses: readonly Use[];
-  /** Names of variables that are not set, and so stay text. */
+  /** Names of unset variables, which are kept as literal text. */
   readonly unset: readonly string[];
   /** The error if a variable in the word has no value; otherwise null. */
   readonly problem: string | null;
@@ -67,8 +67,8 @@ export class Word {
   /** The word as text; bytes are read as UTF-8. */
   readonly text: string;
   /**
-   * Its start, as far as that was typed without quotes and variables. Only this can make it a flag or a
-   * comment.
+   * The leading part of the word that has no quotes or variables. Only this part can make the word a flag or
+   * a comment.
    */
   readonly bare: string;
   readonly source: Source;
@@ -112,7 +112,7 @@ export class Word {
     return this.#data === undefined ? this.#data = encoder.encode(this.text) : this.#data;
   }
 
-  /** @returns The word without its first characters, which are ASCII. */
+  /** @returns The word without its first `offset` characters, which must be ASCII. */
   from(offset: number): Word {
     const { source, data } = this;
     return new Word(this.text.slice(offset), { bare: "", source, data: data?.subarray(offset) });
@@ -132,7 +132,7 @@ export function splitLine(line: string, lookup: Lookup = () => undefined): Split
   return /["'\\$\t]/.test(line) ? new Splitter(line, lookup).split() : splitAtSpaces(line);
 }
 
-/** A faster {@link Splitter} for the usual line: one without quotes, escapes, variables and tabs. */
+/** Fast path of {@link Splitter} for a line without quotes, escapes, variables or tabs. */
 function splitAtSpaces(line: string): SplitLine {
   const words: Word[] = [];
   let start = 0;
@@ -162,7 +162,10 @@ const bareText = /[^ \t\\$]*/y;
 const quotedText = /[^"\\$]*/y;
 const byteEscape = /\\x([0-9a-fA-F]{2})/y;
 const unitEscape = /\\u([0-9a-fA-F]{4})/y;
-/** The groups are: the backslash before it, the variable as typed, its name (twice), and its field. */
+/**
+ * Matches a variable. Capture groups: a preceding backslash, the variable as typed, the name in `$name`, the
+ * name in `${name}`, and the field.
+ */
 export const variable = /(\\?)(\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\.([^}]*))?\}))/y;
 
 const simpleEscapes: ReadonlyMap<string, string> = new Map([
@@ -246,7 +249,9 @@ class Splitter {
     }
   }
 
-  /** At a `\` or `$`: reads a byte or a variable, else just this character. */
+  /**
+   * Reads a byte escape or a variable at a `\` or `$`. If there is neither, reads the character literally.
+   */
   #readSpecial(): void {
     const byte = this.#consumeMatch(byteEscape);
     if (byte !== null) return this.#content.addBytes(Uint8Array.of(parseInt(byte[1], 16)));
@@ -257,7 +262,7 @@ class Splitter {
     const replacement = this.#lookup(name, field);
     if (replacement === undefined) {
       this.#content.unset.push(name);
-      // The rest is read as text.
+      // The variable is not set, so the rest of it is read as literal text.
       const start = all.slice(0, backslash.length + 1);
       this.#content.add(start);
       this.#at = match.index + start.length;
@@ -294,7 +299,7 @@ class Content {
   /** The parts of the word before `#text`. */
   readonly #parts: Uint8Array[] = [];
   #text = "";
-  /** Null as long as the whole word is bare text. */
+  /** The part of the word before its first quote or variable; null if there has been neither so far. */
   #bare: string | null;
   readonly #uses: Use[] = [];
   #problem: string | null = null;

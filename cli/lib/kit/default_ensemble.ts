@@ -25,10 +25,10 @@ const name = `zoon-ensemble-${userId ?? "user"}.sock`;
 const file = process.platform === "linux" ? undefined : join(tmpdir(), name);
 const address = file === undefined ? `\0${name}` : toSocketAddress(file);
 
-/** Called by the launcher on the default ports: lets others find its directory until this process ends. */
+/** Publishes the directory of the ensemble on the default ports until this process, its launcher, exits. */
 export function announceDefaultEnsemble(dataDir: string, onError: (error: Error) => void): void {
   try {
-    // A launcher that was killed has left its file.
+    // Remove any stale file left by a launcher that was killed.
     if (file !== undefined) rmSync(file, { force: true });
   } catch (error) {
     return onError(error as Error);

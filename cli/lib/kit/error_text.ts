@@ -3,9 +3,9 @@ import { CliError, ExitCode, failure } from "./errors.ts";
 
 /** A failure as text, exit code and JSON. */
 export interface Failure {
-  /** Apache's sentence, then the advice if there is any. */
+  /** Apache's error message, followed by advice if there is any. */
   readonly message: string;
-  /** 1 refused or failed, 2 wrong usage, 3 the outcome of a write is unknown. */
+  /** Exit code: 1 if refused or failed, 2 for wrong usage, 3 if the outcome of a write is unknown. */
   readonly exitCode: ExitCode;
   readonly json: {
     readonly code: string;
@@ -79,7 +79,7 @@ const explained: ReadonlySet<number> = new Set([
   ErrorCode.marshallingError,
 ]);
 
-/** Remedies for errors whose message in Apache names only the cause. */
+/** Advice for errors whose Apache message gives only the cause. */
 const remedies: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.sessionClosedRequireSaslAuth,
@@ -88,7 +88,7 @@ const remedies: ReadonlyMap<number, string> = new Map([
   ],
 ]);
 
-/** @returns `KeeperErrorCode = ConnectionLoss for /a`, Java's message of an error. */
+/** @returns The message of Java's KeeperException, such as `KeeperErrorCode = ConnectionLoss for /a`. */
 export function formatKeeperException(error: ZkError): string {
   return `KeeperErrorCode = ${describeErrorCode(error.code)}${
     error.path === null || error.path === "" ? "" : ` for ${error.path}`

@@ -28,7 +28,7 @@ const reasonsByCode: Readonly<Record<string, NoAnswer>> = {
   EAGAIN: "silent",
 };
 
-/** Never waits for the launcher itself: the system accepts the connection. */
+/** Connects to a launcher. Never blocks on a suspended launcher, since the kernel accepts the connection. */
 export function connectLauncher(address: string): Promise<Socket | NoAnswer> {
   return new Promise((done) => {
     const socket = connect(address, () => done(socket));
@@ -39,7 +39,7 @@ export function connectLauncher(address: string): Promise<Socket | NoAnswer> {
 /** The longest line that either side accepts, in characters. */
 const lineMax = 1024 * 1024;
 
-/** @returns The first line from a socket; null if it is too long or has no end. */
+/** @returns The first line from a socket; null if the line is too long or unterminated. */
 export async function readLine(socket: Socket): Promise<string | null> {
   const { promise, resolve } = Promise.withResolvers<string | null>();
   let text = "";

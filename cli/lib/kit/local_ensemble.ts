@@ -1,8 +1,8 @@
-/** The directory of the local ensemble, if no flag names one. */
+/** The default directory of the local ensemble. */
 import { resolve } from "node:path";
 import { quoteForShell } from "./text/shell_word.ts";
 
-/** Set by `zoon ensemble -- COMMAND` for its command. */
+/** The ensemble directory that `zoon ensemble -- COMMAND` passes to COMMAND. */
 export const namedDataDir = process.env.ZOON_ENSEMBLE_DIR || undefined;
 
 export const usualDataDir = "./zoon-ensemble";

@@ -18,7 +18,9 @@ export function hasOutputFailed(): boolean {
   return hasFailed;
 }
 
-/** For commands that change something: they run to their end even if their output cannot be written. */
+/**
+ * Keeps the process running if stdout fails. Used by commands that make changes and must not stop halfway.
+ */
 export function continueIfOutputFails(): void {
   isOnlyReport = true;
 }

@@ -1,7 +1,7 @@
 /** Flag and help text that `zoon at`, `diff`, `history` and `undelete` share. */
 import { Option } from "@commander-js/extra-typings";
 
-/** The flag `--data-dir`. `target_data.ts` finds its default. */
+/** Defines the `--data-dir` flag. Its default is resolved in `target_data.ts`. */
 export function dataDirOption(use = "") {
   return new Option(
     "--data-dir <dir>",

@@ -149,7 +149,7 @@ function withHelpFlag(program: CommandUnknownOpts, words: readonly string[]): re
 function refuseHelpWithValue(words: readonly string[], command: CommandUnknownOpts): void {
   const value = words.find((word, at) => words[at - 1] === "-h" && !word.startsWith("-"));
   if (value === undefined || words.includes("--help")) return;
-  // `zoon -h shell` and `zoon ensemble -h kill` do ask for help.
+  // `zoon -h shell` and `zoon ensemble -h kill` are valid requests for help.
   if (value === words.at(-1) && command.commands.some((each) => each.name() === value)) return;
   const hasServer = command.options.some(({ short }) => short === "-s");
   const advice = hasServer ? `To name a server, write -s ${value}` : hostAdvice;

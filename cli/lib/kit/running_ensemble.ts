@@ -12,12 +12,12 @@ import { connectLauncher, launcherSocketName, toSocketAddress } from "./launcher
 export const layoutName = "ensemble.json";
 export const launcherPidName = "zoon.pid";
 
-/** The address on which all nodes listen. Other machines cannot connect to it. */
+/** The address on which the servers of a local ensemble listen. Other machines cannot connect to it. */
 export const nodeHost = "127.0.0.1";
 
 export interface FoundEnsemble {
   readonly dataDir: string;
-  /** `host:port,host:port…`; empty if this user may not read them. */
+  /** The connection string; empty if this user may not read the ensemble's files. */
   readonly servers: string;
   readonly ports: readonly number[];
   readonly isRunning: boolean;

@@ -11,7 +11,7 @@ export function getOwnCommand(): readonly string[] {
   return isCompiled() ? [process.execPath] : [process.execPath, Bun.main];
 }
 
-/** How to type this program's name in the current directory. */
+/** @returns What a user types to run this program from the current directory. */
 export function getProgramName(): string {
   const path = relative(process.cwd(), process.execPath);
   const isBelow = path !== "" && !isAbsolute(path) && !path.startsWith("..");
@@ -19,7 +19,7 @@ export function getProgramName(): string {
     quoteForShell(!isBelow ? process.execPath : path.includes(sep) ? path : `.${sep}${path}`);
 }
 
-/** How to type this program's name in any directory. */
+/** @returns What a user types to run this program from any directory. */
 export function getProgramNameForAnyDirectory(): string {
   return findInstalledName() ?? quoteForShell(process.execPath);
 }

@@ -55,7 +55,7 @@ function isSameEntry(one: Acl, other: Acl): boolean {
   return one.id === other.id || (hasHiddenHash([one, other]) && hideHash(one) === hideHash(other));
 }
 
-/** @returns The id as a server shows it to a session without the permission `a`. */
+/** @returns The id as a server shows it to a session without the admin permission. */
 function hideHash({ scheme, id }: Acl): string | null {
   return scheme === "digest" ? `${id?.split(":")[0]}:x` : id;
 }
@@ -106,7 +106,7 @@ export function findLockout(acl: readonly Acl[], oldAcl?: readonly Acl[]): strin
     : `has an entry that lets nobody in: ${findIdProblem(wrong)}`;
 }
 
-/** @returns The syntax that every server requires for this scheme, if the entry does not match it. */
+/** @returns The syntax that the entry's scheme requires, if the entry violates it; otherwise undefined. */
 export function findViolatedIdSyntax({ scheme, id }: Acl): string | undefined {
   if (scheme === "world" && id !== "anyone") return "world:anyone:PERMS";
   if (scheme === "digest" && !hasUserAndHash(id ?? "")) return "digest:USER:HASH:PERMS";

@@ -26,20 +26,20 @@ import { multiBytesMax } from "./write_sizes.ts";
 
 const neverAborted = new AbortController().signal;
 
-/** The progress of an apply. */
+/** How much of a plan has been applied. */
 export interface ApplyState extends LeftAcls {
   /** Number of committed changes. Even if all are committed, counters and ACLs may not be final yet. */
   readonly done: number;
-  /** The changes that `onWritten` has received. */
+  /** The changes that have been reported to `onWritten`. */
   readonly written: readonly Change[];
   /** True if the last multi was sent, and has no reply. */
   readonly isMultiUnanswered: boolean;
 }
 
-/** A plan was not written to its end. `explain_apply.ts` has the message for the user. */
+/** Thrown if a plan was not applied completely. `explain_apply.ts` builds the message for the user. */
 export class ApplyError extends Error {
   override name = "ApplyError";
-  /** What the server refused, or why the request has no reply. Null after an interruption. */
+  /** The error of the request that was refused or got no reply. Null if the user interrupted the apply. */
   readonly refusal: ZkError | null;
   readonly plan: Plan;
   readonly state: ApplyState;
@@ -55,7 +55,7 @@ export class ApplyError extends Error {
 export interface ApplyOptions {
   /** Stops the apply once the current batch is finished or undone. */
   readonly signal: AbortSignal;
-  /** Stops the apply at once, without finishing the batch. Aborts only after `signal` has. */
+  /** Stops the apply at once, without finishing the batch. Never aborts before `signal`. */
   readonly abandon?: AbortSignal;
   /** Receives completed changes. An ACL change is complete once the final ACL is set. */
   readonly onWritten?: (changes: readonly Change[]) => void;
@@ -124,7 +124,7 @@ class Apply {
     } catch (error) {
       const isInterruption = error instanceof CliError && error.code === interrupted().code;
       if (!(error instanceof ZkError) && !isInterruption) throw error;
-      // The error lists whatever this cannot clean up.
+      // Cleanup is best effort: the ApplyError lists whatever is left.
       await this.#unlessAbandoned(this.#cleanUp()).catch(() => {});
       throw new ApplyError(error, this.#plan, this.#stop());
     }

@@ -112,7 +112,7 @@ async function listRaw(client: ZooKeeper, path: string): Promise<JuteReader> {
       body.bool(false);
     });
   } catch (error) {
-    // The list is too long for one reply, or this client reads a tree from files.
+    // Fall back to the client: the list is too long for one reply, or the tree is being read from files.
     if (error instanceof MarshallingError || error instanceof UnimplementedError) {
       return await listByClient(client, path);
     }
@@ -132,7 +132,7 @@ async function listByClient(client: ZooKeeper, path: string, watch?: WatchListen
   return new JuteReader(reply.view());
 }
 
-/** A merge sort that lets the event loop run in between. */
+/** A merge sort that periodically yields to the event loop. */
 async function mergeSort(
   items: Uint32Array,
   compare: (one: number, other: number) => number,

@@ -1,4 +1,4 @@
-/** Explains a stopped apply: why it stopped, what was written, which ACLs are left, and what to do. */
+/** Explains why applying a plan stopped, what was written, which temporary ACLs remain, and what to do. */
 import { errorName, type ZkError, type ZooKeeper } from "../../../mod.ts";
 import { formatZkError, isOutcomeUnknown } from "../kit/error_text.ts";
 import { CliError, ExitCode } from "../kit/errors.ts";
@@ -19,7 +19,7 @@ export interface ApplyContext {
   readonly wasReviewed?: boolean;
   /** The steps that the command had written before this apply. */
   readonly earlier?: readonly Step[];
-  /** Values for `--json` that replace those of the refusal. */
+  /** Overrides for the error's `code` and `path` in `--json` output. */
   readonly code?: string;
   readonly path?: string;
 }

@@ -44,7 +44,7 @@ export interface FileChange {
   readonly action: "create" | "setData" | "delete";
   /** The path for messages. A directory's path ends in a slash. */
   readonly path: string;
-  /** The path with a leading slash; "" for the target itself. */
+  /** The path within the target directory, with a leading slash; "" for that directory itself. */
   readonly relativePath: string;
   readonly isDirectory: boolean;
 }
@@ -113,7 +113,9 @@ export async function planDirectory(
   }
 }
 
-/** The id covers the new files and the files that they replace. For a deleted file it covers the size. */
+/**
+ * Computes the plan's id, a hash of the new files, the files they replace, and the sizes of deleted files.
+ */
 export function identifyDirectoryPlan({ directory, files, changes }: DirectoryPlan): string {
   try {
     return hashPlanSteps(
@@ -237,7 +239,10 @@ function hasData(file: string, data: Uint8Array): boolean {
   }
 }
 
-/** A data file that is no longer needed is part of a change of data. Only other files need `--delete`. */
+/**
+ * Refuses files that are not part of the export, since removing them needs `--delete`. An obsolete data file
+ * is exempt: removing it counts as a change of data.
+ */
 function refuseUnknownFiles(
   { root }: DirectoryPlan,
   others: readonly FileChange[],
@@ -265,7 +270,7 @@ function refuseEmptySource({ root, directory }: DirectoryPlan): CliError {
   );
 }
 
-/** Writes the changed files. If a name is new, it writes all files, to detect name collisions. */
+/** Writes the changed files. If any name is new, writes all files, in order to detect name collisions. */
 async function writeFiles(staging: string, plan: DirectoryPlan, options: FileOptions): Promise<void> {
   const { root, files, changes } = plan;
   const hasNewNames = changes.some(({ action }) => action === "create");

@@ -31,7 +31,7 @@ export async function findExposedZnodes(
   const exposed = new Map<string, Exposure>();
   /** The ACLs that the plan writes. */
   const newAcls = new Map<string, readonly Acl[]>();
-  /** For each new znode that is open by default: the nearest znode above it that is not. */
+  /** Maps each new znode that gets the open ACL by default to its nearest ancestor that does not. */
   const guards = new Map<string, string>();
   const withData: string[] = [];
   for (const change of changes) {
@@ -57,7 +57,7 @@ export async function findExposedZnodes(
     if (acl === undefined || isProtected(acl)) closed.add(path);
   });
   for (const path of kept) if (!closed.has(path)) exposed.set(path, "keptAcl");
-  // A parent that the source protects counts even if it keeps an open ACL.
+  // Treat a parent as protected if the source protects it, even if the target keeps an open ACL.
   for (const { path, znode } of sources) if (asked.has(path) && isProtected(znode.acl)) closed.add(path);
   for (const path of withData) if (closed.has(guards.get(path)!)) exposed.set(path, "noAcl");
   return exposed;

@@ -9,7 +9,7 @@ export async function findQuotas(client: ZooKeeper, root: string): Promise<strin
   const start = `${quotaRoot}${withChroot(client.chroot, root)}`.replace(/\/$/, "");
   const below = async (relativePath: string): Promise<string[]> => {
     const names = await listChildren(client, start + relativePath);
-    // No quota lies below another one.
+    // Quotas cannot be nested, so stop descending at the first one.
     if (names.includes(limitsName)) return [relativePath];
     return (await Promise.all(names.sort().map((name) => below(`${relativePath}/${name}`)))).flat();
   };

@@ -66,7 +66,7 @@ export function listWithStats(client: ZooKeeper, path: string): Promise<JuteRead
   );
 }
 
-/** True for ClickHouse Keeper, and for Zoon. */
+/** True if the server supports ClickHouse Keeper's extensions, as Keeper and Zoon do. */
 export async function hasKeeperFeatures(client: ZooKeeper): Promise<boolean> {
   return (await getFeatures(client)).size > 0;
 }
@@ -105,7 +105,8 @@ function getFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
 }
 
 async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
-  // Send `exists` first: if a connection begins with the next request, servers reply in ClickHouse's format.
+  // Send `exists` first: if the request below is the first on a connection, servers reply in ClickHouse's
+  // format.
   const isThere = client.exists("/");
   const flags = sendRaw(client, OpCode.getData, (body) => {
     body.string("/keeper/feature_flags");
@@ -128,7 +129,7 @@ export async function waitForReconnect(client: ZooKeeper): Promise<void> {
   await client.connected(reconnectMs);
 }
 
-/** Sends a request as it is written, without the chroot. @returns The body of the reply. @throws {ZkError} */
+/** Sends a request as is, without adding the chroot. @returns The body of the reply. @throws {ZkError} */
 export async function sendRaw(
   client: ZooKeeper,
   opCode: number,

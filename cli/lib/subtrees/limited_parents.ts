@@ -52,17 +52,17 @@ export class LimitedParents {
     this.#client = client;
   }
 
-  /** True if a new znode needs the additional entries, so that this client can create its children. */
+  /** True if a new znode needs extra ACL entries so that this client can create its children. */
   static needsExtraAclEntries({ znode, isParent }: Source): boolean {
     return isParent && !allows(znode.acl, znode.sequence === undefined ? Perms.create : counterPerms);
   }
 
-  /** True if the additional entries name {@link loadOwnLogin}. */
+  /** True if the extra ACL entries use the generated login from {@link loadOwnLogin}. */
   get hasOwnLogin(): boolean {
     return this.#hasOwnLogin;
   }
 
-  /** @returns The ACL with the additional entries; the same object if it cannot shut this client out. */
+  /** @returns The ACL plus the extra entries, or the same object if the ACL cannot lock this client out. */
   async addOwnEntries(acl: readonly Acl[]): Promise<readonly Acl[]> {
     return allows(acl, Perms.all) || !await this.#logIn() ? acl : withOwnEntries(acl);
   }
@@ -125,7 +125,11 @@ export class LimitedParents {
     return logins?.length === 0 ? [{ scheme: "digest", user: ownUser }] : logins;
   }
 
-  /** Logs in as an interrupted run did. @returns False if this client has a different login. */
+  /**
+   * Logs in with the generated login of an interrupted run.
+   *
+   * @returns False if this client has another login.
+   */
   async resumeLogin(): Promise<boolean> {
     await this.#logIn();
     return this.#hasOwnLogin;
@@ -149,7 +153,11 @@ export class LimitedParents {
     return path !== "/" && await this.isBelowUnfinished(path);
   }
 
-  /** Makes sure that this client has a login, if ACLs limit it. @returns False if they do not. */
+  /**
+   * Ensures that this client has a login.
+   *
+   * @returns False if ACLs do not apply to it, as for the super user.
+   */
   #logIn(): Promise<boolean> {
     return this.#isLimited ??= this.#identify();
   }
@@ -192,7 +200,7 @@ function isOwnEntry(acl: readonly Acl[], { id, perms: own }: Acl): boolean {
     addedPerms.every((perms) => acl.some((entry) => entry.id === id && entry.perms === perms));
 }
 
-/** @returns True if the ACL grants READ to the clients that an entry of another ACL names. */
+/** @returns True if the ACL grants READ to the given scheme and id. */
 function grantsRead(acl: readonly Acl[], { scheme, id }: Acl): boolean {
   return acl.some((entry) =>
     (entry.perms & Perms.read) !== 0 &&

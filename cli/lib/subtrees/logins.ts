@@ -13,7 +13,8 @@ export type Logins = readonly Identity[] | null;
  * @throws {ZkError} If the session has ended.
  */
 export async function readLogins(client: ZooKeeper): Promise<Logins> {
-  // ClickHouse Keeper ends the session on `whoAmI`. Zoon has its features, but also reports znode kinds.
+  // ClickHouse Keeper closes the session on `whoAmI`. Zoon has Keeper's features too, but unlike Keeper it
+  // reports znode kinds.
   if (await hasKeeperFeatures(client) && await kindOf(client, "/").catch(() => "refused") === null) {
     return null;
   }

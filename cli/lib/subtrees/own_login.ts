@@ -6,7 +6,7 @@ import { resolveStateFilePath } from "../kit/files/state_path.ts";
 
 export const ownUser = "zoon-restore";
 
-/** Used if the file cannot be written: then only this process knows the password. */
+/** A password known only to this process, used if the password file cannot be written. */
 let unsaved: string | undefined;
 
 /**
@@ -22,7 +22,7 @@ export function loadOwnLogin(env: Readonly<Record<string, string | undefined>> =
   return `${ownUser}:${password}`;
 }
 
-/** @returns The password, which is made if there is none; undefined if the file cannot be used. */
+/** @returns The password in the file, generated on first use; undefined if the file cannot be used. */
 function readPassword(file: string): string | undefined {
   try {
     mkdirSync(dirname(file), { recursive: true });

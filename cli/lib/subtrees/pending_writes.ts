@@ -23,7 +23,7 @@ export interface TargetZnode {
   readonly mzxid: number;
   readonly isEphemeral: boolean;
   readonly children: number;
-  /** The number of its next sequential child. */
+  /** The sequence number that the znode's next sequential child will get. */
   readonly sequence: number;
   /** The ACL; absent if it was not read. */
   readonly acl?: readonly Acl[];
@@ -49,11 +49,11 @@ interface Operation {
   readonly op: "check" | "create" | "setData" | "delete";
   readonly path: string;
   readonly data?: DataInput;
-  /** Only a create has options, and they always include an ACL. */
+  /** The options of a create, always including an ACL. Absent for other operations. */
   readonly options?: CreateOptions;
 }
 
-/** A transaction that remembers its operations, so that a plan which joins it can allow for them. */
+/** A transaction that records its operations, so that a plan added to it can take them into account. */
 export class PendingWrites implements Transaction {
   readonly #client: ZooKeeper;
   readonly #multi: Transaction;

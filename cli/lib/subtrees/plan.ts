@@ -18,7 +18,7 @@ import { computeNeededBufferBytes, multiBytesMax, noSize, type Size, WriteSizes 
 /** Maximum changes per batch of a non-atomic plan. Other clients wait while a server writes a batch. */
 const batchChangesMax = 2_000;
 
-/** A znode of the source, at its place in the target. */
+/** A source znode, and its path in the target. */
 export interface SourceZnode {
   readonly path: string;
   readonly znode: ZnodeContent;
@@ -30,7 +30,7 @@ export interface SourceZnode {
 export type Change =
   | SourceZnode & { readonly action: "create" }
   | {
-    /** `rewrite`: the znode has this data already. */
+    /** `rewrite` writes the data even though it is unchanged. */
     readonly action: "setData" | "rewrite";
     readonly path: string;
     readonly znode: ZnodeContent;
@@ -40,11 +40,11 @@ export type Change =
   | { readonly action: "delete"; readonly path: string; readonly old: TargetZnode }
   /** No change. If `version` is set and the multi has room, the multi checks that version. */
   | { readonly action: "same"; readonly path: string; readonly version?: number }
-  /** The reason is present if the source asks for a change that the plan does not make. */
+  /** The znode is left alone. `reason` is set if the source asks for a change that the plan skips. */
   | { readonly action: "keep"; readonly path: string; readonly reason?: "ephemeral" | "above" };
 
 export interface AclChange extends SourceZnode {
-  /** `keepAcl`: the ACL differs from that of the source, and stays. */
+  /** `keepAcl` means that the ACL differs from the source's, but is left unchanged. */
   readonly action: "setAcl" | "keepAcl";
   readonly oldAcl: readonly Acl[];
   readonly aclVersion: number;
@@ -55,7 +55,7 @@ export interface AclChange extends SourceZnode {
 }
 
 export interface Plan {
-  /** In the order of writing: the znodes of the source, then the deletes, children before their parents. */
+  /** The changes in write order: first the source's znodes, then the deletes (children before parents). */
   readonly changes: readonly Change[];
   /** The changes in groups that each fit into a multi. One group means that the plan is atomic. */
   readonly batches: readonly (readonly Change[])[];
@@ -77,7 +77,7 @@ export function isWrite({ action }: Change): boolean {
   return action !== "same" && action !== "keep" && action !== "keepAcl";
 }
 
-/** True if the target differs from the source here, whether or not the plan changes that. */
+/** True if the znode differs between target and source, whether or not the plan changes it. */
 export function isDrift(change: Change): boolean {
   if (change.action === "keep") return change.reason !== undefined;
   return change.action !== "same" && change.action !== "rewrite";

@@ -56,16 +56,16 @@ export interface PlanOptions {
    * - `inherit`: it stays, and a new znode gets the ACL of its parent, unless the source has one for it.
    */
   readonly acls: "replace" | "compare" | "keep" | "inherit";
-  /** Also delete what the source lacks. Ephemeral znodes stay, and so do the znodes above them. */
+  /** True to delete znodes that are not in the source, except ephemerals and their ancestors. */
   readonly deleteOthers?: boolean;
   /**
    * The source is a directory. It has no hidden names, so such znodes stay. As with Solr's `upconfig`,
    * missing parents of the target are created.
    */
   readonly isDirectory?: boolean;
-  /** True to refuse an ACL that lets nobody in. A copy of data from servers gets only a warning. */
+  /** True to refuse an ACL that grants access to nobody. A copy from a server only gets a warning. */
   readonly refusesLockout?: boolean;
-  /** Read the data and ACLs of what the plan replaces or deletes, to show them. */
+  /** True to read the data and ACLs of the znodes that the plan replaces or deletes, for display. */
   readonly isShown?: boolean;
   /** Earlier operations of the transaction that the plan will join. */
   readonly pending?: PendingWrites;
@@ -103,7 +103,7 @@ class Planner {
   readonly #childless = new Set<string>();
   /** Znodes whose ACL this session may not see in full. */
   readonly #hiddenAcls: string[] = [];
-  /** Znodes of the source that this session may not read. An interrupted run may have completed them. */
+  /** Target znodes that this session may not read. An interrupted run may already have written them. */
   readonly #closed = new Map<string, NoAuthError>();
   readonly #readAcls: (readonly Acl[])[] = [];
   #batches: ReadBatches | null = null;
@@ -184,7 +184,7 @@ class Planner {
     const { isDirectory } = this.#options;
     // A znode with null data counts as empty only if the source is a directory.
     if (below.some(({ data }) => !isDirectory || data !== null)) return;
-    // A source without children is not a mistake, as long as nothing is lost.
+    // Accept a source without children as long as applying it loses no data.
     const losses = root.data?.length ? ["delete"] : ["delete", "setData", "create"];
     if (!changes.some(({ action }) => losses.includes(action))) return;
     const lacks = isDirectory ? "no file that could be a child znode" : "no znode below its root";
@@ -350,7 +350,7 @@ class Planner {
     }
   }
 
-  /** @returns Undefined if this session may not read it, or the znode was deleted. */
+  /** @returns The znode's ACL; undefined if this session may not read it, or the znode was deleted. */
   async #peekAcl(path: string): Promise<readonly Acl[] | undefined> {
     return this.#options.pending?.findAcl(path) ?? await fetchAcl(this.#client, path).then(
       ({ acl }) => acl,
@@ -387,7 +387,7 @@ class Planner {
     });
   }
 
-  /** @returns The target and all below it, parents first. */
+  /** @returns The paths of the target and all its descendants, parents first. */
   async #listTarget(): Promise<string[]> {
     const { signal, pending } = this.#options;
     const closed: string[] = [];
@@ -396,7 +396,7 @@ class Planner {
     for (const path of closed) {
       if (this.#isSpared(path) || this.#isHidden(path) || this.#closed.has(path)) continue;
       if (await this.#parents.isBelowUnfinished(path)) continue;
-      // The error of this request tells the user the reason.
+      // Repeat the refused request, so that its error reaches the user.
       await this.#client.getChildren(path);
     }
     return [...new Set([...listed ?? [], ...pending?.listCreated(this.#target) ?? []])];
@@ -408,7 +408,7 @@ class Planner {
     const creates = changes.filter((change) => change.action === "create");
     const heirs = new Set(creates.filter(({ znode: { acl } }) => acl.length === 0 || isOpenAcl(acl)));
     const acls = new Map(creates.map(({ path, znode }) => [path, znode.acl]));
-    // The root of a chroot is created below a znode that this session cannot name.
+    // The parent of the chroot is outside this session's view, so its ACL cannot be inherited.
     if ([...heirs].some(({ path }) => path === "/")) {
       throw createZkError(ErrorCode.noNode, { op: "getAcl", path: "/" });
     }

@@ -7,7 +7,9 @@ import { isDrift, isWrite, type Plan } from "./plan.ts";
 
 const idBytes = 6;
 
-/** The cost of scrypt. The id gets into logs, and must not make it cheap to guess a password in the data. */
+/**
+ * The scrypt cost. Plan ids end up in logs, so they must not make it cheap to guess a password in the data.
+ */
 const guessingCost = 2 ** 10;
 
 /** A line that describes a step, and the data that it writes. */

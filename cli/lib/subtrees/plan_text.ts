@@ -22,7 +22,7 @@ const words = {
   same: { planned: "same", done: "same" },
 } as const;
 
-/** A change of a znode, a counter or a file. */
+/** A change to a znode, a sequence counter or a file. */
 export interface Step {
   readonly action: keyof typeof words;
   readonly path: string;

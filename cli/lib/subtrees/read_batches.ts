@@ -5,7 +5,7 @@
 import type { ReadResult, ZooKeeper } from "../../../mod.ts";
 import { waitForReconnect } from "./keeper_server.ts";
 
-/** Maximum znodes per request. Their data fits into a reply even if each has the largest size. */
+/** Maximum znodes per request. Their data fits into one reply even if every znode has the maximum size. */
 const batchMax = 48;
 
 /** Above this average data size, in bytes, one request per znode is cheaper. */
@@ -16,7 +16,7 @@ interface Wanted {
   readonly resolve: (result: ReadResult | null) => void;
 }
 
-/** @returns Null if there are few znodes: they do not justify a request that old servers lack. */
+/** @returns Null if there are too few znodes to justify a request type that old servers do not support. */
 export function createReadBatches(client: ZooKeeper, znodes: number): ReadBatches | null {
   return znodes > 4 * batchMax ? new ReadBatches(client) : null;
 }
@@ -25,7 +25,7 @@ export class ReadBatches {
   readonly #client: ZooKeeper;
   #wanted: Wanted[] = [];
   #isWorthIt = true;
-  /** The first request goes alone, to find out how large the data is. */
+  /** The first request, which is sent on its own to sample the size of the data. */
   #sample: Promise<void> | null = null;
 
   constructor(client: ZooKeeper) {

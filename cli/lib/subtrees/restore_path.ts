@@ -20,7 +20,7 @@ export interface RestoredPath {
   /** The connection string of the client. */
   readonly servers: string;
   readonly path: string;
-  /** The new path; undefined for the old one. */
+  /** The path to restore to; undefined to use the original path. */
   readonly to: string | undefined;
 }
 

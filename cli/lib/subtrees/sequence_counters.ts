@@ -37,7 +37,7 @@ export interface Counter {
   readonly to: number;
 }
 
-/** What a plan knows of a parent that exists. */
+/** The state of an existing parent znode, as read by the planner. */
 interface FoundParent {
   readonly sequence: number;
   readonly children: number;
@@ -97,7 +97,7 @@ export function planCounters(
     const count = (wanted: string) =>
       byParent.get(path)?.filter(({ action }) => action === wanted).length ?? 0;
     const [created, old] = [count("create"), found.get(path)];
-    // A guessed counter is advanced only for new children: the original may have had a lower one.
+    // Advance a guessed counter only if children are created: the original counter may have been lower.
     if ((znode.isSequenceGuessed && created === 0) || old?.isEphemeral || old?.refusal !== undefined) {
       return [];
     }

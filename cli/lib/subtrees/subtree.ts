@@ -47,7 +47,7 @@ export function isSameData(one: Uint8Array | null, other: Uint8Array | null, isF
   return one === other || (isFile && (one ?? other)!.length === 0);
 }
 
-/** True if a name in the relative path begins with a dot. A directory does not hold such znodes. */
+/** True if any name in the relative path begins with a dot. Directory exports omit such znodes. */
 export function isHidden(relativePath: string): boolean {
   return relativePath.includes("/.");
 }

@@ -27,11 +27,11 @@ import { kindOf, readKinds } from "./znode_kind.ts";
 const groupPathsMax = 32;
 const groupsInFlight = 8;
 
-/** A subtree that was read at `from`, and its new place. */
+/** A subtree that was read at `from`, and is to be written at `to`. */
 export interface Copy<Znode = ZnodeContent> {
   readonly from: string;
   readonly to: string;
-  /** Parents before their children. */
+  /** The znodes, with parents before their children. */
   readonly nodes: readonly Znode[];
 }
 

@@ -33,7 +33,7 @@ export interface FileOptions {
 }
 
 export interface DirectoryContent {
-  /** Parents before their children, without ACLs. Data is null only for a directory without its data file. */
+  /** The znodes, parents first, without ACLs. Data is null only for a directory that has no data file. */
   readonly znodes: ZnodeContent[];
   /** The hidden files and directories, which were not read. */
   readonly hidden: string[];

@@ -1,6 +1,6 @@
 /**
  * Sets and removes the ACLs that znodes have only during an apply, and knows at each moment which znodes may
- * have one. A znode is noted before its request is sent, and forgotten only after a reply.
+ * have one. A znode is recorded before its request is sent, and forgotten only after a reply.
  */
 import {
   type Acl,
@@ -20,7 +20,9 @@ const reconnectMs = 5_000;
 
 /** The znodes that may have neither their old ACL nor the new one. */
 export interface LeftAcls {
-  /** Znodes open only to clients that both ACLs allow to read, and to the client of the apply. */
+  /**
+   * Znodes accessible only to this client, and to clients that may read under both the old and the new ACL.
+   */
   readonly locked: readonly string[];
   /** Znodes with the new ACL, plus extra entries for the client of the apply. */
   readonly extended: readonly string[];
@@ -154,7 +156,7 @@ export class TemporaryAcls {
     });
   }
 
-  /** Unlike {@link forEachPipelined}, it waits for all requests in flight before it throws. */
+  /** Like {@link forEachPipelined}, but waits for all requests in flight before it throws. */
   async #forEach<T>(
     items: readonly T[],
     stops: (hasFailed: boolean) => boolean,
@@ -167,7 +169,7 @@ export class TemporaryAcls {
     if (errors.length > 0) throw errors[0];
   }
 
-  /** Replaces a temporary ACL. Its version makes it safe to repeat the request on the next connection. */
+  /** Replaces a temporary ACL. The version check makes it safe to retry after a reconnect. */
   async #replace(path: string, acl: readonly Acl[], version: number): Promise<void> {
     const client = this.#client;
     try {

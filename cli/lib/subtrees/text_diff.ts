@@ -3,7 +3,7 @@ import { formatDataExcerpt } from "../kit/text/data_excerpt.ts";
 import { formatCount, groupDigits } from "../kit/text/quantities.ts";
 import { showText, tryDecodeUtf8 } from "../kit/text/show.ts";
 
-/** Maximum number of added and removed lines. The time for a diff grows with its square. */
+/** Maximum number of added and removed lines. The time to diff is quadratic in this number. */
 const editsMax = 1_000;
 
 /** Characters of a long line that are shown before and after its change. */
@@ -57,7 +57,7 @@ export function fitsExcerpt(data: Uint8Array | null): boolean {
   return !text.endsWith(` bytes)`) && !text.includes("\t") && text.search(invisible) < 0;
 }
 
-/** Shortens long lines to their change, and makes invisible characters visible in the lines that change. */
+/** Trims long lines to the part that changed, and escapes invisible characters in changed lines. */
 function showLines(lines: readonly string[]): string[] {
   const partners = pairLines(lines);
   return lines.map((line, at) => {
@@ -78,7 +78,7 @@ function showChange(text: string, partner: string): string {
   return text.slice(start, end).includes("\t") ? shown.replaceAll("\t", "\\t") : shown;
 }
 
-/** @returns For each removed line the added line that takes its place, and the other way round. */
+/** @returns A map from the index of each removed line to the line that replaces it, and vice versa. */
 function pairLines(lines: readonly string[]): Map<number, string> {
   const partners = new Map<number, string>();
   let [removed, paired] = [[] as number[], 0];
@@ -92,7 +92,7 @@ function pairLines(lines: readonly string[]): Map<number, string> {
   return partners;
 }
 
-/** @returns The text from `start` to `end` and its context. */
+/** @returns The text from `start` to `end`, with some context on both sides. */
 function cutAround(text: string, start: number, end: number): string {
   if (text.length <= wholeChars) return text;
   const [from, to] = [Math.max(0, start - contextChars), end + contextChars];

@@ -25,7 +25,7 @@ export function* listZnodes(tree: DataTree, path: string): Generator<ZnodeConten
   }
 }
 
-/** @returns Null for an ephemeral. */
+/** @returns The znode's content; null if the znode is ephemeral. */
 export function readZnodeContent(
   { store, acls }: DataTree,
   ref: ZnodeRef,

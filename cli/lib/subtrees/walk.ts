@@ -27,7 +27,7 @@ const walkAheadMax = 20_000;
 /** Maximum number of znodes that the consumer gets at once. */
 const batchMax = 1_000;
 
-/** Longer lists are read without the children's Stats, which take 68 bytes each. */
+/** With more children than this, the list is read without their Stats, which take 68 bytes each. */
 export const childrenWithStatsMax = 200_000;
 
 /** In a walk by level, a znode with at least this many children counts as crowded. */
@@ -66,7 +66,7 @@ export function collectForbidden(paths: string[]): (error: unknown, path: string
 
 export interface Visited {
   readonly path: string;
-  /** 0 for the root. */
+  /** Depth below the root of the walk; 0 for the root. */
   readonly depth: number;
   /**
    * Null if the znode could not be read, or was not read. With `readsData` all are read, except at the last
@@ -231,7 +231,7 @@ class ReadAhead implements Disposable {
     this.#awaited = null;
   }
 
-  /** Pushes the successors of a known znode on the consumer's stack, and drops the references to them. */
+  /** Pushes a visited znode's next sibling and first child onto the consumer's stack, and unlinks them. */
   consume(visit: Visit, waiting: Visit[]): void {
     if (visit.nextSibling !== null) waiting.push(visit.nextSibling);
     if (visit.firstChild !== null) waiting.push(visit.firstChild);

@@ -34,7 +34,7 @@ const sequenceBytes = 10;
 
 export interface Size {
   readonly requestBytes: number;
-  /** An upper bound on the size in the txn. */
+  /** An upper bound on the number of bytes that the operations take in the txn. */
   readonly txnBytes: number;
 }
 
@@ -65,7 +65,7 @@ export class WriteSizes {
 
   /** Measures an operation in a multi. Only a create has options. */
   measure(path: string, data?: DataInput, { acl, ttlMs, sequential }: CreateOptions = {}): Size {
-    // The header, the length of the path, and a version or flags.
+    // The 17 bytes are the header, the length of the path, and the version or flags.
     let bytes = 17 + Buffer.byteLength(this.#chroot + path) + (ttlMs === undefined ? 0 : 8);
     if (data !== undefined) {
       bytes += 4 + (typeof data === "string" ? Buffer.byteLength(data) : data?.length ?? 0);

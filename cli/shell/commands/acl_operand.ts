@@ -4,7 +4,7 @@ import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 
-/** @returns What is wrong with an ACL. Omits details if it has a variable, which may hold a password. */
+/** @returns What is wrong with an ACL. Details are omitted if a variable in the ACL could hold a password. */
 export function describeAclFaults(word: Word): string {
   return word.hasValue ? `Not a valid ACL: ${word.quoted}` : parseAcl(word.text).complaints.join("\n");
 }

@@ -14,7 +14,7 @@ export interface Comparison {
   readonly found: Uint8Array | null;
   /** True if everybody may read the znode. */
   readonly isOpen: boolean;
-  /** Such as `has "a", not "b"`; null if the znode has the expected data. */
+  /** The mismatch, such as `has "a", not "b"`; null if the znode has the expected data. */
   readonly difference: string | null;
 }
 

@@ -146,7 +146,7 @@ function ttlDisabledError(error: UnimplementedError, path: string): CliError {
   );
 }
 
-/** @returns Milliseconds. */
+/** @returns The TTL in milliseconds. */
 function readTtl({ text }: Word): number {
   const ttlMs = /^[+-]?\d{1,19}$/.test(text) ? Number(text) : parseDuration(text, "ms");
   if (ttlMs !== null) return ttlMs;

@@ -54,7 +54,7 @@ function buildAnswer(call: DeleteCall, deleted: boolean): Answer {
   };
 }
 
-/** ZooKeeper 3.4 has the version as last argument. */
+/** Reads the version from `-v`, or from the last operand, where ZooKeeper 3.4 expects it. */
 function readExpectedVersion({ flags, operands }: DeleteCall): number {
   return flags.version ?? (operands.length === 1 ? -1 : readVersion(operands[1]));
 }

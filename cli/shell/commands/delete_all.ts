@@ -78,7 +78,7 @@ function deleteOneSubtree(path: string, batch: number | undefined, shell: Shell)
   });
 }
 
-/** Prints the paths of a subtree, unless the result is JSON. @returns Their number. */
+/** Prints the paths of a subtree, unless the result is JSON. @returns The number of paths. */
 async function list(root: string, isJson: boolean, shell: Shell): Promise<number> {
   let count = 0;
   await shell.printAll(async function* () {

@@ -9,7 +9,7 @@ import { describeForbiddenPaths } from "./ls.ts";
 /** Number of subtrees shown on a terminal without `-n`. */
 const shownByDefault = 20;
 
-/** The size of a subtree, with its root. */
+/** The size of a subtree, including its root. */
 type Size = { readonly path: string; bytes: number; znodes: number };
 
 /** Not in Apache's shell. */
@@ -45,7 +45,7 @@ export const duCommand = defineCommand({
     const progress = shell.progress();
     const forbidden: string[] = [];
     let sizes: Size[] = [];
-    /** The subtree sizes that include the current znode, indexed by depth. */
+    /** Running totals of the subtrees that contain the current znode, indexed by depth. */
     const above: Size[] = [];
     const batches = walk(shell.client, root, {
       signal: shell.signal,

@@ -64,7 +64,7 @@ function makeNameFilter(pattern: string | undefined): (path: string) => boolean 
   return (path) => whole.test(path.slice(path.lastIndexOf("/") + 1));
 }
 
-/** @returns The paths that match. With `--with-data`, each has its data. */
+/** @returns The matching paths, with their data if `--with-data` is set. */
 async function filterByContent(
   client: ZooKeeper,
   paths: readonly string[],

@@ -28,7 +28,7 @@ export const getCommand = defineCommand({
     const path = call.text(0);
     const { data, stat } = await shell.client.getData(path, { watch: makeWatchListener(call, shell) });
     const show = call.flags.hex ? hexDump : call.flags.base64 ? toBase64 : showData;
-    // As in Apache's shell, -b and -x encode the word "null".
+    // For null data, -b and -x encode the word "null", as Apache's shell does.
     const text = show(data ?? new TextEncoder().encode("null"));
     return {
       text: call.flags.raw ? data ?? "" : call.flags.stat ? `${text}\n${formatStat(stat)}` : text,

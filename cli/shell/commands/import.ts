@@ -30,7 +30,7 @@ import {
   reviewFlags,
 } from "./plan_report.ts";
 
-/** Imported lazily, because they would slow down the start of every command. */
+/** These modules are imported lazily, because they would slow down the start of every command. */
 const loadJson = () => import("../../lib/subtrees/subtree_json.ts");
 const loadDirectory = () => import("../../lib/subtrees/subtree_directory.ts");
 const loadPlanText = () => import("../../lib/subtrees/show_plan.ts");
@@ -92,7 +92,7 @@ export const importCommand = defineCommand({
       if (flags[flag] && !flags["dry-run"]) throw wrongUsage(`--${flag} needs --dry-run`);
     }
   },
-  // The command connects after it has read the source, which may take a long time.
+  // Reading the source may take a long time, so the command connects only afterwards.
   needsSession: false,
   async dryRun(call, shell) {
     const file = call.text(1) || "-";

@@ -2,10 +2,10 @@
 import { showText } from "../../lib/kit/text/show.ts";
 import type { ChildList } from "../../lib/subtrees/child_list.ts";
 
-/** A piece is yielded once it has this many characters. */
+/** Output is yielded in chunks of at least this many characters. */
 const pieceChars = 16 * 1024;
 
-/** A longer list is printed with one name per line: columns would be unreadable. */
+/** A list with more names than this is printed one name per line, since columns would be unreadable. */
 const columnNamesMax = 10_000;
 
 const gap = 2;

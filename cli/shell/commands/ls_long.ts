@@ -1,4 +1,4 @@
-/** The lines of `ls -l`. */
+/** Formats the output of `ls -l`. */
 import { NoAuthError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { formatDuration } from "../../lib/kit/text/quantities.ts";

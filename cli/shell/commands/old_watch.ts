@@ -5,10 +5,13 @@ import type { Word } from "../words.ts";
 
 const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-w] path" };
 
-/** Words that scripts for ZooKeeper 3.4 use to set a watch. That shell accepts any word. */
+/** Words that scripts for ZooKeeper 3.4 commonly use to set a watch. The 3.4 shell accepts any word. */
 const watchWords = /^(?:true|false|watch|\d)$/i;
 
-/** ZooKeeper 3.4 takes a second operand instead of `-w`. Most users who pass one mean a second path. */
+/**
+ * Defines the second operand that ZooKeeper 3.4 uses instead of `-w`. It triggers a warning, since most users
+ * who pass a second operand mean another path.
+ */
 export function defineOldWatchOperand(name: keyof typeof newForms): OperandSpec {
   const warning = ({ text }: Word) => {
     if (watchWords.test(text)) return formatOldWatchWarning(name);

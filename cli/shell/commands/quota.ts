@@ -231,7 +231,7 @@ async function removeLimit(client: ZooKeeper, path: string, key: QuotaKey): Prom
   await client.setData(quotaLimitsPath(path), limits.toString());
 }
 
-/** Removes limits and stats, then the parents that have no other quota below them. */
+/** Deletes a quota's limits and stats znodes, then those parents that have no other quota below them. */
 async function removeAll(client: ZooKeeper, path: string): Promise<void> {
   const own = `${quotaRoot}${path}`;
   const multi = client.multi();

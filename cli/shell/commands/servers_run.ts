@@ -28,7 +28,7 @@ export async function runStatus(
   shell: Shell,
 ): Promise<Answer> {
   const answer = await askStatus(hosts, timeoutMs);
-  // A session needs only one server, so the shell's servers need not include the leader.
+  // The shell may be given only some of the servers, so a list without the leader is not a failure.
   return await print({ ...answer, isGood: answer.isGood || answer.areAllLearners }, isJson, shell);
 }
 
@@ -46,7 +46,7 @@ export async function runEnsembleAction(order: Order, isJson: boolean, shell: Sh
   if (action === "down") return await print(await stopLocalEnsemble(dataDir), isJson, shell);
   const answer = await print(await runNodeAction(dataDir, action as NodeAction, ids, delayMs), isJson, shell);
   shell.onFault();
-  // A script is faster than an election: its next line would find no leader.
+  // Wait for the election to finish. Otherwise the next line of a script would find no leader.
   const endMs = performance.now() + settleMaxMs;
   while (
     !shell.signal.aborted && performance.now() < endMs &&

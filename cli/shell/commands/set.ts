@@ -87,7 +87,7 @@ async function setOrCreate(client: ZooKeeper, path: string, data: Uint8Array | n
   }
 }
 
-/** As {@link setOrCreate}, but sends the set and the create together. The server refuses one of them. */
+/** Like {@link setOrCreate}, but pipelines the set and the create. The server refuses one of the two. */
 async function setOrCreatePipelined(
   client: ZooKeeper,
   path: string,
@@ -100,6 +100,7 @@ async function setOrCreatePipelined(
   ]);
   if (set.status === "fulfilled") return set.value;
   if (create.status === "fulfilled") return create.value.stat;
-  // NodeExists: another client created the znode between the two. A second try could undo a later line.
+  // NodeExists means that another client created the znode between the set and the create. Do not retry: that
+  // could overwrite what a later line wrote.
   throw set.reason instanceof NoNodeError ? create.reason : set.reason;
 }

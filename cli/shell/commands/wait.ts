@@ -170,7 +170,7 @@ class Waiting {
       }
       return data === undefined ? null : (await compareData(client, path, data)).difference;
     } catch (error) {
-      // The znode was deleted after the first request, so that request's watch has fired.
+      // The znode was deleted after the `exists` request, so the watch of that request has fired.
       if (error instanceof NoNodeError) return "does not exist";
       throw error;
     }

@@ -3,7 +3,7 @@ import { defineCommand } from "../shell_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import type { Word } from "../words.ts";
 
-/** Apache's names of the modes. */
+/** The `addWatch` modes, keyed by their names in Apache's shell. */
 const modes: Readonly<Record<string, AddWatchMode>> = {
   PERSISTENT: "persistent",
   PERSISTENT_RECURSIVE: "persistentRecursive",

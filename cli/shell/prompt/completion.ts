@@ -3,7 +3,7 @@ import type { ShellCommand } from "../shell_command.ts";
 import { resolvePath } from "../place.ts";
 import { quoteWord, splitLine, Word } from "../words.ts";
 
-/** Lists the names of a znode's children. Empty also if the server cannot be asked. */
+/** Lists the names of a znode's children. The list is empty if the server is unreachable. */
 export type ListChildren = (path: string) => Promise<readonly string[]>;
 
 /** The completions that Tab offers. */
@@ -59,7 +59,7 @@ export async function complete(
   return isPath && typed === "" ? { hits: ["/"], replaced } : { hits: [], replaced };
 }
 
-/** @returns Paths that begin with `typed`. If `typed` itself is the only match, its children. */
+/** @returns The paths that begin with `typed`, or the children of `typed` if it is the only match. */
 async function completePath(typed: string, listChildren: ListChildren): Promise<string[]> {
   const slash = typed.lastIndexOf("/");
   const prefix = typed.slice(0, slash + 1);

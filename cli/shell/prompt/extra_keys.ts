@@ -9,7 +9,7 @@ import type { Interface, Key } from "node:readline";
 
 type KeyListener = (text: string | undefined, key: Key) => void;
 
-/** A long paste arrives in pieces. It counts as finished after this many ms without a key. */
+/** A long paste arrives in chunks. The paste is considered finished after this many ms without input. */
 const pasteEndMs = 200;
 
 /** The terminal functions that the extra keys need. */
@@ -18,7 +18,7 @@ export interface KeyHost {
   history(): readonly string[];
   /** False while a command runs. */
   isEditing(): boolean;
-  /** Draws the line again, since {@link ExtraKeys.prompt} has changed. */
+  /** Redraws the line after {@link ExtraKeys.prompt} has changed. */
   redraw(): void;
 }
 
@@ -52,7 +52,7 @@ export class ExtraKeys {
   #cut = "";
   #wasCutting = false;
 
-  /** Inserts itself between `input` and the editor, which must already be listening. */
+  /** Intercepts the key presses from `input` to the editor. The editor must already be listening. */
   constructor(input: NodeJS.ReadStream, editor: Interface, host: KeyHost) {
     this.#editor = editor;
     this.#host = host;
@@ -117,7 +117,7 @@ export class ExtraKeys {
     else if (cut !== "") this.#cut = cut;
   }
 
-  /** @returns False if the key ends the search. It then has its usual effect. */
+  /** @returns False if the key ends the search and should be handled as usual. */
   #handleSearchKey(search: Search, text: string | undefined, key: Key): boolean {
     if (isControl(key, "r")) {
       this.#showNextMatch(search, search.at + 1);

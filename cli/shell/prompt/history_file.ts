@@ -5,7 +5,7 @@ import { resolveStateFilePath } from "../../lib/kit/files/state_path.ts";
 /** Number of lines kept. A file with twice as many is cut to the newest lines. */
 export const historyLinesMax = 1000;
 
-/** Longest line kept, in characters. Longer ones hold pasted data. */
+/** Longest line that is saved, in characters. A longer line is usually pasted data. */
 const lineCharsMax = 4096;
 
 /**
@@ -52,7 +52,7 @@ export class HistoryFile {
     try {
       mkdirSync(dirname(this.#path), { recursive: true });
       appendFileSync(this.#path, `${line}\n`, { mode: 0o600 });
-      // A file that was created by other means may be readable for others.
+      // If another program created the file, it may be readable by other users.
       chmodSync(this.#path, 0o600);
     } catch {
       // Ignore the error. The home directory may be read-only, for example.

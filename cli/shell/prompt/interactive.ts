@@ -52,7 +52,10 @@ export async function runInteractive(options: ShellOptions): Promise<number> {
   return await new Terminal(options).run();
 }
 
-/** The line editor writes through the runtime's streams, so all other output must go that way, too. */
+/**
+ * The interactive shell's terminal. The line editor writes through the runtime's streams, so all other output
+ * must use them, too.
+ */
 class Terminal implements ShellOutput {
   isLost = false;
   readonly problem = null;
@@ -74,7 +77,7 @@ class Terminal implements ShellOutput {
   readonly #signalled = Promise.withResolvers<void>();
   /** The first signal that has asked this process to end. */
   #signal: NodeJS.Signals | undefined;
-  /** Line for which the shell asked whether to print a long list of completions. */
+  /** The line for which the shell last asked before printing a long list of completions. */
   #askedAbout: string | null = null;
 
   /** The editor's history, newest line first. */
@@ -164,7 +167,7 @@ class Terminal implements ShellOutput {
       await new Promise((done) => process.stderr.write(`${message}\n`, done));
       return exitCode;
     }
-    // The first screen of `zoon ensemble -- zoon shell`.
+    // Greet users of `zoon ensemble -- zoon shell` with some commands to try.
     if (namedDataDir !== undefined && this.#runner instanceof Interpreter) {
       this.print("Try: create -e /me, status, ensemble kill leader, stat /me. help lists more.\n");
     }
@@ -222,7 +225,7 @@ class Terminal implements ShellOutput {
   /** The user's shell has reset the terminal while this process was stopped. */
   #takeTerminal(): void {
     if (this.#isLent || this.#ended) return;
-    // Toggle raw mode: the runtime ignores a request for the mode that it set last.
+    // Turn raw mode off and on again: the runtime ignores the call if it believes the mode is already set.
     process.stdin.setRawMode(false);
     process.stdin.setRawMode(true);
     this.#redraw();
@@ -245,7 +248,7 @@ class Terminal implements ShellOutput {
     void this.#shell.idle.then(this.#end.resolve);
   }
 
-  /** Asks before a long list covers the screen: the next Tab on the same line prints it. */
+  /** Withholds a long list of completions until the user presses Tab again on the same line. */
   #limitCompletions(line: string, { hits, replaced }: Completion): [string[], string] {
     if (hits.length <= hitsShownMax || this.#askedAbout === line) return [[...hits], replaced];
     const start = findCommonPrefix(hits);

@@ -16,9 +16,9 @@ import type { Step } from "./transaction.ts";
 const noOutput = { isLost: false, problem: null, print() {}, warn() {}, keepUp() {} };
 
 export class DryRunShell extends ShellState implements DryRun {
-  /** Warnings of the current line. The caller removes them. */
+  /** The warnings for the current line. The caller clears the list after each line. */
   readonly warnings: string[] = [];
-  /** Local files that earlier lines write. */
+  /** Local files that earlier lines of the script would write. */
   readonly #written = new Set<string>();
   #hasWaited = false;
   #pending: readonly string[] = [];
@@ -52,7 +52,7 @@ export class DryRunShell extends ShellState implements DryRun {
     return Promise.resolve(steps.map(({ command, call }) => this.#answer(command, call)));
   }
 
-  /** Also called for a step of a transaction, which `run` never sees. */
+  /** Unlike `run`, this method is also called for the steps of a transaction. */
   override async withInput(command: ShellCommand, call: Call): Promise<Call> {
     this.#pending = call.pending;
     if (command.dryRun !== "runs") await command.dryRun?.(call, this);
@@ -61,7 +61,7 @@ export class DryRunShell extends ShellState implements DryRun {
 
   protected override async withFile(call: Call, file: string): Promise<Call> {
     const bytes = await this.peekInput(file);
-    // This only validates the data. The call is returned without it, since a transaction keeps its calls.
+    // Only validate the data. Do not attach it to the call, since a transaction keeps its calls in memory.
     if (bytes !== null) withFileData(call, bytes);
     return call;
   }

@@ -79,7 +79,7 @@ export class Interpreter implements LineRunner {
     return statement;
   }
 
-  /** Runs a line that was read, and waits until its result is written. */
+  /** Runs a parsed line, and waits until its result has been printed. */
   async run(statement: Statement | Mistake, line: Line): Promise<Outcome> {
     let outcome: Outcome;
     try {
@@ -128,7 +128,7 @@ export class Interpreter implements LineRunner {
     this.#transaction = null;
   }
 
-  /** To be called after the last script. */
+  /** Warns about each `--var` that no line has used. Call it after the last script. */
   warnOfUnused(): void {
     for (const name of this.#variables.unused) {
       this.#onWarning(`No line uses the value of --var ${name}`, null);
@@ -223,7 +223,7 @@ export class Interpreter implements LineRunner {
     return { text, json: () => ({ committed: steps.length }) };
   }
 
-  /** Runs a line from the history. That line replaces the `redo` in the history. */
+  /** Runs a line from the history again. In the history, that line replaces the `redo` command. */
   async #redo(index: number, line: Line): Promise<Outcome> {
     const { history } = this.shell;
     if (index >= history.length - 1) throw wrongUsage("Command index out of range");

@@ -15,7 +15,7 @@ export class ParentsAhead {
   /** The creates of parents that are in flight. Each resolves with its error, or with null. */
   readonly #inFlight = new Map<string, Promise<unknown>>();
 
-  /** Sends the creates of a znode's parents, then its own. @throws {ZkError} */
+  /** Pipelines the creates of a znode's parents, followed by the create of the znode. @throws {ZkError} */
   async create(
     client: ZooKeeper,
     path: string,
@@ -38,7 +38,9 @@ export class ParentsAhead {
     }
   }
 
-  /** Call this on any other write, which may delete a parent or change a permission. */
+  /**
+   * Forgets the creates in flight. Call it on any other write, which may delete a parent or change an ACL.
+   */
   forget(): void {
     this.#inFlight.clear();
   }

@@ -147,14 +147,14 @@ class Pipeline {
     this.#onOutcome = onOutcome;
   }
 
-  /** @returns True if the group is full. */
+  /** Adds a pipelined line to the current group of lines. @returns True if the group is full. */
   add(sent: Promise<Report>, bytes: number): boolean {
     this.printed = this.printed.then(() => sent).then((report) => this.#onOutcome(report()));
     this.#bytes += bytes;
     return ++this.#lines >= groupLinesMax || this.#bytes >= groupBytesMax;
   }
 
-  /** Starts a new group of lines. Resolves once all but the group that just ended are printed. */
+  /** Starts a new group of lines. Resolves once every group before the one just ended has been printed. */
   async nextGroup(): Promise<void> {
     const former = this.#formerGroup;
     this.#formerGroup = this.printed;

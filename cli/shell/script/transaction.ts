@@ -17,7 +17,7 @@ export interface Step extends Statement {
   readonly line: Line;
 }
 
-/** Thrown when one of its lines makes a transaction fail. Nothing was written. */
+/** Thrown when a line causes its transaction to fail. Nothing was written. */
 export class StepError extends Error {
   override name = "StepError";
   readonly line: Line;

@@ -20,7 +20,7 @@ const statFields = [
   "numChildren",
 ] as const satisfies readonly (keyof Stat)[];
 
-/** Fields by their names in lower case: those of `--json`, and those that `stat` prints. */
+/** Maps the lower-case field names of `--json` and of `stat` output to Stat fields. */
 const fields: ReadonlyMap<string, keyof Stat> = new Map([
   ...statFields.map((field) => [field.toLowerCase(), field] as const),
   ["dataversion", "version"],
@@ -29,20 +29,22 @@ const fields: ReadonlyMap<string, keyof Stat> = new Map([
 
 type Entry =
   | { readonly value: Kept & Pick<Value, "emptyPart" | "isPath"> }
-  /** Why the variable has no value. Using it is an error, so that `$name` is not stored as text. */
+  /**
+   * Why the variable has no value. Using such a variable is an error, so `$name` is never stored literally.
+   */
   | { readonly problem: string };
 
 export function isVariableName(text: string): boolean {
   return /^[A-Za-z_]\w*$/.test(text);
 }
 
-/** The names that a script has set. */
+/** The variables of a script. */
 export class Variables {
   readonly #entries = new Map<string, Entry>();
   /** The values of `--var` that no line has used, with their names. */
   readonly #unused = new Map<Entry | undefined, string>();
 
-  /** @param given The values of `--var`. */
+  /** @param given The variables set with `--var`. */
   constructor(given: ReadonlyMap<string, string> = new Map()) {
     for (const [name, data] of given) {
       const entry = { value: { data } };
@@ -51,7 +53,7 @@ export class Variables {
     }
   }
 
-  /** The names that are set. */
+  /** Iterates over the names of the variables. */
   [Symbol.iterator](): Iterator<string> {
     return this.#entries.keys();
   }

@@ -50,7 +50,7 @@ export function mayNeedWarning({ source: { quoted, unquoted } }: Word): boolean 
   return special.test(unquoted) || special.test(quoted);
 }
 
-/** @param names The variables that are set. */
+/** Finds likely mistakes in how a word was typed. @param names The names of the variables that are set. */
 export function findWordWarnings({ source }: Word, names: Iterable<string>): string[] {
   const { quoted, unquoted, unset } = source;
   const isJson = /^(?:\{["}]|\[)/.test(unquoted);

@@ -35,7 +35,7 @@ export function parseApacheCall(
   try {
     call = read();
   } catch (error) {
-    // A flag that only our shell has still works.
+    // Accept a flag that `zoon shell` supports and Apache's shell does not.
     if (!(error instanceof UnknownFlagError) || findFlag(command, error.word.split("=")[0]) === null) {
       throw error;
     }

@@ -1,4 +1,4 @@
-/** The commands of Apache's shell 3.9, as far as their syntax and messages differ from ours. */
+/** The commands of Apache's 3.9 shell, where their syntax or messages differ from ours. */
 import { NoNodeError, ZkError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
@@ -102,7 +102,7 @@ export const apacheCommands: ReadonlyMap<string, ApacheCommand> = new Map(Object
   } satisfies Record<string, ApacheCommand>,
 ));
 
-/** What Apache's shell prints before it says that a command is unknown. */
+/** @returns The usage text that Apache's shell prints for an unknown command. */
 export function apacheUsage(): string {
   const lines = Array.from(apacheCommands, ([name, { usage }]) => `\t${name} ${usage}`);
   return ["ZooKeeper -server host:port -client-configuration properties-file cmd args", ...lines].join("\n");
@@ -127,7 +127,10 @@ async function deleteRoot(call: Call, shell: Shell): Promise<Answer | null> {
   });
 }
 
-/** Sets each ACL, then lists the children. Stops at an ACL without `r`, but not at a rejected ACL. */
+/**
+ * Sets the ACL of each znode, then lists its children. An ACL without `r` stops the recursion; an ACL that
+ * the server rejects does not.
+ */
 async function setAclsSequentially(call: Call, shell: Shell): Promise<null> {
   const { client } = shell;
   const { acl } = parseAcl(call.text(1));

@@ -22,7 +22,7 @@ export interface ApacheCall {
   readonly operands: string[];
 }
 
-/** Apache's shell has no such flag. */
+/** Thrown for a flag that Apache's shell does not have. */
 export class UnknownFlagError extends CliError {
   readonly word: string;
 

@@ -8,7 +8,7 @@ import { parseProperties } from "../../../../src/quorum/properties.ts";
 import { readNamedText } from "../files/read_named_file.ts";
 import { tlsVariables } from "./tls_flags.ts";
 
-/** A setting of Apache's client, and the file or variable that has it. */
+/** A setting of Apache's client, and the file or variable that it came from. */
 export interface ClientSetting {
   readonly value: string;
   readonly where: string;
@@ -20,7 +20,7 @@ export type ClientSettings = (name: string) => ClientSetting | undefined;
 /** Variables with JVM flags, which `zkCli.sh` passes to Java. `JVMFLAGS` also applies to servers. */
 export const flagVariables = ["CLIENT_JVMFLAGS", "JVMFLAGS"] as const;
 
-/** `-DKEY=VALUE`, perhaps with quotes around all of it or around the value. */
+/** Matches `-DKEY=VALUE`, with optional quotes around the whole flag or around the value. */
 const flagPattern = /(^|\s)["']?-D([^\s=]+)=("[^"]*"|'[^']*'|\S*)/g;
 
 /** Kafka's name for `client.secure`. Its other names differ from ZooKeeper's only in case. */
@@ -53,7 +53,7 @@ export function readApacheClientSettings(
   return (name) => settings.get(name.toLowerCase());
 }
 
-/** @returns The client's limits for `jute.maxbuffer`; none without a valid one. */
+/** @returns The client's size limits from `jute.maxbuffer`; empty if that setting is missing or invalid. */
 export function readClientByteLimits(): Pick<ClientOptions, "requestBytesMax" | "replyBytesMax"> {
   const bytes = Number(readApacheClientSettings(process.env)("jute.maxbuffer")?.value);
   if (!Number.isInteger(bytes) || bytes < 1) return {};

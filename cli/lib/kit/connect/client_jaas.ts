@@ -52,7 +52,7 @@ export function readJaasUser(
   return parseLogin(namedPath, section, propertyOf, settings("server.principal")?.value);
 }
 
-/** @returns undefined if there is no such section. @throws {CliError} */
+/** @returns The login modules of a JAAS section; undefined if the section is missing. @throws {CliError} */
 function readLoginModules(
   path: string,
   section: string,

@@ -124,7 +124,7 @@ interface Files {
   readonly keyPassword: string;
 }
 
-/** @returns undefined if nothing asks for TLS. */
+/** @returns The TLS files to use; undefined if no setting enables TLS. */
 function findTlsFiles(environment: Environment): Files | undefined {
   const value = (name: keyof typeof tlsVariables) => environment[tlsVariables[name]] || undefined;
   const password = environment[passwordVariable] ?? "";
@@ -155,7 +155,7 @@ function findApacheTlsFiles(settings: ClientSettings): Files | undefined {
   const secure = settings("client.secure");
   if (secure === undefined || /^false$/i.test(secure.value)) return undefined;
   if (!/^true$/i.test(secure.value)) {
-    // Apache's client reads any other word as false, and connects without TLS.
+    // Apache's client would treat any other value as false, and silently connect without TLS.
     throw wrongUsage(`${secure.where}: client.secure=${secure.value} must be true or false`);
   }
   for (const [name, what] of Object.entries(missingChecks)) {
@@ -182,7 +182,7 @@ function findApacheTlsFiles(settings: ClientSettings): Files | undefined {
   };
 }
 
-/** A variable may hold PEM itself in place of a file's name, also in base64. */
+/** True if the value is PEM text, plain or base64-encoded, rather than a file name. */
 export function isPem(path: string): boolean {
   return /-----BEGIN |^LS0tLS1CRUdJTi/.test(path);
 }

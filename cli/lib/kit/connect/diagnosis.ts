@@ -10,7 +10,7 @@ import { getClientTls } from "./client_tls.ts";
 import { sendFourLetterWord, type WordAnswer } from "./four_letter_word.ts";
 import { deduplicateServers } from "./server_addresses.ts";
 
-/** How long each server may take, in ms. All are asked at the same time. */
+/** Timeout for each server, in ms. All servers are queried concurrently. */
 const askTimeoutMs = 1_500;
 
 /** Result for one server. */
@@ -104,7 +104,7 @@ const withoutProvider =
 
 function speaksTls({ host, port }: ServerAddress): Promise<boolean> {
   return new Promise((done) => {
-    // Only the handshake counts. Nothing is sent.
+    // This only tests whether the handshake succeeds. No data is sent.
     const socket = process.getBuiltinModule("node:tls").connect({
       ...makeDialOptions(host, port),
       rejectUnauthorized: false,

@@ -86,7 +86,7 @@ export function sendFourLetterWord(
   });
 }
 
-/** What a request is waiting for. */
+/** The stage that a request has reached. */
 type Step = "lookup" | "connect" | "answer";
 
 function describeSilence(step: Step, timeoutMs: number): string {

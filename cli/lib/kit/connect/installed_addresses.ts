@@ -38,7 +38,7 @@ export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): Insta
 
   const addressOf = (kind: "client" | "secureClient", member?: EnsembleMember): ClientAddress | undefined => {
     const port = Number(keys.get(`${kind}Port`));
-    // clientPortAddress and its secure twin apply only to this machine, not to the other members.
+    // clientPortAddress and secureClientPortAddress apply only to this machine, not to the other members.
     const host = member === self ? keys.get(`${kind}PortAddress`) ?? "" : "";
     return member?.[kind] ?? (port > 0 ? { host, port } : undefined);
   };
@@ -51,7 +51,7 @@ export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): Insta
     return address && hostAndPort(host, address.port);
   };
   const isSecure = kind === "secureClient";
-  // A certificate is for the server's name, and rarely for 127.0.0.1.
+  // With TLS, use the server's host name: certificates rarely cover 127.0.0.1.
   const own = named(self, isSecure ? self?.addresses[0].host : "");
   const all = servers.flatMap((each) => named(each, each.addresses[0].host) ?? []);
   const voters = servers.filter(({ observer }) => !observer).map((each) =>

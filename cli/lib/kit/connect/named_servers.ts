@@ -1,4 +1,4 @@
-/** Environment variable that names the servers for all commands, as `-s` does for one. */
+/** Environment variable that sets the default for `-s` in all commands. */
 export const serversVariable = "ZOON_SERVER";
 
 /** @returns The servers that the environment names; undefined if it names none. */

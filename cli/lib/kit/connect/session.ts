@@ -48,7 +48,7 @@ export async function waitForSession(
   const firstMs = evenIfRefused ? timeoutMs : Math.min(refusedTimeoutMs, timeoutMs);
   if (await isConnected(client, firstMs)) return null;
   const diagnosis = diagnose(servers);
-  // A silent server may delay the diagnosis. If a session opens meanwhile, do not wait for it.
+  // An unresponsive server may delay the diagnosis. Stop waiting for the diagnosis if a session opens.
   const findings = await Promise.race([diagnosis, client.connected().then(() => null, () => diagnosis)]);
   if (findings === null) return null;
   if (!evenIfRefused && findings.every(({ isLasting }) => isLasting)) return formatConnectFailure(findings);
@@ -125,7 +125,7 @@ export async function openSession(
   }
 }
 
-/** @returns One line for each server, and how to start one if there is none at the default address. */
+/** @returns One line per server, plus advice on starting a server if none listens at the default address. */
 export function formatConnectFailure(findings: readonly Finding[]): string {
   const isNoneHere = findings.every(({ server, nothingListens }) =>
     nothingListens && /^(localhost|127\.0\.0\.1):2181$/.test(server)

@@ -31,9 +31,9 @@ export interface TargetFlags {
 }
 
 export interface TargetOptions {
-  /** True for `zkCli.sh`, which looks for no ensemble in other directories. */
+  /** True for `zkCli.sh`, which does not search other directories for an ensemble. */
   readonly isZkCli?: boolean;
-  /** True to name an ensemble in another directory even if stderr is not a terminal. */
+  /** True to print a notice about an ensemble in another directory even if stderr is not a terminal. */
   readonly isVerbose?: boolean;
   /** Finds the servers to use if there is no local ensemble. Default: {@link findInstalledServer}. */
   readonly findOthers?: () => string | Promise<string>;
@@ -49,7 +49,7 @@ export interface Target {
   findEnsemble(): Promise<string | undefined>;
 }
 
-/** @throws {CliError} If a directory is named, and its ensemble does not run. */
+/** Chooses the servers to use. @throws {CliError} If the ensemble in the given directory is not running. */
 export async function chooseTarget(flags: TargetFlags, options: TargetOptions = {}): Promise<Target> {
   const hasFlag = flags.server !== undefined || flags.dataDir !== undefined;
   const { server, dataDir } = hasFlag ? flags : { server: readServersVariable(), dataDir: namedDataDir };
@@ -77,7 +77,8 @@ export async function chooseTarget(flags: TargetFlags, options: TargetOptions = 
     return toTarget(other);
   }
   const servers = (dataDir && here?.servers) || await (options.findOthers ?? findInstalledServer)();
-  // The named ensemble may be about to start. But a server that is already listening does not belong to it.
+  // The named ensemble may be about to start. But if a server already listens on its address, that server
+  // belongs to something else.
   if (dataDir !== undefined && (here === undefined ? typeof other === "object" : await isPortUsed(here))) {
     throw failure(`ZOON_ENSEMBLE_DIR: ${problem}, and another server has the address ${servers}`);
   }
@@ -106,10 +107,10 @@ export async function chooseEnsemble(): Promise<string | undefined> {
   return other.dataDir;
 }
 
-/** The directory that was last named on stderr. */
+/** The ensemble directory that was last printed to stderr. */
 let toldDataDir: string | undefined;
 
-/** Names the ensemble on stderr, once, unless it is in the default directory. */
+/** Prints to stderr which ensemble is in use, once, unless it is in the default directory. */
 export function printEnsembleNotice(dataDir: string, reason?: string): void {
   if (dataDir === defaultDataDir || dataDir === toldDataDir) return;
   toldDataDir = dataDir;
@@ -135,7 +136,7 @@ function toTarget({ servers, dataDir }: FoundEnsemble): Target {
   return { servers, findEnsemble: () => Promise.resolve(dataDir) };
 }
 
-/** @returns The directory of the running ensemble that has these addresses; undefined if none has. */
+/** @returns The directory of the running ensemble that owns these addresses; undefined if there is none. */
 async function findOwner(servers: string): Promise<string | undefined> {
   for (const dataDir of new Set([defaultDataDir, usualDataDir])) {
     const ensemble = await readEnsemble(dataDir);

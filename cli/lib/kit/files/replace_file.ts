@@ -21,7 +21,7 @@ export function replaceFile(path: string, text: string, mode: number): void {
   } catch (error) {
     rmSync(partial, { force: true });
     const { code = "" } = error as NodeJS.ErrnoException;
-    // The file may be writable although its directory is not, or be mounted into a container by itself.
+    // Fall back to writing in place: the directory may be read-only, or the file may be a bind mount.
     if (present === undefined || !["EACCES", "EROFS", "EBUSY"].includes(code)) throw error;
     writeFileSync(target, text);
   }

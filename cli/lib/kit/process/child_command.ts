@@ -140,7 +140,7 @@ export class ChildCommand implements Disposable {
     await this.#process.exited;
     clearInterval(timer);
     terminal.takeFrom(this.#process.pid);
-    // Ctrl-C is meant for the whole job, such as a script that runs zoon.
+    // Pass Ctrl-C on to zoon's own process group, which may include a script that runs zoon.
     const { signalCode } = this.#process;
     if (signalCode === "SIGINT" || signalCode === "SIGQUIT") process.kill(0, signalCode);
     return this.#exitCode;
@@ -151,7 +151,7 @@ export class ChildCommand implements Disposable {
     const { pid } = this.#process;
     terminal.takeFrom(pid);
     process.kill(0, "SIGTSTP");
-    // This timer fires when the shell continues zoon, by `fg` or `bg`.
+    // This timer fires once the shell resumes zoon with `fg` or `bg`.
     setTimeout(() => {
       if (!this.#mayContinue()) return;
       terminal.giveTo(pid);

@@ -11,7 +11,7 @@
 import { quoteForShell } from "../text/shell_word.ts";
 import { getOwnCommand } from "../self.ts";
 
-/** The name of zoon is in a variable, so that `pkill -f zoon` does not match the guard. */
+/** The guard's script. It gets zoon's name from a variable, so that `pkill -f zoon` does not match it. */
 const script = `trap '' HUP INT TERM
 read -r pid || exit
 read -r _
@@ -22,7 +22,7 @@ kill -s KILL -- "-$pid"`;
 export class CommandGuard implements Disposable {
   readonly #shell: Bun.Subprocess<"pipe", "ignore", "ignore">;
 
-  /** To be called before the command starts. @returns Null if the system has no shell. */
+  /** Starts the guard. Call it before the command starts. @returns Null if the system has no shell. */
   static start(): CommandGuard | null {
     try {
       return new CommandGuard();

@@ -44,7 +44,7 @@ const readLock = /(__READ__|__rlock__)[-\d]+$/;
 
 /** One run of a command such as `zoon lock`: its session, the signals it gets, and the command it runs. */
 export class HeldRun implements AsyncDisposable {
-  /** Aborts when zoon was asked to end. */
+  /** Aborts when zoon receives a termination signal. */
   readonly signal: AbortSignal;
   readonly #flags: ClientFlags;
   readonly #waitMs: number;

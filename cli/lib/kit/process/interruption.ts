@@ -6,7 +6,7 @@ import { constants } from "node:os";
  */
 const repeatMs = 100;
 
-/** If a command takes longer than this to stop, it prints why. In ms. */
+/** How long a command may take to stop, in ms, before it prints why it is still running. */
 const quietMs = 300;
 
 /** Message for a command that was interrupted when only its last writes were left. */

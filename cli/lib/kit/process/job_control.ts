@@ -45,11 +45,11 @@ export class TerminalControl {
 
   private constructor(libc: Libc) {
     this.#libc = libc;
-    // A process of a background group that changes the foreground group would be stopped.
+    // Ignore SIGTTOU, which would stop a background process that changes the foreground group.
     libc.signal(SIGTTOU, ignored);
   }
 
-  /** Gives the terminal to another process group, if zoon's own group has it. */
+  /** Gives the terminal to another process group, if zoon's group is in the foreground. */
   giveTo(group: number): void {
     this.#passTerminal(this.#libc.getpgrp(), group);
   }

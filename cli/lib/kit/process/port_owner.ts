@@ -4,9 +4,9 @@ import { readSystemFile } from "../../../../src/io/process/system_file.ts";
 /** A process that uses a port. */
 export interface PortOwner {
   readonly pid: number;
-  /** Its executable's name. */
+  /** The name of the process's executable. */
   readonly name: string;
-  /** The port belongs to a connection that the process opened, and is free when that is closed. */
+  /** True if the port belongs to an outgoing connection, and so becomes free when that connection closes. */
   readonly outgoing?: true;
 }
 
@@ -47,7 +47,7 @@ function findOwnerWithSystemTool(port: number): PortOwner | undefined {
       encoding: "utf8",
       timeout: 5000,
     }).stdout ?? "";
-  // A listener has no remote port. The word for its state depends on the language of Windows.
+  // Match a listener by its remote port of 0, since Windows localizes the word for the state.
   const [, pid, name = "unknown program"] =
     (process.platform === "win32"
       ? new RegExp(`^ *TCP +\\S+:${port} +\\S+:0 +\\S+ +(\\d+)`, "m").exec(outputOf("netstat", "-ano"))

@@ -22,7 +22,7 @@ export class ProcessGroups {
 
   /** Signals all process groups; signal 0 only probes the known ones. @returns False if all have ended. */
   sendToAll(signal: NodeJS.Signals | 0): boolean {
-    // Search before the signal: a process whose parent has ended is no longer a descendant.
+    // Find the descendants before signalling: once a parent has exited, its children cannot be traced.
     if (signal !== 0) this.#findOthers();
     for (const group of this.#others) if (!trySend(-group, signal)) this.#others.delete(group);
     return this.sendToFirst(signal) || this.#others.size > 0;

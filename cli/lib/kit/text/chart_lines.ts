@@ -13,10 +13,10 @@ export interface TimeSpan {
 }
 
 const spanMs = { min: 30_000, max: 180_000 };
-/** Charts leave out the samples before a longer gap than this, as occurs while no browser is open. */
+/** Charts drop all samples before a gap longer than this, in ms. Such gaps occur while no browser is open. */
 const pauseMs = 10_000;
 
-/** @returns The last three minutes, or less if the samples cover less, but at least half a minute. */
+/** @returns The time range that the latest samples cover, clamped to between 30 seconds and 3 minutes. */
 export function chooseTimeSpan(timesMs: readonly number[]): TimeSpan {
   const times = timesMs.toSorted((one, other) => one - other);
   const endMs = times.at(-1) ?? 0;
@@ -41,7 +41,7 @@ const gapMs = 5_000;
 /** Length of the line for a point without neighbours. */
 const dash = 3;
 
-/** @returns An SVG path in a box of this size. A gap in the figures is a gap in the line. */
+/** @returns An SVG path scaled to the given box. Missing samples leave a gap in the line. */
 export function buildSvgPath(
   points: readonly Point[],
   span: TimeSpan,
@@ -59,7 +59,7 @@ export function buildSvgPath(
   }).join("");
 }
 
-/** @returns The value at a time, or the newest one; null if there is none near it. */
+/** @returns The value at `atMs`, or the latest value if `atMs` is null. Null if no sample is close enough. */
 export function valueAt(points: readonly Point[], atMs: number | null): number | null {
   if (atMs === null) return points.at(-1)?.value ?? null;
   const point = points.findLast((each) => each.atMs <= atMs);

@@ -1,4 +1,4 @@
-/** @returns A 64-bit number as Java's `Long.toHexString` writes it, with `0x` before it. */
+/** Formats a 64-bit number like Java's `Long.toHexString`, with a `0x` prefix. */
 export function hex(value: number | bigint): string {
   return `0x${value < 0 ? BigInt.asUintN(64, BigInt(value)).toString(16) : value.toString(16)}`;
 }

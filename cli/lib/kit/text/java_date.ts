@@ -3,7 +3,7 @@
 const days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
-/** Together these locales have short names for most time zones. Each has only those of its own region. */
+/** Locales to search for a time zone's abbreviation. Each locale knows only the zones of its own region. */
 const zoneLocales = ["en-US", "en-GB", "en-AU", "en-NZ", "en-IN", "en-ZA", "ja-JP", "ko-KR"];
 
 /**

@@ -1,4 +1,4 @@
-/** @returns `81 MB`, `1.5 GB`. */
+/** Formats a size, such as `81 MB` or `1.5 GB`. */
 export function formatBytes(bytes: number): string {
   const units = ["bytes", "KB", "MB", "GB", "TB"];
   let unit = 0;
@@ -10,7 +10,7 @@ export function formatBytes(bytes: number): string {
   return `${value < 10 && unit > 0 ? value.toFixed(1) : Math.round(value)} ${units[unit]}`;
 }
 
-/** @returns At most two units: `3 d 4 h`, `2 min 5 s`, `12 s`. */
+/** Formats a duration with at most two units, such as `3 d 4 h`, `2 min 5 s` or `12 s`. */
 export function formatDuration(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   const units: readonly (readonly [string, number])[] = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]];
@@ -23,7 +23,7 @@ export function formatDuration(ms: number): string {
   return rest === 0 ? head : `${head} ${rest} ${nextName}`;
 }
 
-/** @returns `12,345`. */
+/** Formats a number with thousands separators, such as `12,345`. */
 export function groupDigits(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
 }
@@ -33,7 +33,7 @@ export function nounFor(count: number, one: string, many = `${one}s`): string {
   return count === 1 ? one : many;
 }
 
-/** @returns `1 child`, `1,200 children`. */
+/** Formats a count with its noun, such as `1 child` or `1,200 children`. */
 export function formatCount(count: number, one: string, many?: string): string {
   return `${groupDigits(count)} ${nounFor(count, one, many)}`;
 }

@@ -1,4 +1,4 @@
-/** @returns A word as one types it in this system's shell: in quotes if it needs them. */
+/** Quotes a word for this system's shell, if it needs quotes. */
 export function quoteForShell(text: string): string {
   if (process.platform === "win32") {
     return /^[\w./\\@+=:-]+$/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;

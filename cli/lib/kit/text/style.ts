@@ -16,7 +16,7 @@ export function isCursorTerminal(): boolean {
   return isatty(1) && process.env.TERM !== "dumb";
 }
 
-/** @returns Colours if stdout is a terminal and NO_COLOR is not set. */
+/** @returns A styler that adds colours if `screen` is true and NO_COLOR is not set. */
 export function chooseStyler(screen: boolean): Paint {
   return screen && !process.env.NO_COLOR ? colored : plain;
 }

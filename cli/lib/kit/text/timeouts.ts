@@ -8,7 +8,7 @@ const plausibleMsMin = 100;
 
 const units = [["h", 3_600_000], ["min", 60_000]] as const;
 
-/** @returns `300 ms`, `1.5 s`, `10 min`. */
+/** Formats a timeout, such as `300 ms`, `1.5 s` or `10 min`. */
 export function formatTimeout(ms: number): string {
   if (ms < 1000) return `${ms} ms`;
   const [name, size] = units.find(([, size]) => ms % size === 0) ?? ["s", 1000];

@@ -2,12 +2,12 @@
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { wrongUsage } from "../errors.ts";
 
-/** A leader's clock may be ahead of this one. */
+/** How far in the future a time may be, in ms, since the leader's clock may be ahead of the local clock. */
 const clockSkewMs = 60_000;
 
 /**
  * @returns Milliseconds since 1970.
- * @throws {CliError} If it is no time, or in the future.
+ * @throws {CliError} If the text is not a time, or the time is in the future.
  */
 export async function readTime(text: string, nowMs: number = Date.now()): Promise<number> {
   const timeMs = await parseTime(text.trim(), new Date(nowMs));
@@ -30,7 +30,7 @@ export function showTime(timeMs: number): string {
   return new Date(timeMs + minutes * 60_000).toISOString().replace("Z", zone);
 }
 
-/** @returns True for a time that {@link readTime} takes, a zxid, or `now`. */
+/** @returns True if the text is a zxid, `now`, or a time in a format that {@link readTime} accepts. */
 export async function isMoment(text: string): Promise<boolean> {
   return readZxid(text) !== null || await parseTime(text.trim(), new Date()) !== null;
 }

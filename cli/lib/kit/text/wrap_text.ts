@@ -13,12 +13,12 @@ export function wrapText(text: string, width: number): string[] {
   return [...lines, line];
 }
 
-/** @returns The width of help: that of the terminal, or 80 columns in a pipe. */
+/** @returns The width for help text: the terminal's width, or 80 columns in a pipe. */
 export function helpWidth({ columns }: { readonly columns?: number } = process.stdout): number {
   return columns || 80;
 }
 
-/** Fits help to a width: rewraps paragraphs that have too long a line, and wraps long indented lines. */
+/** Fits help text to a width: rewraps paragraphs with an overlong line, and wraps long indented lines. */
 export function fitText(text: string, width: number): string {
   const lines: string[] = [];
   let paragraph: string[] = [];
