@@ -29,7 +29,7 @@ Commands:
 
 Exit code: 0 done, 1 refused or failed, 2 wrong usage, 130 stopped by a signal. 3 means that the reply
 to a write was lost, so it may have been done. For exists, expect and wait, 1 means no, and 3 that the
-server could not be asked.
+server could not be reached.
 
 Examples:
   $ zoon shell ls /

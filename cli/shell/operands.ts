@@ -41,7 +41,7 @@ export const ifExistsFlag = {
 } as const satisfies FlagTable;
 
 export const ifDifferentFlag = {
-  "if-different": { about: "Write only data that differs, so that no watch fires without a change" },
+  "if-different": { about: "Write only if the data differs, so that watches do not fire needlessly" },
 } as const satisfies FlagTable;
 
 /** The flags of commands with an operand of kind `data`. */

@@ -354,7 +354,7 @@ function findOperandWarnings(
       ? undefined
       : `$${word.emptyPart} in the ${name} is empty or blank`,
     isLine === true && word.bare.startsWith("#")
-      ? `# begins the ${name} here, not a comment; if that is meant, put the word in quotes`
+      ? `# is the start of the ${name} here, not a comment; if this is intended, put the word in quotes`
       : undefined,
   ].filter((each) => each !== undefined);
 }
@@ -375,7 +375,7 @@ function helpWithOperandsError({ name, operands }: ShellCommand, words: readonly
   const hasValue = words.slice(0, -1).some(({ text }) => text === "-h");
   const asHost = hasValue ? `\nTo name a server: zoon shell -s HOST ${name} …` : "";
   return wrongUsage(
-    `Nothing was done, since -h asks for help. To read it, run: help ${name}${asData}${asHost}`,
+    `Nothing was done, since -h asks for help. To read the help, run: help ${name}${asData}${asHost}`,
   );
 }
 

@@ -40,7 +40,7 @@ export function refuseEmptyVariable({ emptyPart }: Word): void {
 /** @returns A warning if a path may name a different znode than the user intended. */
 export function findPathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
   const warnings = unquoted.includes("*")
-    ? ["* in a path is part of the name, not a pattern; if that is meant, put the path in single quotes"]
+    ? ["* in a path is part of the name, not a pattern; if this is intended, put the path in single quotes"]
     : [];
   for (const use of uses) {
     const problem = use.value.isPath === true ? null : findValueProblem(use, text, place);

@@ -121,9 +121,9 @@ function explainCommandNeedsNoFlag([first = "COMMAND", ...rest]: readonly string
   const line = [first, ...rest.map(quoteForShell)].join(" ");
   // Do not echo a password: the message may end up in a log.
   if (/addauth|digest/i.test(line) || /[;\n]/.test(line)) {
-    return "A command needs no flag: zoon shell COMMAND. For several, use a file with one per line: zoon shell -f FILE";
+    return "Pass a command without a flag: zoon shell COMMAND. For several commands, use a file with one per line: zoon shell -f FILE";
   }
-  return `A command needs no flag, and no quotes around it: zoon shell ${line}`;
+  return `Pass the command without a flag and without quotes: zoon shell ${line}`;
 }
 
 /** Moves a `--server` flag in front of the command, unless it comes after `--`. */

@@ -298,7 +298,7 @@ export class ShellState implements Shell {
   protected takeStdin(): void {
     if (this.host.source === "stdin" || this.isPrompt) {
       throw wrongUsage(
-        "Standard input holds the commands, so it cannot hold data; run the script with -f",
+        "Standard input holds the commands, so data cannot be read from it; run the script with -f",
       );
     }
     if (this.#hasTakenStdin) {

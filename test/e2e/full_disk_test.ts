@@ -104,7 +104,7 @@ test.skipIf(whyNot !== undefined)(
       expect(out).toContain(`${address}: its disk is full (ENOSPC): writes fail`);
       const shell = await runShell(["-s", address, "create", "/from-the-shell", "x".repeat(50_000)]);
       expect(shell.err).toStartWith(
-        "KeeperErrorCode = SystemError for /from-the-shell\nThe server could not write /from-the-shell: its disk is full or failing.",
+        "KeeperErrorCode = SystemError for /from-the-shell\nThe server could not write /from-the-shell: its disk is full or failing,",
       );
       expect((await session.exists(`/full-${round}-more`)).name).toBe("NONODE");
       for (const [path, data] of kept) expect((await session.getData(path)).body.text).toBe(data);

@@ -119,7 +119,7 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
       return !ended.out.includes("does not answer") && ended;
     });
     expect(without.code).toBe(1);
-    expect(without.out).toContain("is read-only at the moment; zoon shell -r accepts that");
+    expect(without.out).toContain("is read-only at the moment; use zoon shell -r to connect anyway");
     await survivor.heal();
     expect(run("-r", "set", "/ro", "fourth").code).toBe(0);
   });

@@ -83,7 +83,7 @@ const explained: ReadonlySet<number> = new Set([
 const remedies: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.sessionClosedRequireSaslAuth,
-    "The ensemble serves only clients that log in with a scheme that its servers require: " +
+    "The ensemble requires clients to authenticate with a specific scheme: " +
     "add --auth sasl:USER:PASSWORD, --auth digest:USER:PASSWORD, --jaas FILE, or --cert FILE",
   ],
 ]);

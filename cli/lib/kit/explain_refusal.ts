@@ -57,7 +57,7 @@ async function explainByAskingServer(error: ZkError, client: ZooKeeper): Promise
       const owner = await findQuotaOwner(client, path);
       return owner === null
         ? null
-        : `${path} would exceed the quota of ${owner}; listquota ${owner} prints limits and use`;
+        : `${path} would exceed the quota of ${owner}; listquota ${owner} prints its limits and usage`;
     }
     default:
       return null;
@@ -122,23 +122,23 @@ function explainLocally(error: ZkError): string | null {
       return `The server does not accept this ACL for ${path}. Entries are world:anyone:perms, ` +
         "digest:user:hash:perms, ip:address:perms, or auth::perms after addauth";
     case ErrorCode.systemError:
-      return `The server could not write${path === null ? "" : ` ${path}`}: its disk is full or failing. ` +
-        "Or the tree has reached maxTreeBytes, or the parent has no sequence numbers left. " +
-        "zoon status tells which; reads still work";
+      return `The server could not write${path === null ? "" : ` ${path}`}: its disk is full or failing, ` +
+        "the tree has reached maxTreeBytes, or the parent has no sequence numbers left. " +
+        "zoon status shows the cause; reads still work";
     case ErrorCode.notReadOnly:
       return "This server is read-only at the moment: it cannot reach a quorum, or is a copy made by zoon mirror";
     case ErrorCode.noWatcher:
       return `This session has no such watch on ${path}`;
     case ErrorCode.ephemeralOnLocalSession:
       return "This session is local, and the server lets only global sessions create ephemeral znodes: " +
-        "localSessionsUpgradingEnabled=true in its zoo.cfg changes that";
+        "localSessionsUpgradingEnabled=true in its zoo.cfg lifts this restriction";
     case ErrorCode.reconfigDisabled:
       return "Reconfiguration is off on this ensemble; reconfigEnabled=true in every zoo.cfg turns it on";
     case ErrorCode.unimplemented:
       if (op === "reconfig") {
         return "reconfig: only an ensemble can be reconfigured, and this server runs standalone, or is older than ZooKeeper 3.5";
       }
-      return `${op}: this server is too old for it, or has it switched off`;
+      return `${op}: this server is too old for this operation, or has disabled it`;
     case ErrorCode.authFailed:
       return `Authentication failed, and the session has ended: ${reason.replace(/ \(AUTHFAILED\)$/, "")}`;
     case ErrorCode.connectionLoss:

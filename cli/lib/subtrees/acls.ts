@@ -81,7 +81,7 @@ export function showAclChange(
   return `${old}${separator}${now}${old === now ? " (another password)" : ""}`;
 }
 
-export const hiddenHashProblem = "has x in place of a password's hash: export it with the admin permission";
+export const hiddenHashProblem = "has x instead of a password hash: export it with the admin permission";
 
 /**
  * Servers accept an entry that no client can match, such as a password in place of its hash. That is refused

@@ -59,8 +59,8 @@ function* describeLeftAcls({ state: { locked, extended } }: ApplyError): Generat
   if (locked.length > 0) {
     yield `${
       formatCount(locked.length, "znode")
-    } may be locked: a temporary ACL keeps out the users of the old ACL ` +
-      "and of the new one";
+    } may be locked: a temporary ACL denies access to users of both the old ` +
+      "and the new ACL";
   }
   if (extended.length > 0) {
     yield `${
@@ -77,7 +77,7 @@ function describeState(error: ApplyError, context: ApplyContext): string {
   if (writes.length === 0 && done < plan.changes.length && !hasLeftAcls && !isMultiUnanswered) {
     // A restored ACL has a new version, and the version is part of the plan's id.
     const isIdStale = context.wasReviewed === true && setsAcls;
-    const undone = isOutcomeUnknown(error) ? ": the old ACLs are back" : "";
+    const undone = isOutcomeUnknown(error) ? ": the old ACLs were restored" : "";
     return `Nothing was written${undone}${isIdStale ? ". --plan may need the id of a new --dry-run" : ""}`;
   }
   const sentences: string[] = [];
@@ -96,7 +96,9 @@ function describeState(error: ApplyError, context: ApplyContext): string {
     const who = plan.parents.hasOwnLogin
       ? "as this user on this machine, without a login"
       : "with the same login";
-    sentences.push(context.aclRemedy ?? `That also repairs these ACLs, if it runs ${who}`);
+    sentences.push(
+      context.aclRemedy ?? `Doing so also repairs these ACLs, provided that the command runs ${who}`,
+    );
   }
   if (setsAcls) {
     sentences.push("If a new ACL denies access on the next run, add a second --auth that the ACL allows");

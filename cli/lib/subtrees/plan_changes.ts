@@ -230,7 +230,7 @@ class Planner {
       "These znodes keep an ACL that differs from the source; --acls applies it, --no-acls ignores it":
         listKept("keepAcl"),
       "ACLs not compared in full, as that needs the admin permission": this.#hiddenAcls.sort(),
-      "Not compared, as this login may not read them; the interrupted run has completed them": [
+      "Not compared, as this login may not read them; the interrupted run already wrote them": [
         ...this.#closed.keys(),
       ].sort(),
       'These ACLs have an entry that lets nobody in. A digest needs the hash that "zoon shell digest" prints':

@@ -146,7 +146,7 @@ function describeLoss({ path, from, to }: Counter, reason: string): string {
 function shortenLossList(losses: string[]): string[] {
   const more = losses.length - namedMax;
   return more > 1
-    ? [...losses.slice(0, namedMax), `The same holds for ${groupDigits(more)} more znodes`]
+    ? [...losses.slice(0, namedMax), `The same applies to ${groupDigits(more)} more znodes`]
     : losses;
 }
 

@@ -137,7 +137,9 @@ export async function moveSubtree(
   if (isAtomic) return;
   await write(client, await completePlan(client, { changes: deletes, counters: [], warnings: [] }), options, {
     remedy:
-      `${to} is complete, and ${from} still has the rest. deleteall ${quoteForShell(from)} deletes that, ` +
+      `${to} is complete, and ${from} still has the rest. deleteall ${
+        quoteForShell(from)
+      } deletes the rest, ` +
       "including anything that other clients have written there since",
     earlier: first.changes,
   });

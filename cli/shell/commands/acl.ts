@@ -14,7 +14,7 @@ export const getAclCommand = defineCommand({
   name: "getAcl",
   family: "acl",
   usage: "[-s] path",
-  about: "Print who may do what with a znode",
+  about: "Print a znode's access control list",
   flags: {
     stat: { short: "s", about: "Print its Stat too" },
   },

@@ -74,7 +74,7 @@ export const moveCommand = defineCommand({
   details:
     "The destination must not exist, but its parent must. Up to 1 MB moves in one transaction. Larger " +
     "subtrees are copied and then deleted; if another client has changed a znode meanwhile, the deletion stops. " +
-    "Sequence counters and quotas are moved too. TTLs restart. Apache's servers do not report containers and TTL znodes as such, so there they become persistent.",
+    "Sequence counters and quotas are moved too. TTLs restart. On Apache's servers, containers and TTL znodes become persistent, since their kind is not reported.",
   examples: ["mv /app /app-old"],
   check(call) {
     const [from, to] = [call.text(0), call.text(1)];

@@ -100,7 +100,9 @@ function formatSummary(
   if (isDry) return `${znodes} would be deleted`;
   const servers = quoteForShell(shell.session.servers);
   return [
-    `Deleted ${znodes}. To get ${count === 1 ? "it" : "them"} back, run this where a server keeps its data:`,
+    `Deleted ${znodes}. To get ${
+      count === 1 ? "it" : "them"
+    } back, run this on a machine that has a server's data:`,
     ...done.map(({ path }) => `  zoon undelete ${quoteForShell(path)} -s ${servers}`),
   ].join("\n");
 }

@@ -95,6 +95,6 @@ function formatSizeTable(sizes: readonly Size[], hidden: number, { paint }: Scre
   const rows = sizes.map((
     { bytes, znodes, path },
   ) => [formatBytes(bytes), groupDigits(znodes), showText(path)]);
-  const more = hidden === 0 ? [] : [paint("dim", `and ${groupDigits(hidden)} more; -n shows them`)];
+  const more = hidden === 0 ? [] : [paint("dim", `and ${groupDigits(hidden)} more; use -n to show them`)];
   return [...formatTableLines(columns, rows, { paint }), ...more].join("\n");
 }

@@ -30,7 +30,7 @@ export const syncCommand = defineCommand({
   family: "ensemble",
   usage: "path",
   about: "Let this server catch up with the leader",
-  details: "Later reads see at least what was committed before it. The path does not matter.",
+  details: "Later reads see every write committed before the sync. The path does not matter.",
   operands: [{ name: "path", kind: "path" }],
   examples: ["sync /"],
   async run(call, shell) {
@@ -171,7 +171,7 @@ async function findReconfigProblem(
   const config = new TextDecoder().decode(data ?? new Uint8Array());
   if (error instanceof BadArgumentsError) return explainBadReconfig(request, config);
   const version = /^version=(.*)$/m.exec(config)?.[1];
-  return version === undefined ? undefined : `their version is ${version} now`;
+  return version === undefined ? undefined : `the configuration is now at version ${version}`;
 }
 
 interface ReconfigFlags {

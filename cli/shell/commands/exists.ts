@@ -8,7 +8,7 @@ export const existsCommand = defineCommand({
   usage: "path",
   about: "Check whether a znode exists",
   operands: [{ name: "path", kind: "path" }],
-  details: "The exit code is 0 if it does, 1 if it does not, and 3 if the server could not be asked.",
+  details: "The exit code is 0 if it does, 1 if it does not, and 3 if the server could not be reached.",
   examples: ["exists /a"],
   isQuestion: true,
   keeps: "path",

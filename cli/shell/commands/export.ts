@@ -31,10 +31,10 @@ export const exportCommand = defineCommand({
     { name: "file", kind: "text", optional: true },
   ],
   details:
-    "Without a file the JSON goes to standard output. A name that ends in / or is a directory gets a file for each znode, " +
-    "in Solr's layout, without ACLs and names that begin with a dot. Ephemeral znodes and quotas are left out. " +
-    "--delete refuses a znode without children. " +
-    "Apache's servers do not report which znodes are containers or have a TTL, so that is missing in exports from them.",
+    "Without a file the JSON goes to standard output. If the name ends in / or is a directory, each znode becomes a file " +
+    "in Solr's layout; ACLs and names that begin with a dot are skipped. Ephemeral znodes and quotas are left out. " +
+    "--delete refuses to export a znode without children. " +
+    "Apache's servers do not report which znodes are containers or have a TTL, so exports from those servers lack this information.",
   examples: [
     "export /app app.json",
     "export /configs/books conf/",

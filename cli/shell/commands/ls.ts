@@ -29,10 +29,13 @@ export const lsCommand = defineCommand({
     watch: { short: "w", about: "Report the next change of its children, or its deletion" },
     recursive: { short: "R", about: "List the whole subtree, one path per line" },
     lines: { short: "1", about: "One name per line" },
-    long: { short: "l", about: "With kind, size in bytes, version, children, and age of the last change" },
+    long: {
+      short: "l",
+      about: "Also show kind, size in bytes, version, children, and time since last change",
+    },
   },
   operands: [{ name: "path", kind: "path", here: true }, defineOldWatchOperand("ls")],
-  details: "A terminal gets the names in columns, and a pipe gets them as [a, b]. " +
+  details: "Names are printed in columns on a terminal, and as [a, b] in a pipe. " +
     "On Apache's servers, -l shows containers and TTL znodes as persistent: they do not report these kinds.",
   examples: ["ls /", "ls -l /a", "ls -s -w /a", "ls -R /a"],
   check({ flags }) {

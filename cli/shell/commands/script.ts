@@ -22,7 +22,7 @@ export const commitCommand = defineCommand({
   family: "scripts",
   usage: "",
   about: "Send the lines since begin: all succeed, or none",
-  details: "Their results are printed now, and their variables set. A failure names the line at fault.",
+  details: "The commit prints each line's result and sets its variable. An error names the line that failed.",
   examples: ["commit"],
   inTransaction: "runs",
 });
@@ -73,9 +73,9 @@ export const expectCommand = defineCommand({
     { name: "data", kind: "data" },
   ],
   details:
-    "The exit code is 0 if it does, 1 if it has other data or does not exist, and 3 if the server could not be asked. " +
-    'A znode without data has the data "". A failure shows only the size of data that is not world-readable, ' +
-    "or that comes from a variable or a file.",
+    "The exit code is 0 if it does, 1 if it has other data or does not exist, and 3 if the server could not be reached. " +
+    'A znode without data has the data "". If data is not world-readable, or comes from a variable or a file, ' +
+    "a failure shows only its size.",
   examples: ["expect /config green", "expect /app/config -f config.json"],
   isQuestion: true,
   sendsAtOnce: () => true,

@@ -73,8 +73,12 @@ export const ensembleCommand = defineCommand({
       );
     }
     const wrong = call.operands.slice(1).find(({ text }) => !/^(?:\d+|leader)$/.test(text));
-    if (wrong !== undefined) throw wrongUsage(`${JSON.stringify(wrong.text)} is neither an id nor leader`);
-    if (call.flags.delay !== undefined && action !== "slow") throw wrongUsage("--delay is for ensemble slow");
+    if (wrong !== undefined) {
+      throw wrongUsage(`${JSON.stringify(wrong.text)} is not a server id or the word leader`);
+    }
+    if (call.flags.delay !== undefined && action !== "slow") {
+      throw wrongUsage("--delay applies only to ensemble slow");
+    }
   },
   async run({ operands, flags, json }, shell) {
     const [action, ...ids] = operands.map(({ text }) => text);

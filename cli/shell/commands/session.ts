@@ -34,7 +34,7 @@ export const whoAmICommand = defineCommand({
   name: "whoami",
   family: "acl",
   usage: "",
-  about: "Print the ids that the server holds for this session",
+  about: "Print the identities this session is authenticated as",
   examples: ["whoami"],
   async run(_call, shell) {
     const { client } = shell;

@@ -55,7 +55,7 @@ export const waitCommand = defineCommand({
   operands: [{ name: "path", kind: "path" }],
   details:
     "It uses watches, and keeps waiting while no server is up. --data and --children can be combined. The exit code is 0 " +
-    "when the condition is met, 1 if it is still not met at the timeout, and 3 if the server could not be asked.",
+    "when the condition is met, 1 if it is still not met at the timeout, and 3 if the server could not be reached.",
   examples: [
     "wait /ready",
     "wait /lock --gone --timeout 30s",

@@ -56,7 +56,7 @@ export const removeWatchesCommand = defineCommand({
     any: { short: "a", about: "All kinds, the default" },
     persistent: { short: "p", about: "Persistent watches (servers from 3.9)" },
     recursive: { short: "r", about: "Persistent recursive watches (servers from 3.9)" },
-    local: { short: "l", about: "Forget them even when the server cannot be asked" },
+    local: { short: "l", about: "Remove them locally even if the server is unreachable" },
   },
   operands: [{ name: "path", kind: "path" }],
   examples: ["removewatches /a", "removewatches /a -d"],

@@ -96,7 +96,7 @@ function endsInComment(command: ShellCommand, words: readonly Word[], scope: Sco
 
 function noResultError({ name }: ShellCommand, { commands }: Scope): CliError {
   const others = commands.filter(({ keeps }) => keeps !== undefined).map((command) => command.name);
-  return wrongUsage(`${name} has no result to keep; commands that do: ${others.join(", ")}`);
+  return wrongUsage(`${name} has no result to store in a variable; commands that do: ${others.join(", ")}`);
 }
 
 function checkTransaction({ name, inTransaction }: ShellCommand, call: Call, isOpen: boolean): void {

@@ -82,7 +82,7 @@ export class Variables {
     const { data, stat, isPending, emptyPart, isPath } = entry.value;
     if (typedField === undefined) return { data: toBytes(data), isPending, emptyPart, isPath };
     if (stat === undefined) {
-      return { problem: `$${name} is not the result of a znode, so it has no field ${typedField}` };
+      return { problem: `$${name} does not come from a znode, so it has no field ${typedField}` };
     }
     const field = fields.get(typedField.toLowerCase());
     if (field === undefined) {

@@ -9,7 +9,7 @@ import { variable, type Word } from "../words.ts";
 /** A pattern, and the warning for the text that it matches. */
 type Rule = readonly [RegExp, (found: string) => string];
 
-const asText = "if that is meant, put the word in single quotes";
+const asText = "if this is intended, put the word in single quotes";
 
 const expansion: Rule = [
   /\$(?:\{[^}]*\}?|[\d(@*#?$!'])|`/,

@@ -88,7 +88,7 @@ async function findTlsMismatch(address: ServerAddress, problem: string | null): 
   const plain = await sendFourLetterWord(address, "srvr", askTimeoutMs, null);
   if (plain.kind !== "text" || plain.text === "") return null;
   if (!await speaksTls(address)) {
-    return "does not speak TLS at this port: use its secure port, or leave out the flags for TLS";
+    return "does not speak TLS at this port: use its secure port, or omit the TLS flags";
   }
   return problem ?? withoutProvider;
 }
@@ -98,7 +98,7 @@ async function findTlsMismatch(address: ServerAddress, problem: string | null): 
  * provider for TLS clients.
  */
 const withoutProvider =
-  "serves clients without TLS at this port and closes those with TLS. An Apache server " +
+  "accepts plaintext connections on this port but closes TLS connections. An Apache server " +
   "with client.portUnification and no secureClientPort also needs the line " +
   "authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider";
 
@@ -129,7 +129,7 @@ function explainSrvrReply(answer: string): string {
     return `is up but opens no new sessions, because ${describeDiskError(diskError)}`;
   }
   const mode = /^Mode: (.*)$/m.exec(answer)?.[1];
-  if (mode === "read-only") return "is read-only at the moment; zoon shell -r accepts that";
+  if (mode === "read-only") return "is read-only at the moment; use zoon shell -r to connect anyway";
   if (mode !== undefined) return `is up (${mode}) but did not open a session`;
   if (answer.includes("not in the whitelist")) return "is up but did not open a session";
   return "closes connections without an answer: it has too many (see its log), or this is not its client port";

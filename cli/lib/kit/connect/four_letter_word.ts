@@ -70,7 +70,7 @@ export function sendFourLetterWord(
     socket.once("connect", () => step = "answer");
     socket.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
-      if (bytes > answerBytesMax) fail("never stops sending; is it a ZooKeeper server's client port?");
+      if (bytes > answerBytesMax) fail("keeps sending data; is this a ZooKeeper server's client port?");
       else chunks.push(chunk);
     });
     socket.on("error", (error: NodeJS.ErrnoException) => {
@@ -92,7 +92,7 @@ type Step = "lookup" | "connect" | "answer";
 function describeSilence(step: Step, timeoutMs: number): string {
   const within = `within ${explainTimeout(timeoutMs)}`;
   if (isTooShort(timeoutMs)) return `gave no answer ${within}`;
-  if (step === "lookup") return `the DNS lookup of its name gets no answer ${within}`;
+  if (step === "lookup") return `the DNS lookup of its name got no answer ${within}`;
   if (step === "connect") return `does not answer ${within}`;
   return `accepts connections but does not answer ${within}: ${seemsFrozen}`;
 }

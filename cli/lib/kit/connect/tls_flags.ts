@@ -21,7 +21,7 @@ export function withTlsFlags<C extends CommandUnknownOpts>(command: C): C {
   command
     .addOption(new Option("--tls", "connect by TLS, to the secure port; implied by --ca, --cert and --key"))
     .addOption(
-      new Option("--ca <file>", "authority that signed the servers' certificates (default: the system's)"),
+      new Option("--ca <file>", "CA that signed the servers' certificates (default: the system's)"),
     )
     .addOption(new Option("--cert <file>", "certificate of this client, if servers ask for one"))
     .addOption(

@@ -45,7 +45,7 @@ export class Interruption {
     setTimeout(() => {
       if (!this.isDelayed || this.abandon.aborted) return;
       this.#warn(
-        "Stopping after the writes in flight. Interrupt again to stop at once, which may lock znodes",
+        "Stopping after the writes in flight. Interrupt again to stop at once, which may leave znodes inaccessible",
       );
     }, quietMs).unref();
   }

@@ -18,7 +18,7 @@ export async function* decodeLines(
     try {
       return decoder?.decode(chunk, { stream: chunk !== undefined }) ?? "";
     } catch {
-      throw wrongUsage(`the script is not UTF-8, at line ${number} or below: save it as UTF-8`);
+      throw wrongUsage(`the script is not UTF-8, at line ${number} or later: save it as UTF-8`);
     }
   };
   for await (const chunk of joinFirstChunks(bytes)) {

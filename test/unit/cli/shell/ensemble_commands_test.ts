@@ -169,7 +169,7 @@ describe("reconfig", () => {
     );
     const late = shellOn(new BadVersionError(ErrorCode.badVersion, { op: "reconfig", path: null }));
     expect(await late.run("reconfig -v 12 -remove 3")).toBe(1);
-    expect(late.seen.err).toBe("version No is not valid : their version is 100000000 now\n");
+    expect(late.seen.err).toBe("version No is not valid : the configuration is now at version 100000000\n");
   });
 
   test("passes on other refusals in Apache's words", async () => {

@@ -26,6 +26,6 @@ describe("a script for the shell", () => {
     const legacy = Uint8Array.from(text, (char) => char.charCodeAt(0));
     const error = await read(legacy).catch((thrown) => thrown);
     expect(error).toBeInstanceOf(CliError);
-    expect(error.message).toBe("the script is not UTF-8, at line 1 or below: save it as UTF-8");
+    expect(error.message).toBe("the script is not UTF-8, at line 1 or later: save it as UTF-8");
   });
 });
