@@ -1,4 +1,4 @@
-/** Types that the admin commands share: their context, and their entry in the table of commands.ts. */
+/** Types shared by the admin commands: the context they run in, and their entry in commands.ts. */
 import type { Json } from "./http/jackson.ts";
 import type { AdminActions, StatusView } from "./status_view.ts";
 
@@ -20,7 +20,7 @@ export class FourLetterSettings {
   }
 }
 
-/** What the HTTP commands need. */
+/** The server state and request parameters that are passed to an HTTP command. */
 export interface CommandContext {
   readonly view: StatusView;
   readonly settings: FourLetterSettings;
@@ -49,7 +49,9 @@ export interface AdminCommand {
   readonly aliases?: readonly string[];
   /** Answers the HTTP command. */
   fields?(context: CommandContext): CommandFields;
-  /** Which form of the command is answered even while the server serves no clients. */
+  /**
+   * Which forms of the command (four-letter word, HTTP or both) still work while the server is not serving.
+   */
   readonly answersUnserved?: "word" | "http" | "both";
   /** True if the command changes the server's state. Cross-site requests for it are refused. */
   readonly changes?: true;

@@ -1,4 +1,4 @@
-/** How a leader explains its election: in its log, in `mntr`, and in the tools that read `mntr`. */
+/** Describes how a leader won its election, for its log, for `mntr`, and for the tools that parse `mntr`. */
 import type { ElectionStatus } from "./status_view.ts";
 
 const reasons: Readonly<Record<ElectionStatus["decidedBy"], string>> = {
@@ -18,7 +18,9 @@ export function describeElection({ winner, voters, decidedBy }: ElectionStatus):
   return `Server ${winner} won the election with ${votes}: ${reasons[decidedBy]}`;
 }
 
-/** @returns Metrics for `mntr`. Each has the winner's id as value, as some collectors accept only numbers. */
+/**
+ * @returns Metrics for `mntr`. Each value is the winner's id, because some collectors accept only numbers.
+ */
 export function makeElectionMetrics({ winner, voters, decidedBy }: ElectionStatus): [string, number][] {
   return [`elected_by_${decidedBy}`, ...voters.map((id) => `vote_of_${id}`)].map((name) => [name, winner]);
 }

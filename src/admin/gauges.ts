@@ -3,10 +3,10 @@ import { formatJavaDouble } from "./java_text.ts";
 import type { QuotaStatus, StatusView } from "./status_view.ts";
 import { nodeCount } from "./words/stat.ts";
 
-/** A current value with Apache's name: `mntr` adds `zk_` before it, Prometheus does not. */
+/** A metric's Apache name and its current value. `mntr` prefixes the name with `zk_`; Prometheus does not. */
 export type Gauge = readonly [name: string, value: number | string];
 
-/** A metric with one value for each key, such as the first part of the path. */
+/** A metric with one value per key. An example of a key is a namespace, the first component of a path. */
 export interface KeyedFigures {
   /** The metric's name without the key, such as `quota_count_limit_per_namespace`. */
   readonly name: string;

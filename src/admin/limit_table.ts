@@ -7,7 +7,7 @@ interface LimitRow {
   readonly unit: "bytes" | "count";
   /** The limit is reported once usage reaches this fraction of the maximum. */
   readonly warningPart: number;
-  /** What the server does at the maximum. */
+  /** Describes what the server does once the limit is reached. */
   readonly effect: string;
   readonly advice: string;
 }

@@ -1,4 +1,4 @@
-/** What a server and the tools say about a failed DNS lookup: the line in `srvr`, and the remedy. */
+/** Texts about a failed DNS lookup, shared by the server and the CLI: the `srvr` line and the remedy. */
 
 /** The host name of a member that this server cannot look up. */
 export interface FailedLookup {

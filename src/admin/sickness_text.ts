@@ -1,4 +1,4 @@
-/** What a server and the tools say about a sick server: the line in `srvr`, and the remedy. */
+/** Texts about a sick server, shared by the server and the CLI: the `srvr` line and the remedy. */
 import type { SicknessStatus } from "./status_view.ts";
 
 const remedies: Readonly<Record<SicknessStatus["cause"], string>> = {
@@ -36,7 +36,9 @@ export function describeSickness(sickness: SicknessStatus): string {
   }: ${reason}`;
 }
 
-/** @returns The line for `srvr`, the only word that is always enabled. Empty for a healthy server. */
+/**
+ * @returns The line for `srvr`, the only four-letter word that is always enabled; "" for a healthy server.
+ */
 export function formatSicknessLine(sickness: SicknessStatus | undefined): string {
   if (sickness === undefined) return "";
   const { cause, reason, isBehind } = sickness;
@@ -53,7 +55,7 @@ export function makeSicknessFields(sickness: SicknessStatus | undefined): Record
   };
 }
 
-/** Finds the line of {@link formatSicknessLine} in a reply to `srvr`. */
+/** Parses the line that {@link formatSicknessLine} adds to a `srvr` reply. */
 export function readSicknessLine(srvr: string): SicknessStatus | undefined {
   const [, name, behind, reason] = /^Sickness: (\w+)(, behind)?; (.*)$/m.exec(srvr) ?? [];
   const cause = sicknessCauses.find((each) => each === name);

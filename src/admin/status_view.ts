@@ -17,7 +17,10 @@ export type ServerMode = "standalone" | "leader" | "follower" | "observer" | "re
 export interface ConnectionStatus {
   readonly remoteAddress: string;
   readonly remotePort: number;
-  /** True if the server reads from it. False after a four-letter word, or because of back-pressure. */
+  /**
+   * True if the server is reading from this connection. False after a four-letter word or under back-
+   * pressure.
+   */
   readonly reading: boolean;
   /** Requests received and not yet answered. */
   readonly queued: number;
@@ -45,7 +48,7 @@ export interface ConnectionStatus {
 /** Sessions or connections that expire at the same wall time, unless they send something first. */
 export type ExpirySet<Member> = readonly [expiresAtMs: number, members: readonly Member[]];
 
-/** Numbers of data watches. Apache's `wchs` counts no others. */
+/** Counts of data watches. Like Apache's `wchs`, they exclude all other kinds of watch. */
 export interface WatchCounts {
   /** Connections with at least one watch. */
   readonly connections: number;
@@ -63,7 +66,7 @@ export interface QuotaStatus {
   readonly bytesUsage: number;
 }
 
-/** What `mntr` and `srvr` add on a leader. */
+/** The extra values that `mntr` and `srvr` report on a leader. */
 export interface LeaderStatus {
   readonly learners: number;
   readonly syncedFollowers: number;
@@ -73,7 +76,9 @@ export interface LeaderStatus {
   readonly uptimeMs: number;
 }
 
-/** Who won an election, with whose votes, and why. See `ElectionResult`. */
+/**
+ * The winner of an election, the servers that voted for it, and the deciding criterion. See `ElectionResult`.
+ */
 export interface ElectionStatus {
   readonly winner: ServerId;
   readonly voters: readonly ServerId[];
@@ -86,7 +91,7 @@ export interface EnsembleStatus {
   readonly peerState: string;
   /** Number of voters. */
   readonly quorumSize: number;
-  /** Undefined for a mirror. `leaderId` is undefined during an election. */
+  /** Membership and leader id; undefined for a mirror. `leaderId` is undefined during an election. */
   readonly member?: { readonly membership: Membership; readonly leaderId: ServerId | undefined };
   /** Set only while this server leads. */
   readonly leader?: LeaderStatus;
@@ -102,9 +107,9 @@ export interface EnsembleStatus {
    */
   readonly refusedPeers?: ReadonlyMap<string, number>;
   readonly failedLookups?: readonly FailedLookup[];
-  /** The last heal: undefined unless this server's data was replaced by a leader's since the start. */
+  /** The last time since startup that this server's data was replaced by a leader's; undefined if never. */
   readonly healed?: HealedStatus;
-  /** Why this member serves no clients; undefined unless that has lasted for a while. */
+  /** Why this member is not serving clients; undefined while it serves, and during a brief outage. */
   readonly waiting?: WaitingStatus;
   /** Set only on a mirror. */
   readonly mirror?: MirrorStatus;
@@ -113,9 +118,9 @@ export interface EnsembleStatus {
 /** The progress of a mirror (`zoon mirror`). */
 export interface MirrorStatus {
   readonly phase: "looking" | "copying" | "following";
-  /** The leader that sends its data, such as `server 2 (zk2:2888)`; undefined while none is known. */
+  /** The leader that the mirror copies from, such as `server 2 (zk2:2888)`; undefined while none is known. */
   readonly leader?: string;
-  /** Number of txns that the mirror lags behind the leader's last PING; undefined unless it follows. */
+  /** How many txns the mirror is behind, as of the leader's last PING; undefined unless it is following. */
   readonly behindTxns?: number;
   /** Time since the mirror last followed a leader, ms: 0 while it does, undefined if it never has. */
   readonly behindMs?: number;
@@ -125,7 +130,7 @@ export interface MirrorStatus {
 
 /** Why a member serves no clients. */
 export interface WaitingStatus {
-  /** A short code for programs, such as `full disk` or `other history`. */
+  /** A short machine-readable code, such as `full disk` or `other history`. */
   readonly cause: string;
   readonly reason: string;
   /** Describes the member's data, and what is wrong with that data. */
@@ -138,7 +143,7 @@ export interface WaitingStatus {
   readonly next: string;
 }
 
-/** A server's damaged data was replaced by a leader's data. */
+/** Records that a server's damaged data was replaced by a leader's data. */
 export interface HealedStatus {
   /** What was wrong with the replaced data. */
   readonly reason: string;
@@ -162,7 +167,7 @@ export interface SicknessStatus {
   readonly cause: "disk" | "standstill" | "port";
   /** A phrase such as `an fsync in /data has taken 3.2 s so far`. */
   readonly reason: string;
-  /** True if the ensemble has left this server behind: it lacks committed txns, and commits are fast. */
+  /** True if this server has fallen behind: it lacks txns that the other servers commit at normal speed. */
   readonly isBehind: boolean;
 }
 
@@ -174,7 +179,7 @@ export interface TreeSizeStatus {
   readonly bytes: number;
   /** The limit in bytes; 0 for no limit. */
   readonly bytesMax: number;
-  /** Writes that this server has refused as leader since its start, because they did not fit. */
+  /** Writes that this server has refused as leader since startup because the tree was at its size limit. */
   readonly refusedWrites: number;
   /**
    * The largest subtree, as an estimate. Set only from {@link treeWarningPart} on. In a large tree the search
@@ -183,9 +188,9 @@ export interface TreeSizeStatus {
   readonly largestSubtree?: { readonly path: string; readonly bytes: number };
 }
 
-/** Facts about the process and its machine. They are read at each use. */
+/** Information about the process and its host. Values are read on demand, not cached. */
 export interface ProcessStatus {
-  /** The full version text of version.ts. */
+  /** The full version string; see version.ts. */
   readonly version: string;
   /** Lines of `envi` after `zookeeper.version`, in Apache's order and with its keys. */
   environment(): ReadonlyArray<readonly [key: string, value: string]>;
@@ -255,13 +260,15 @@ export interface StatusView {
   readonly connectionCount: number;
 
   connections(): Iterable<ConnectionStatus>;
-  /** Global sessions by expiry time, in order. Only a leader or standalone server knows them. */
+  /**
+   * Global sessions grouped and sorted by expiry time. Only a leader or standalone server tracks these times.
+   */
   sessionExpirySets(): readonly ExpirySet<SessionId>[];
-  /** Local sessions by expiry time, in order; undefined if they are turned off. */
+  /** Local sessions grouped and sorted by expiry time; undefined if local sessions are disabled. */
   localSessionExpirySets(): readonly ExpirySet<SessionId>[] | undefined;
   /** All global sessions, in no particular order. */
   globalSessions(): Iterable<readonly [sessionId: SessionId, timeoutMs: number]>;
-  /** Connections by deadline, in order. */
+  /** Connections grouped and sorted by expiry time. */
   connectionExpirySets(): readonly ExpirySet<ConnectionStatus>[];
   /** Ephemerals by session. Sessions without ephemerals are omitted. */
   ephemeralsBySession(): Iterable<readonly [owner: SessionId, paths: Iterable<string>]>;
@@ -275,7 +282,7 @@ export interface StatusView {
   snapshotDirBytes(): number;
   /** Bytes of all files in the directory with the txn logs. */
   logDirBytes(): number;
-  /** The oldest txn on the disk; 0 for none. */
+  /** The zxid of the oldest txn on disk; 0 if there is none. */
   firstLoggedZxid(): Zxid;
   /** The features of ClickHouse Keeper, and whether this server has each one. */
   keeperFeatures(): readonly (readonly [name: string, isOn: boolean])[];
@@ -289,7 +296,7 @@ export interface AdminActions {
   leadership?: LeadershipActions;
 }
 
-/** Starts a hand-over. Each method returns why that is not possible, or null if it has begun. */
+/** Starts a leadership hand-over. Each method returns null on success, or else why it cannot start one. */
 export interface LeadershipActions {
   yieldLeadership(): string | null;
   askForLeadership(): string | null;

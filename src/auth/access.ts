@@ -18,7 +18,7 @@ export class Access {
    */
   readonly #results = new WeakMap<readonly Acl[], Map<string, boolean>>();
 
-  /** @param skipAcl Every client has all permissions (`skipACL`). New ACLs must still be valid. */
+  /** @param skipAcl If true, every client has all permissions (`skipACL`). New ACLs are still validated. */
   constructor(providers: readonly AuthProvider[], skipAcl: boolean) {
     for (const provider of providers) this.#providers.set(provider.scheme, provider);
     this.#skipAcl = skipAcl;
@@ -119,7 +119,7 @@ export class Access {
   }
 }
 
-/** Results are cached for ACLs with more entries than this. */
+/** Permission checks are cached for ACLs with more entries than this. */
 const shortListMax = 64;
 /** Largest number of cached results for one ACL. */
 const resultsMax = 1000;

@@ -6,7 +6,9 @@ import type { AuthId } from "../protocol/acl.ts";
  */
 export abstract class AuthProvider {
   abstract readonly scheme: string;
-  /** True if a new ACL entry of scheme `auth` stands for the client's ids of this scheme. */
+  /**
+   * True if an ACL entry of scheme `auth` expands to the ids that the client has in this provider's scheme.
+   */
   abstract readonly isAuthenticated: boolean;
   /**
    * Checks the credential of an `auth` request.

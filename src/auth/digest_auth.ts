@@ -49,7 +49,7 @@ export function digestId(hasher: Hasher, algorithm: string, userAndPassword: str
   return `${user}:${encodeBase64(hasher.digest(algorithm, new TextEncoder().encode(userAndPassword)))}`;
 }
 
-/** True if a server accepts this id of the scheme `digest`. */
+/** True if a `digest` ACL id has the form `user:hash`, which servers require. */
 export function hasUserAndHash(aclId: string): boolean {
   const parts = aclId.split(":");
   // Java's split drops empty parts at the end.

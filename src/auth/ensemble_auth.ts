@@ -35,7 +35,7 @@ export class EnsembleAuth extends AuthProvider {
     return isAccepted;
   }
 
-  /** The scheme has no ids. */
+  /** Returns no ids: the `ensemble` scheme does not identify clients. */
   authenticate(): readonly AuthId[] {
     return [];
   }

@@ -29,7 +29,10 @@ export class X509Auth extends AuthProvider {
     return own.id === this.#superUser ? [{ scheme: "super", id: own.id }, own] : [own];
   }
 
-  /** Accepts only Java's spelling of a subject. Apache accepts others, too, but they never match a client. */
+  /**
+   * Accepts only subjects formatted as Java prints them. Apache also accepts other forms, but those never
+   * match a client.
+   */
   isValidAclId(aclId: string): boolean {
     return isSubject(aclId);
   }

@@ -2,7 +2,7 @@
 export const windowBytesMin = 128 * 1024;
 /** Target queueing delay of a full window, in ms. */
 export const queuedMs = 200;
-/** Only acks of fewer bytes than this measure the latency, as their transmission time is negligible. */
+/** Latency is measured only on messages smaller than this, whose transmission time is negligible. */
 const probeBytesMax = 4096;
 /** Highest latency that is recorded, in ms. A longer one is assumed to be a stall. */
 const latencyMsMax = 1000;
@@ -10,7 +10,7 @@ const latencyMsMax = 1000;
 const decayEveryMs = 10;
 
 /**
- * A bound on the bytes in flight that follows what the receiver takes.
+ * A limit on the bytes in flight that adapts to the receiver's throughput.
  *
  * A fixed bound is too small for a fast link, and lets seconds of data queue up before a slow one. So the
  * bound is what was acknowledged lately within `queuedMs + latency`. While acks come sooner, it grows by half

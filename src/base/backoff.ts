@@ -4,7 +4,7 @@ export interface Backoff {
   readonly maxMs: number;
 }
 
-/** @param doublings 0 for the first delay. */
+/** @param doublings How many times the delay has doubled; 0 gives the first delay. */
 export function backoffMs({ firstMs, maxMs }: Backoff, doublings: number): number {
   return Math.min(maxMs, firstMs * 2 ** doublings);
 }

@@ -1,4 +1,4 @@
-/** Helpers for bytes that work in all runtimes. They are not made for the hot path. */
+/** Byte array helpers that work in every runtime. They are not optimized for the hot path. */
 import { decodeLatin1 } from "./text.ts";
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
@@ -20,7 +20,7 @@ export function encodeBase64(bytes: Uint8Array): string {
   return btoa(decodeLatin1(bytes));
 }
 
-/** @returns No bytes if the text is not base64. */
+/** @returns The decoded bytes; an empty array if the text is not valid base64. */
 export function decodeBase64(text: string): Uint8Array {
   try {
     return Uint8Array.from(atob(text.replace(/\s+/g, "")), (char) => char.charCodeAt(0));

@@ -1,9 +1,9 @@
 export interface Timer {
-  /** Does nothing if the timer has fired. */
+  /** Cancels the timer. Does nothing if it has already fired. */
   cancel(): void;
 }
 
-/** The clock of the machine or of a test. State machines have no clock: they get times as arguments. */
+/** A real or simulated clock. State machines do not use it: they receive times as arguments. */
 export interface Clock {
   /** Wall time in ms since 1970. It may jump, so use it only for times that are stored or logged. */
   wallMs(): number;

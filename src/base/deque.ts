@@ -1,4 +1,4 @@
-/** A queue in a ring buffer that doubles when it is full. Nothing else allocates memory. */
+/** A queue backed by a ring buffer. It allocates memory only when the buffer is full and doubles in size. */
 export class Deque<T> {
   #ring: (T | undefined)[];
   #mask: number;

@@ -1,4 +1,4 @@
-/** Hash functions for the scheme `digest`, by their names in Java, and the bytes of their digests. */
+/** Digest length in bytes of each hash function of the `digest` scheme, keyed by its Java name. */
 export const digestBytes: Readonly<Record<string, number>> = {
   SHA1: 20,
   MD5: 16,

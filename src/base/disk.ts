@@ -21,7 +21,7 @@ const reasons = {
 /** Why a disk call failed. */
 export type DiskErrorCode = keyof typeof reasons;
 
-/** @returns The code for errno's name. Errors that Zoon does not tell apart become EIO. */
+/** @returns The error code for an errno name. Errors that Zoon does not distinguish map to EIO. */
 export function toDiskErrorCode(name = "EIO"): DiskErrorCode {
   return Object.hasOwn(reasons, name) ? name as DiskErrorCode : "EIO";
 }
@@ -41,7 +41,7 @@ export class DiskError extends Error {
     this.isFromFsync = what === "fsync of";
   }
 
-  /** The cause in words, with the code, without the path. */
+  /** A description of the error that includes its code but not the path. */
   get reason(): string {
     return describeDiskError(this.code);
   }
@@ -181,9 +181,12 @@ export interface DiskReader {
   open(path: string, mode: "read"): ReadableFile;
 }
 
-/** The file system of a serving process. It offers no blocking writes. */
+/** The file system interface of a running server. It has no blocking writes. */
 export interface AsyncDisk extends DiskReader {
-  /** Makes a call on a thread, and calls `done` once. Calls in flight may take effect in any order. */
+  /**
+   * Runs a call on a background thread, then calls `done` once. Concurrent calls may take effect in any
+   * order.
+   */
   start(call: FileCall, done: CallDone): void;
 }
 

@@ -21,14 +21,14 @@ export type Connect<Connection> = (
   signal: AbortSignal,
 ) => Promise<Connection>;
 
-/** Code of the error for a host name that has no address in DNS. It may get one later. */
+/** The error code for a host name that has no address in DNS. The condition may be temporary. */
 export const noAddress = "ENOTFOUND";
 
-/** How long after its start a lookup is waited for, in ms, if the name already has a known address. */
+/** How long a lookup may run, in ms, before callers fall back to the name's cached addresses. */
 const answerMs = 200;
-/** While an address does not answer, its name is looked up at this interval, ms. */
+/** While a dial gets no response, the host name is resolved again at this interval, in ms. */
 const recheckMs = 200;
-/** A lookup that takes longer is reported, ms. */
+/** A lookup that takes longer than this, in ms, is reported as slow. */
 const slowMs = 2000;
 /**
  * Maximum number of cached names, including those of certificates and non-members. Beyond it, the least
@@ -125,7 +125,7 @@ export class HostNames {
       if (addresses.length === 0) break;
       tried.add(addresses[0]);
       try {
-        // Each address gets an equal share of the time, as one that never answers would use up all of it.
+        // Split the remaining time evenly, so that one unresponsive address cannot use all of it.
         return await this.#connectUnlessMoved(host, addresses[0], leftMs() / addresses.length, connect);
       } catch (error) {
         failures.push(error as Error);
@@ -188,7 +188,7 @@ export class HostNames {
     return pending === null ? 0 : this.#clock.monotonicMs() - pending.beganMs;
   }
 
-  /** Waits for the pending lookup, within `limitMs` and {@link answerMs}. */
+  /** Waits up to `limitMs` for the pending lookup. If addresses are cached, {@link answerMs} also applies. */
   #waitForLookup(name: Name, limitMs: number): Promise<void> {
     const { pending, addresses } = name;
     const waitMs = addresses.length === 0 ? limitMs : Math.min(limitMs, answerMs - this.#pendingMs(name));

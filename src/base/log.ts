@@ -4,7 +4,7 @@ export type LogLevel = "debug" | "info" | "warn" | "error";
 /** Structured fields of a log line. A bigint is a session id and is printed in hexadecimal. */
 export type LogFields = Record<string, string | number | bigint | boolean | null | undefined>;
 
-/** The log for operators: one line per event, a sentence and its values. */
+/** The operator-facing log. Each event is one line, with a message and structured fields. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;

@@ -7,7 +7,10 @@
 import { limits } from "./limits.ts";
 
 const mebibyte = 2 ** 20;
-/** Less memory is budgeted as if it were this much, so the shares may then exceed the total. */
+/**
+ * Below this much memory only the tree's share shrinks further, so the sum of the shares may exceed the
+ * total.
+ */
 const memoryBytesMin = 256 * mebibyte;
 
 const reserveFraction = 1 / 32;
@@ -15,14 +18,14 @@ const reserveFraction = 1 / 32;
 const wasteFraction = 1 / 2;
 
 const connectionBytes = 2048;
-/** Memory of a connection with its session and garbage, plus 4 KiB of kernel memory for its socket. */
+/** Memory per connection, including its session, its garbage, and 4 KiB of kernel memory for its socket. */
 const borrowingConnectionBytes = 8192;
 /** The connection limit for reconnecting sessions, as a multiple of the limit for new sessions. */
 export const reconnectFactor = 4 / 3;
 /** Maximum bytes that the runtime delivers from one socket at once. */
 const socketReadBytesMax = 512 * 1024;
 const sessionBytes = 256;
-/** A server also knows the sessions of the other servers, and those that wait to expire. */
+/** Sessions budgeted per connection. A server also tracks other servers' sessions and disconnected ones. */
 const sessionsPerConnection = 8;
 
 /** @returns Bytes by which the tree may exceed `maxTreeBytes`: see `TreeLimit`. */
@@ -34,7 +37,8 @@ export function computeReserveBytes(treeBytesMax: number): number {
 export function memoryShares(memoryBytes: number) {
   const scale = Math.max(memoryBytes / memoryBytesMin, 1);
   const proportional = (mebibytes: number) => Math.floor(mebibytes * mebibyte * scale);
-  // A queue only absorbs delays, so it grows more slowly than the data: 4 times the memory doubles it.
+  // Queues only absorb delays, so they scale with the square root of memory: 4x the memory gives 2x the
+  // queue.
   const queue = (mebibytes: number) => Math.floor(mebibytes * mebibyte * Math.min(Math.sqrt(scale), 16));
   const others = {
     runtime: 40 * mebibyte,
@@ -59,7 +63,7 @@ export function memoryShares(memoryBytes: number) {
 export type MemoryBudget = Readonly<ReturnType<typeof memoryBudget>>;
 export type ClientUse = keyof MemoryBudget["clientUses"];
 
-/** The part of a server's configuration that changes its budget. */
+/** The server settings that affect the memory budget. */
 interface BudgetConfig {
   readonly limits: { readonly frameBytesMax: number };
   readonly tree: { readonly bytesMax: number | undefined };
@@ -72,7 +76,7 @@ interface BudgetConfig {
 export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: BudgetConfig) {
   const shares = memoryShares(memoryBytes);
   const treeBytesMax = (config?.tree.bytesMax ?? shares.tree) || Infinity;
-  // A raised `jute.maxbuffer` overrides the budget: a queue that cannot hold a few requests would not work.
+  // A queue must hold at least a few maximum-size requests, so a large `jute.maxbuffer` overrides the budget.
   const fewFrames = Math.min(4 * (config?.limits.frameBytesMax ?? limits.frameBytesMax), 256 * mebibyte);
   const queue = (bytes: number) => Math.max(bytes, fewFrames);
   const unused = (treeBytes: number) => Math.max(shares.tree - treeBytes, 0);
@@ -88,7 +92,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
       longReads: { share: shares.longReads, bytesMax: 1024 * mebibyte },
     },
     watchShare: shares.watches,
-    /** Watches may exceed their bound by this many bytes: see `WatchLimit`. */
+    /** Watches may exceed their memory limit by this many bytes: see `WatchLimit`. */
     watchReserveBytes: shares.watches / 8,
     /** Sum of the shares for requests, replies, long reads and watches. */
     clientBytes: shares.requests + shares.replies + shares.longReads + shares.watches,
@@ -104,7 +108,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     /** Longest reply to a read. A longer one becomes MARSHALLINGERROR. Most clients accept far less. */
     replyBytesMax: Math.min(queue(shares.replies), 64 * mebibyte),
     /**
-     * @returns Connections to this process, if they may borrow these bytes. Further ones get no new session.
+     * @returns This process's connection limit, given `loanBytes` to borrow. Above it, no session is opened.
      */
     connectionsMax: (loanBytes: number) =>
       clientsMax + Math.floor(loanBytes / borrowingConnectionBytes / reconnectFactor),
@@ -115,9 +119,9 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
      * there is memory for it. Further connections keep a small buffer.
      */
     wideSocketsMax: Math.floor(Math.max(memoryBytes, memoryBytesMin) / 16 / socketReadBytesMax),
-    /** Sessions of the whole ensemble. Further ones are refused. */
+    /** Maximum sessions in the whole ensemble. Above this, new sessions are refused. */
     sessionsMax: sessionsPerConnection * clientsMax,
-    /** With less free memory than this, the process collects its garbage. */
+    /** The process runs a garbage collection when its free memory drops below this many bytes. */
     garbageBytesMax: shares.garbage,
     /**
      * Writes of this server's clients that are not committed yet. Above it, large writes wait. The leader has
@@ -131,9 +135,9 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     logQueueBytesMax: queue(shares.logQueue),
     /** Maximum bytes queued for one other server, or for all non-members. Above this, the link is closed. */
     linkQueueBytesMax: queue(shares.linkQueue),
-    /** Maximum bytes of missing txns sent to a learner. If it lacks more, it gets a streamed snapshot. */
+    /** Maximum size of a DIFF, in bytes. A learner that is further behind gets a streamed snapshot. */
     diffBytesMax: queue(shares.linkQueue) / 4,
-    /** Committed txns that stay in memory for learners. Older ones are read from the disk. */
+    /** Maximum bytes of committed txns kept in memory for learners. Older txns are read from disk. */
     committedLogBytesMax: shares.committedLog,
   };
 }

@@ -3,7 +3,7 @@ import type { SharedBytes } from "./shared_bytes.ts";
 
 /** One side of a TCP connection. */
 export interface Socket {
-  /** Numeric address of the other side. An IPv4 address has IPv4's form, even on an IPv6 socket. */
+  /** The peer's IP address. An IPv4 address is in dotted form, even on an IPv6 socket. */
   readonly remoteAddress: string;
   readonly remotePort: number;
   /** The client's certificate in DER, which TLS has checked; absent without one. */
@@ -16,7 +16,7 @@ export interface Socket {
   write(bytes: Uint8Array): number;
   /** Like {@link write} for the three parts in order, but `shared` is not copied if it has to be queued. */
   writeShared?(head: Uint8Array, shared: SharedBytes, tail: Uint8Array): number;
-  /** Number of bytes that are waiting to be sent. May be absent, except on a server's client sockets. */
+  /** Number of bytes waiting to be sent. Required on a server's client sockets, optional on others. */
   readonly unsentBytes?: number;
   /** Limits the unsent bytes that the kernel buffers, if the system supports that. */
   limitSendQueue?(bytes: number): void;
@@ -74,7 +74,7 @@ export interface CertificateTimes {
   readonly firstEndMs: number | undefined;
 }
 
-/** A port could not be opened. `code` is errno's name, or `noAddress` if its host name has none. */
+/** A port could not be opened. `code` is the errno name, or `noAddress` if the host name does not resolve. */
 export class ListenError extends Error {
   override name = "ListenError";
   readonly code: string;
@@ -99,7 +99,7 @@ export type TlsUse = "required" | "optional";
 export interface Network {
   /** The DNS cache that {@link dial} and {@link resolve} use. Absent in a network that wraps another. */
   readonly names?: HostNames;
-  /** Absent if no port uses TLS. */
+  /** TLS handshake counters; absent if no port uses TLS. */
   readonly handshakes?: HandshakeCounts;
   /**
    * True if this process has used up nearly all its file descriptors. The server must then close connections:
@@ -126,7 +126,7 @@ export interface Network {
    * @returns The numeric addresses of a name, or the address itself; none for a name that cannot be resolved.
    */
   resolve?(host: string): Promise<readonly string[]>;
-  /** Connects as `HostNames.dial` describes. @throws {Error} If there is no connection in time. */
+  /** Opens a connection; see `HostNames.dial`. @throws {Error} If it cannot connect within the timeout. */
   dial(
     host: string,
     port: number,

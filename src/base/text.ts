@@ -43,7 +43,7 @@ export function normalizeToUtf8(bytes: Uint8Array): Uint8Array {
   return encoding === "utf-8" ? bytes : new TextEncoder().encode(new TextDecoder(encoding).decode(bytes));
 }
 
-/** Recognises UTF-16 by its byte-order mark, or by the zero byte in its first character if that is ASCII. */
+/** Detects UTF-16 by its byte-order mark, or by the zero byte of a leading ASCII character. */
 export function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if (first === 0xff && second === 0xfe) return "utf-16le";
   if (first === 0xfe && second === 0xff) return "utf-16be";

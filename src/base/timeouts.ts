@@ -21,26 +21,28 @@ export const timeouts = {
     stalledDiskMs: 200,
     /** A disk is sick if one call takes this long. */
     slowDiskMs: 1000,
-    /** The disks of a quorum are slow if a commit takes this long. */
+    /** If a commit takes this long, the quorum's disks are considered slow. */
     slowCommitMs: 800,
     /** The leader reports a follower whose ack is this late, unless the follower has reported a cause. */
     lateAckMs: 1500,
     /** How long a server keeps reporting that it was paused or unreachable. */
     reportedMs: 30_000,
-    /** Work that takes at most this long fits between two heartbeats. Longer work suspends their timeout. */
+    /**
+     * Blocking work up to this long fits between two heartbeats. Longer work suspends the heartbeat timeout.
+     */
     shortWorkMs: 100,
     /** How long the heartbeat timeout stays extended after unexpectedly long work. */
     workRememberedMs: 120_000,
   },
 
   election: {
-    /** Once a quorum agrees: the wait for a connected voter (FastLeaderElection.finalizeWait). */
+    /** How long to wait for a connected voter once a quorum agrees (FastLeaderElection.finalizeWait). */
     finalizeMs: 200,
-    /** Once a quorum agrees: the wait for a voter that is being dialled for the first time. */
+    /** How long to wait, once a quorum agrees, for a voter that is being dialled for the first time. */
     firstDialMs: 50,
     /** Minimum interval between identical replies, so that two servers do not answer each other for ever. */
     sameReplyMs: 20,
-    /** Longest interval at which an abstaining server asks who leads. It has no other way to find out. */
+    /** Maximum interval at which an abstaining server polls for the leader, its only way to learn of one. */
     askMs: 1000,
     /** After this time without a leader, a server assumes that the others need its vote. */
     neededAfterMs: 1000,
@@ -52,7 +54,10 @@ export const timeouts = {
     ineligibleMs: 5000,
     /** Interval at which a leader sends its vote to voters that do not follow it. */
     announceMs: 2000,
-    /** How long a server remembers that the others are serving without it. It asks them every minute. */
+    /**
+     * How long a server remembers that the rest of the ensemble is serving without it. It rechecks every
+     * minute.
+     */
     rememberedMs: 120_000,
   },
 
@@ -64,7 +69,9 @@ export const timeouts = {
      * take minutes to retry on the old connection.
      */
     silence: { firstMs: 1000, maxMs: 16_000 },
-    /** The wait for a server with a higher id to connect back. A second handshake would interrupt it. */
+    /**
+     * How long to wait for a server with a higher id to connect back. A second handshake would disrupt that.
+     */
     connectBackMs: 1000,
     /**
      * A handshake that arrives this soon after a new connection crossed with that connection, so it causes no
@@ -76,11 +83,13 @@ export const timeouts = {
   },
 
   join: {
-    /** How long a member waits for its own disk, before it lets the others go on without it. */
+    /** How long a member waits for its own disk before it lets the other servers proceed without it. */
     ownDiskMs: 200,
     /** How long a learner waits for an elected leader that runs Zoon. `initLimit` applies as well. */
     answer: { firstMs: 1000, maxMs: Infinity },
-    /** How long a server that does not yet know that it leads keeps a learner's connection open. */
+    /**
+     * How long a server keeps a learner's connection open before it knows whether it has won the election.
+     */
     earlyLearnerMs: 1000,
     /** A learner's first attempts to dial the leader are 1, 2, 3 and 4 times this delay apart. */
     redialMs: 10,
@@ -89,7 +98,7 @@ export const timeouts = {
   },
 
   retry: {
-    /** A role that served this long counts as a success. A rolling restart can end a role within 1 s. */
+    /** A role that lasted this long counts as a success. A rolling restart can end a role within 1 s. */
     successMs: 250,
     /** Delay before the next election, after three or more consecutive failed roles. */
     role: { firstMs: 40, maxMs: 1000 },
@@ -101,11 +110,15 @@ export const timeouts = {
   },
 
   handOver: {
-    /** Limit for each of the two probes of a successor. Clients are served meanwhile. */
+    /**
+     * Timeout of each of the two probes of the designated leader. Clients are still served during the probes.
+     */
     probeMs: 1000,
-    /** Timeout of each of the two hand-over steps during which writes wait for the successor. */
+    /** Timeout of each of the two hand-over steps during which writes wait for the designated leader. */
     stepMs: 750,
-    /** How long to wait for the other learners to disconnect. Late learners find the new leader by asking. */
+    /**
+     * How long to wait for the other learners to disconnect. Slower ones discover the new leader themselves.
+     */
     othersMs: 50,
     /** How long a stopping leader waits for its last commits. */
     stopMs: 200,
@@ -113,9 +126,11 @@ export const timeouts = {
     preferred: { firstMs: 5000, maxMs: 300_000 },
     /** A hand-over to a preferred server has failed if the leadership returns within this time. */
     successMs: 60_000,
-    /** A successor's acks may take this much longer than those of the quickest follower. */
+    /**
+     * To be chosen as the next leader, a follower may ack at most this much later than the fastest follower.
+     */
     lagMs: 400,
-    /** How long a follower's slow ack is remembered when a successor is chosen. */
+    /** How long a slow ack counts against a follower when the next leader is chosen. */
     lagRememberedMs: 5000,
   },
 
@@ -125,7 +140,7 @@ export const timeouts = {
     nextRoundMs: 500,
     /** A mirror that followed for this long reconnects at once. */
     successMs: 10_000,
-    /** Back-off after a shorter connection, as each attempt may cost the leader a snapshot. */
+    /** Back-off after a short-lived connection, since each attempt may make the leader send a snapshot. */
     retry: { firstMs: 1000, maxMs: 60_000 },
   },
 
@@ -137,7 +152,10 @@ export const timeouts = {
     stuckMs: 1000,
     /** An elected server that is not reached in this time may have a blocked port. */
     unreachedMs: 500,
-    /** Intervals between probes of a follower's open port, of a blocked one, and of a silent voter. */
+    /**
+     * Probe intervals for a follower's open port, a follower's blocked port, and a silent voter, in that
+     * order.
+     */
     openPortMs: 10_000,
     blockedPortMs: 1000,
     silentVoterMs: 3000,

@@ -9,7 +9,7 @@ export type TraceEvent =
     readonly state: "LOOKING" | "FOLLOWING" | "LEADING" | "OBSERVING";
     readonly leader?: number;
   }
-  /** This epoch is durable in the epoch file. */
+  /** The accepted or current epoch has been durably written to its epoch file. */
   | { readonly kind: "acceptedEpoch" | "currentEpoch"; readonly epoch: number }
   /** A quorum acked the leader's NEWLEADER: the broadcast phase begins. */
   | { readonly kind: "established"; readonly epoch: number }
@@ -48,7 +48,7 @@ export type TraceEvent =
     readonly zxid: number;
     readonly from: "disk" | "leader";
     readonly digest: bigint;
-    /** Number of open sessions, if the files were read. The digest does not cover them. */
+    /** Number of open sessions, if the tree was loaded from files. The digest does not cover sessions. */
     readonly sessions?: number;
   }
   /**
@@ -61,7 +61,7 @@ export type TraceEvent =
    * monotonic.
    */
   | { readonly kind: "hold"; readonly session: bigint; readonly timeoutMs: number; readonly heardMs: number }
-  /** A held connection is served again, or the server has given up waiting. */
+  /** The hold on a client connection ended: either it is served again, or the server stopped waiting. */
   | { readonly kind: "holdEnd"; readonly session: bigint; readonly isKept: boolean }
   /** A packet between servers; `packet` is its name in ZooKeeper. */
   | {
@@ -87,5 +87,5 @@ export type TraceEvent =
   /** Another server sent something that the protocol forbids. */
   | { readonly kind: "violation"; readonly peer: number; readonly reason: string };
 
-/** Called with each event while it happens. It must not call the server. */
+/** Called synchronously for each event. It must not call back into the server. */
 export type Trace = (event: TraceEvent) => void;

@@ -14,9 +14,9 @@ import { pathProblem } from "../protocol/path.ts";
  */
 export interface OptionNames {
   readonly known: readonly string[];
-  /** Names of further options that the calling method handles itself. */
+  /** Additional option names that the calling method handles itself. */
   readonly ofCaller?: readonly string[];
-  /** Options of other client libraries, each with its equivalent here. */
+  /** Maps option names of other client libraries to their Zoon equivalents. */
   readonly foreign: Readonly<Record<string, string>>;
   /**
    * Guesses from its name or value what an unknown option was meant to do.
@@ -25,7 +25,7 @@ export interface OptionNames {
   readonly meaning?: (name: string, value: unknown) => string | null;
 }
 
-/** Other clients' words for the kind of a znode, each with its equivalent here. */
+/** Maps other clients' terms for znode types to the equivalent Zoon option. */
 const kindWords: readonly (readonly [RegExp, string])[] = [
   [/ephemeral/i, 'mode: "ephemeral"'],
   [/container/i, 'mode: "container"'],
@@ -45,7 +45,7 @@ export const createOptionNames: OptionNames = {
     createParents: "parents",
   },
   meaning(name, value) {
-    // Free text, such as a comment, says nothing about the kind of znode.
+    // Match the value only if it is a single word: free text, such as a comment, does not name a znode type.
     const words = typeof value === "string" && /^[\w-]+$/.test(value) ? [name, value] : [name];
     const meant = kindWords.filter(([pattern]) => words.some((word) => pattern.test(word)));
     return meant.map(([, ours]) => ours).join(", ") || (name === "type" ? "mode" : null);
@@ -90,7 +90,7 @@ export function findOptionsProblem(
   return null;
 }
 
-/** Says what is wrong with the value of an option, or returns null. */
+/** Validates an option's value. Returns an error message, or null if the value is valid. */
 export type Check = (value: unknown, name: string) => string | null;
 
 /**
@@ -197,7 +197,7 @@ export function findConnectOptionsProblem(options: unknown): string | null {
   });
 }
 
-/** @param request What `reconfig()` takes. */
+/** @param request The argument of `reconfig()`. */
 export function findReconfigArgumentProblem(request: unknown): string | null {
   const isMembers: Check = (value, name) =>
     typeof value === "string" || Array.isArray(value)

@@ -47,7 +47,7 @@ import type { Transaction, WatchStream, ZooKeeper } from "./zookeeper.ts";
 
 const configPath = "/zookeeper/config";
 
-/** Children per reply when they are listed in parts. Reduced if a reply is still too long. */
+/** Children per reply when a long child list is fetched in parts. Reduced if a reply is still too long. */
 const childrenPerPart = 50_000;
 
 const withWatch = (writer: JuteWriter) => writer.bool(true);
@@ -149,7 +149,7 @@ export class Client extends ClientSession implements ZooKeeper {
     const children: string[] = [];
     try {
       for (let part = 0;; part++) {
-        // The first request sets the watch, so it also fires for a change between two parts.
+        // Set the watch with the first request, so that it also fires for a change made between two requests.
         const watch = part === 0 ? listener : undefined;
         const reply = await this.request(kinds.getChildrenPart, path, null, (writer) => {
           writer.bool(watch !== undefined);
@@ -306,7 +306,10 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 }
 
-/** An object with a version, such as a Stat, is a mistake: ignoring its version would delete too much. */
+/**
+ * Rejects an object with a `version`, such as a Stat: ignoring the version would make the delete
+ * unconditional.
+ */
 function isDeleteOptions(value: unknown): value is types.DeleteOptions {
   return typeof value === "object" && value !== null && "recursive" in value && !("version" in value);
 }

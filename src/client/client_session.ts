@@ -22,7 +22,7 @@ export class ClientSession {
   readonly chroot: string;
   readonly #link: SessionLink;
   readonly #delivery: EventDelivery;
-  /** Callers that wait in `connected()`. Each gets null when a server serves the session. */
+  /** Callbacks of pending `connected()` calls. Each is called with null once the session is connected. */
   readonly #connectionWaiters = new Set<(error: ZkError | null) => void>();
   readonly [closingKey] = new Set<() => void>();
   /** Why the session ended. */
@@ -58,7 +58,7 @@ export class ClientSession {
     return this.#delivery;
   }
 
-  /** True while a server serves the session. */
+  /** True while the session is connected to a server. */
   protected get isServed(): boolean {
     return this.#link.machine.established;
   }
@@ -100,7 +100,7 @@ export class ClientSession {
     return server && formatServer(server);
   }
 
-  /** Why each server failed since the session was last served. */
+  /** The error from each server that was tried since the session was last connected. */
   get connectionFailures(): string {
     return this.#link.machine.failures;
   }

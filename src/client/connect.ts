@@ -3,10 +3,10 @@ import type { ClientEnvironment } from "./environment.ts";
 import type { ClientOptions } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
-/** Without `onAttemptFailed`, `connect()` warns once after this time, ms. */
+/** Unless `onAttemptFailed` is set, `connect()` prints one warning after waiting this long, in ms. */
 const warnAfterMs = 3_000;
 
-/** Opens a session and waits for it. `connect()` in mod.ts says how it fails. */
+/** Opens a session and waits until it is connected. See `connect()` in mod.ts for the errors. */
 export async function connectClient(
   environment: ClientEnvironment,
   connectionString: string,

@@ -21,7 +21,7 @@ export interface ConnectionTarget {
 
 const defaultPort = 2181;
 
-/** Beginning of a connection string that names SRV records. */
+/** The prefix of a connection string that refers to DNS SRV records. */
 export const srvScheme = "dns-srv://";
 
 /**
@@ -142,13 +142,13 @@ export function shuffled<T>(items: readonly T[], random: Random): T[] {
   return result;
 }
 
-/** @returns The path on the server. */
+/** @returns The server-side path: `path` prefixed with the chroot. */
 export function withChroot(chroot: string, path: string): string {
   if (chroot === "") return path;
   return path === "/" ? chroot : chroot + path;
 }
 
-/** @returns The path without the chroot; one outside of the chroot stays as it is (`/zookeeper/config`). */
+/** Strips the chroot from a path. A path outside the chroot, such as `/zookeeper/config`, is unchanged. */
 export function withoutChroot(chroot: string, path: string): string {
   if (chroot === "" || !path.startsWith(chroot)) return path;
   if (path.length === chroot.length) return "/";

@@ -15,9 +15,9 @@ export class ContactTimes {
   /** The value that `#answered` will reach when the timed request is answered; Infinity if none is timed. */
   #timed = Infinity;
   #timedSentAtMs = 0;
-  /** When the pings without a reply were sent. */
+  /** Send times of the unanswered pings. */
   readonly #pingsSentAtMs = new Deque<number>(4);
-  /** Number of those pings that were handed to the network. */
+  /** Number of unanswered pings that were handed to the network. */
   #pingsTaken = 0;
 
   /** Number of requests that were handed to the network and have no reply yet. */
@@ -30,7 +30,7 @@ export class ContactTimes {
     return this.#taken > this.#answered || this.#pingsTaken > 0;
   }
 
-  /** A request was added to the bytes to send. */
+  /** Records that a request was added to the send buffer. */
   onSubmitted(): void {
     this.#submitted++;
   }
@@ -62,7 +62,7 @@ export class ContactTimes {
     return this.#pingsSentAtMs.shift() ?? -Infinity;
   }
 
-  /** The connection is lost. */
+  /** Resets the counters after the connection is lost. */
   clear(): void {
     this.#submitted = 0;
     this.#taken = 0;

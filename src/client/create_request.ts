@@ -28,7 +28,7 @@ export function toArgumentError(op: string, path: string | null, problem: Proble
   return typeof problem === "string" ? badArguments(op, path, problem) : problem;
 }
 
-/** @returns What is wrong with a new ACL. The server checks its entries. */
+/** @returns The error if a new ACL is malformed or empty; else null. The server validates schemes and ids. */
 export function findNewAclProblem(op: string, path: string, acl: readonly Acl[]): Problem {
   const problem = findAclTypeProblem(acl);
   if (problem !== null || acl.length > 0) return problem;
@@ -66,13 +66,13 @@ export function findCreateProblem(
   return acl === undefined ? null : findNewAclProblem("create", path, acl);
 }
 
-/** @returns The opcode that creates such a znode and returns its Stat. */
+/** @returns The opcode for creating a znode with these options. Its reply always includes the Stat. */
 export function chooseCreateOpCode(options: CreateOptions | undefined): number {
   if (options?.mode === "container") return OpCode.createContainer;
   return options?.ttlMs === undefined ? OpCode.create2 : OpCode.createTTL;
 }
 
-/** Writes the body for {@linkcode chooseCreateOpCode}, after the path. */
+/** Writes the fields that follow the path in a create request, to match {@linkcode chooseCreateOpCode}. */
 export function encodeCreate(
   writer: JuteWriter,
   data: DataInput,
@@ -92,7 +92,7 @@ export function encodeCreate(
   }
 }
 
-/** Writes data. A string and a buffer have the same format. */
+/** Writes a znode's data. Strings and buffers have the same wire format. */
 export function encodeData(writer: JuteWriter, data: DataInput): void {
   if (typeof data === "string") writer.string(data);
   else writer.buffer(data);

@@ -20,7 +20,7 @@ const problems: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: "its certificate is signed by an authority that is not trusted",
 };
 
-/** @returns Why a server could not be reached, in a few words that follow its name. */
+/** @returns Why a server could not be reached, as a short phrase to print after the server's name. */
 export function describeDialError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error instanceof AggregateError) return describeEachAddress(error, describeDialError);
@@ -61,12 +61,12 @@ function splitByAddress(error: Error): readonly (Error & { readonly address?: st
   return usable.length > 0 ? usable : all;
 }
 
-/** @returns True if one side refused the other by TLS, so that the next attempt would end the same way. */
+/** @returns True if either side rejected the TLS handshake, so a retry would fail the same way. */
 export function isTlsRefusal(error: Error): boolean {
   return /^ERR_(?:SSL|TLS)_|CERT|SIGNATURE/.test(getErrorCode(error));
 }
 
-/** @returns True if nothing came back from the server's machine. */
+/** @returns True if the connection timed out, or the server's host or network is unreachable. */
 export function isUnreachable(error: unknown): boolean {
   return error instanceof Error &&
     /^E(?:TIMEDOUT|HOSTUNREACH|HOSTDOWN|NETUNREACH)$/.test(getErrorCode(error));

@@ -7,7 +7,7 @@ import { badArguments } from "./errors.ts";
 import type { TlsOptions } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
-/** How a client reaches servers. */
+/** The network interface through which a client connects to servers. */
 export interface ClientNetwork {
   /**
    * Connects to an address. With `tls` it also checks the server's certificate, which must be for
@@ -46,7 +46,7 @@ export interface ClientEnvironment {
   readonly random: Random;
   /** Hash functions for SASL logins. */
   readonly hasher?: Hasher;
-  /** Prints a warning for the operator of the program. Absent: no warnings. */
+  /** Prints a warning for whoever runs the application. If absent, warnings are discarded. */
   warn?(message: string): void;
 }
 

@@ -81,7 +81,7 @@ export class InvalidAclError extends ZkError {
   override name = "InvalidAclError";
 }
 
-/** A quota above the znode would be exceeded (-125). */
+/** The write would exceed a quota on the znode's subtree (-125). */
 export class QuotaExceededError extends ZkError {
   override name = "QuotaExceededError";
 }
@@ -91,7 +91,7 @@ export class AuthFailedError extends ZkError {
   override name = "AuthFailedError";
 }
 
-/** An argument breaks a rule: a path, a mode, a time to live, a size (-8). */
+/** An argument, such as a path, mode, TTL or size, is invalid (-8). */
 export class BadArgumentsError extends ZkError {
   override name = "BadArgumentsError";
 }
@@ -136,7 +136,7 @@ export class NewConfigNoQuorumError extends ZkError {
   override name = "NewConfigNoQuorumError";
 }
 
-/** The ensemble requires a login by SASL first (-124). */
+/** The ensemble requires SASL authentication (-124). */
 export class SaslRequiredError extends ZkError {
   override name = "SaslRequiredError";
 }
@@ -159,7 +159,7 @@ export class ThrottledOpError extends ZkError {
   override name = "ThrottledOpError";
 }
 
-/** Another operation of the same multi failed, so this one was not done (-2). */
+/** Another operation of the same multi failed, so this one was not applied (-2). */
 export class RuntimeInconsistencyError extends ZkError {
   override name = "RuntimeInconsistencyError";
 }
@@ -172,7 +172,7 @@ export class SessionExpiredError extends ZkError {
   override name = "SessionExpiredError";
 }
 
-/** The client was closed by its owner (local code -116). */
+/** The application closed the client (local code -116). */
 export class ClientClosedError extends ZkError {
   override name = "ClientClosedError";
 }
@@ -182,7 +182,7 @@ export class WatchOverflowError extends ZkError {
   override name = "WatchOverflowError";
 }
 
-/** The connection broke before the reply, or there was none in time (-4). The session may live on. */
+/** The connection was lost before the reply, or could not be made in time (-4). The session may be alive. */
 export class ConnectionLossError extends ZkError {
   override name = "ConnectionLossError";
   /**
@@ -225,7 +225,7 @@ export class MultiError extends ZkError {
 
 type ErrorClass = new (code: number, details: ZkErrorDetails) => ZkError;
 
-/** The class of each code, and what the code means. */
+/** Maps each error code to its error class and default message. */
 const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string]>([
   [ErrorCode.noNode, [NoNodeError, "there is no such znode"]],
   [ErrorCode.nodeExists, [NodeExistsError, "the znode already exists"]],
@@ -282,7 +282,7 @@ export function badArguments(op: string | null, path: string | null, reason: str
   return new BadArgumentsError(ErrorCode.badArguments, { op, path, reason });
 }
 
-/** @returns The error of the class that belongs to `code`; a plain {@linkcode ZkError} for unknown ones. */
+/** @returns An instance of the error class for `code`; a plain {@linkcode ZkError} for an unknown code. */
 export function createZkError(code: number, details: ZkErrorDetails): ZkError {
   if (code === ErrorCode.connectionLoss) return new ConnectionLossError(true, details);
   return new (kinds.get(code)?.[0] ?? ZkError)(code, details);

@@ -18,7 +18,7 @@
  */
 import type { Clock, Timer } from "../base/clock.ts";
 
-/** A probe of a server. Once it is dropped, its answer is ignored. */
+/** A pending probe of a server. After `drop()`, its answer is ignored. */
 export interface Asking {
   drop(): void;
 }
@@ -27,7 +27,10 @@ export interface FreezeHost {
   /** True while a request or ping has been sent and has no reply. */
   awaitsReply(): boolean;
   probeCurrentServer(onAlive: () => void): Asking;
-  /** Probes the next of the other servers. @param onServing Gets a function that moves the session there. */
+  /**
+   * Probes another server, in rotation.
+   * @param onServing Called if that server is serving, with a function that moves the session to it.
+   */
   probeOtherServer(onServing: (leave: (silenceMs: number) => void) => void): Asking;
 }
 
@@ -39,7 +42,7 @@ const silence = { share: 1 / 8, min: 750, max: 2_500 };
 /** Time that each server gets to answer a probe, as a fraction of `silence`. */
 const answer = { share: 0.4, min: 500 };
 
-/** Watches one connection. Times are monotonic ms. */
+/** Monitors one connection for a frozen server. Times are monotonic ms. */
 export class FreezeCheck {
   readonly #clock: Clock;
   readonly #host: FreezeHost;

@@ -10,7 +10,7 @@ import { badArguments } from "./errors.ts";
  * are base64.
  */
 export interface KerberosClient {
-  /** Both sides have proved who they are. */
+  /** True once mutual authentication is complete. */
   readonly contextComplete: boolean;
   /** Takes the server's token. Resolves to the client's next token; empty or null if there is none. */
   step(challenge: string): Promise<string | null>;

@@ -35,7 +35,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
   /** Handles the replies until the server has accepted the login. */
   #login: SaslLogin | null = null;
   #dropped = false;
-  /** True while the socket has not sent all bytes. */
+  /** True while the socket still has unsent bytes. */
   blocked = false;
 
   constructor(owner: SessionLink, attempt: Attempt, replyBytesMax: number) {

@@ -6,7 +6,7 @@ import { ConnectionLossError, createZkError, describeRefusal, ZkError } from "./
 import type { WatchListener } from "./types.ts";
 import type { WatchKind, WatchRegistry } from "./watch_registry.ts";
 
-/** What all requests of one operation share. */
+/** Describes one type of request: its opcode, and how its reply is handled. */
 export interface RequestKind<T> {
   /** The method's name, for errors. */
   readonly op: string;
@@ -17,15 +17,15 @@ export interface RequestKind<T> {
   readonly ignoresChroot?: true;
   /** Decodes the body of a successful reply. If it throws a `ZkError`, the request fails with that error. */
   decode(reader: JuteReader, request: PendingRequest<T>): T;
-  /** The list in which the request's listener is registered when the request succeeds. */
+  /** The kind of watch to register for the request's listener if the request succeeds. */
   readonly watch?: WatchKind;
   /** Set if NONODE counts as success: the value to return then, and the kind of watch to register. */
   readonly ifMissing?: { readonly value: T; readonly watch: WatchKind };
-  /** Tries to get the result in another way after `error`. Returns undefined if there is no other way. */
+  /** Retries with a fallback method after `error`. Returns undefined if there is no fallback. */
   retry?(error: ZkError, request: PendingRequest<T>): Promise<T> | undefined;
 }
 
-/** A request without a reply. */
+/** A request that is waiting for its reply. */
 export class PendingRequest<T = unknown> {
   readonly kind: RequestKind<T>;
   /** The path as the caller gave it; null for operations without one. */
@@ -51,7 +51,7 @@ export class PendingRequest<T = unknown> {
     this.listener = listener;
   }
 
-  /** @returns A promise of the result. Call it at most once. The client's internal requests have none. */
+  /** @returns A promise of the result. Call this method at most once; internal requests never call it. */
   promise(): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       this.#resolve = resolve as (value: unknown) => void;

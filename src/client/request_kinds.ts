@@ -23,7 +23,7 @@ import type {
 
 const nothing = (): void => {};
 
-/** @returns The request kind of an operation that changes no znode. @param op Its name in errors. */
+/** @param op The operation's name in error messages. @returns The request kind of a read-only operation. */
 export function read<T>(op: string, code: number, decode: RequestKind<T>["decode"]): RequestKind<T> {
   return { op, code, decode };
 }
@@ -78,13 +78,13 @@ export function addWatch(watch: "persistent" | "recursive"): RequestKind<void> {
   return { ...read("addWatch", OpCode.addWatch, nothing), watch, ifMissing: { value: undefined, watch } };
 }
 
-/** One operation of a transaction, with what is needed to decode its result and to name it in errors. */
+/** One operation of a transaction. The fields are used to decode its result and to name it in errors. */
 export interface TransactionStep {
   readonly op: "check" | "create" | "setData" | "delete";
   readonly path: string;
 }
 
-/** @returns How to decode the reply to a transaction of these steps. */
+/** @returns The request kind of a multi with these steps. */
 export function multi(steps: readonly TransactionStep[]): RequestKind<TransactionResult[]> {
   return write("multi", OpCode.multi, (reader, { chroot }) => {
     const results: TransactionResult[] = [];
@@ -100,7 +100,7 @@ export function multi(steps: readonly TransactionStep[]): RequestKind<Transactio
   });
 }
 
-/** @returns How to decode the reply to several reads. */
+/** @returns The request kind of a multiRead with these reads. */
 export function multiRead(reads: readonly ReadOp[]): RequestKind<ReadResult[]> {
   return read(
     "multiRead",

@@ -46,7 +46,7 @@ interface Waiting {
 const keepBytes = 1024 * 1024;
 const xidMax = 0x7fffffff;
 
-/** After the last xid comes 1: negative ones stand for pings, watch events and logins. */
+/** @returns The next xid. It wraps around to 1, as negative xids are reserved for pings, events and auth. */
 export function xidAfter(xid: number): number {
   return xid >= xidMax ? 1 : xid + 1;
 }
@@ -61,7 +61,7 @@ export class RequestPipe {
   readonly #out = new JuteWriter(16 * 1024);
   readonly #reader = new JuteReader();
   #xid = 0;
-  /** Where the request under construction begins; -1 for none. */
+  /** Buffer offset of the request that is being encoded; -1 if there is none. */
   #frameAt = -1;
   /** Requests without a reply on this connection, oldest first. */
   readonly #inFlight = new Deque<PendingRequest>(1024);
@@ -127,7 +127,7 @@ export class RequestPipe {
     return out;
   }
 
-  /** Ends the request. The promise settles with its reply. */
+  /** Finishes encoding the request and queues it. The promise settles with its reply. */
   submit<T>(request: PendingRequest<T>, nowMs: number): Promise<T> {
     const bytes = this.#out.length - this.#frameAt - 4;
     if (bytes > this.#requestBytesMax) {
@@ -148,7 +148,7 @@ export class RequestPipe {
     return request.promise();
   }
 
-  /** Sends a credential ahead of waiting requests. Only while connected. */
+  /** Sends a credential ahead of any queued requests. Call it only while connected. */
   authenticate(credential: Credential): void {
     const out = this.#out;
     const at = out.length;

@@ -38,9 +38,9 @@ export interface SaslLoginHost {
   onLoggedIn(): void;
   /** The server refused the login; a retry would fail, too. `reason` is printed after the server's name. */
   onLoginRefused(reason: string): void;
-  /** There is no token for the server, so this client cannot log in. */
+  /** The client could not produce a token for the server, so it cannot log in. */
   onNoToken(reason: string): void;
-  /** The server breaks the protocol. */
+  /** The server violated the protocol during the login. */
   onBrokenLogin(reason: string): void;
 }
 
@@ -62,7 +62,7 @@ export class SaslLogin {
     });
   }
 
-  /** Takes the reply in `bytes[start, end)`. */
+  /** Handles the server's reply in `bytes[start, end)`. */
   onReply(bytes: Uint8Array, start: number, end: number): void {
     const exchange = this.#exchange;
     let token: Uint8Array | null;

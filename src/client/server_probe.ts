@@ -27,7 +27,10 @@ export class ServerProbe implements SocketEvents {
   #socket: Socket | null = null;
   #text = "";
 
-  /** @param onAnswer Called once, unless `drop()` comes first. Gets false if the connection just closes. */
+  /**
+   * @param onAnswer Called once, unless `drop()` is called first. Gets false if the server closes the
+   *   connection without a positive answer.
+   */
   constructor(question: Question, onAnswer: (isYes: boolean) => void) {
     this.#question = question;
     this.#onAnswer = onAnswer;

@@ -15,7 +15,7 @@ const failuresMax = 20;
 /** A server that is being tried. */
 export interface Candidate {
   readonly server: ServerAddress;
-  /** Its numeric address, if it is known by a name that was resolved. */
+  /** The IP address that the server's host name resolved to; null if no name was resolved. */
   address: string | null;
 }
 
@@ -44,16 +44,18 @@ export class ServerRotation {
   /** Rounds over all servers since the last stable connection. */
   #rounds = 0;
   #probeIndex = 0;
-  /** Why each server failed since the session was last served, the newest failure last. */
+  /** The error from each server tried since the session was last connected, newest last. */
   readonly #failures = new Map<string, string>();
 
-  /** @param servers In the order in which they are tried. None until SRV records are found. */
+  /**
+   * @param servers The servers in the order to try them. Empty while SRV records are still being looked up.
+   */
   constructor(servers: readonly ServerAddress[], random: Random) {
     this.#servers = servers;
     this.#random = random;
   }
 
-  /** Takes a new list. Servers that stay keep their order, and new ones are tried next. */
+  /** Replaces the server list. Remaining servers keep their order, and new ones are tried next. */
   replace(servers: readonly ServerAddress[]): void {
     const [tried, probed] = [this.#servers[this.#index], this.#servers[this.#probeIndex]];
     const added = new Map(servers.map((server) => [formatServer(server), server]));
@@ -72,7 +74,7 @@ export class ServerRotation {
     return this.#servers.reduce((sum, server) => sum + this.#addressCountOf(server), 0);
   }
 
-  /** Why each server failed since the session was last served, for errors. */
+  /** The failure of each server tried since the session was last connected, for error messages. */
   get failures(): string[] {
     return [...this.#failures.values()];
   }
@@ -101,7 +103,7 @@ export class ServerRotation {
     this.#addressCounts.set(candidate.server, count);
   }
 
-  /** The server did not serve the session, or has stopped serving it. */
+  /** Records that connecting to the server failed, or that its connection was lost. */
   onFailed(candidate: Candidate, reason: string): void {
     const name = formatCandidate(candidate);
     this.#failures.delete(name);
@@ -112,7 +114,7 @@ export class ServerRotation {
     }
   }
 
-  /** The server serves the session. */
+  /** Records that the session is connected to the server. */
   onServed({ server }: Candidate): void {
     this.#failures.clear();
     this.#index = this.#probeIndex = this.#servers.indexOf(server);
@@ -139,7 +141,7 @@ export class ServerRotation {
     return this.#servers[this.#probeIndex];
   }
 
-  /** @returns The next server to ask while the one that serves the session seems frozen. */
+  /** @returns The next server to probe while the current server appears frozen. */
   nextOtherServer(): ServerAddress {
     const server = this.nextServerToProbe();
     const isOwn = this.#probeIndex === this.#index && this.#addressCountOf(server) === 1;

@@ -44,13 +44,13 @@ export class SessionLink implements SessionEffects {
   readonly machine: SessionMachine;
   readonly pipe: RequestPipe;
   readonly #options: Pick<ClientOptions, "tls" | "replyBytesMax" | "onAttemptFailed">;
-  /** Begins the login of a connection. Undefined connects without one. */
+  /** The SASL mechanism used on each connection; undefined to connect without SASL. */
   readonly #login: SaslMechanism | undefined;
   readonly #delivery: EventDelivery;
   readonly #onStateChange: (change: StateChange) => void;
   /** Credentials that are sent on each new connection. */
   readonly #credentials: Credential[] = [];
-  /** Undefined if the network resolves names by itself. */
+  /** The DNS cache; undefined if the network resolves names itself. */
   readonly #names: HostNames | undefined;
   #servers: readonly ServerAddress[];
   /** The name of the SRV records, for `dns-srv://NAME`. */
@@ -60,10 +60,10 @@ export class SessionLink implements SessionEffects {
   #state: ClientState = "connecting";
   /** One connection for each attempt of the session machine. */
   readonly #connections = new Map<Attempt, LinkConnection>();
-  /** The connection that serves the session. */
+  /** The connection that currently carries the session. */
   #connection: LinkConnection | null = null;
   #probe: ServerProbe | null = null;
-  /** Freeze check of the serving connection; null if that is read-only, or there is no other server. */
+  /** Detects a frozen server. Null if the connection is read-only, or if there is no other server. */
   #freezeCheck: FreezeCheck | null = null;
   #lookupTimer: Timer | null = null;
   #timer: Timer | null = null;
@@ -148,7 +148,7 @@ export class SessionLink implements SessionEffects {
     return this.environment.clock.monotonicMs();
   }
 
-  /** Bytes were received. */
+  /** Records that bytes were received from the server. */
   onHeard(): void {
     const nowMs = this.nowMs();
     this.machine.onHeard(nowMs);
@@ -339,7 +339,8 @@ export class SessionLink implements SessionEffects {
       awaitsReply: () => this.pipe.awaitsReply,
       probeCurrentServer: (onAlive) => {
         const { host, port } = own.server;
-        // A refusal is a sign of life, too: the server may have too many connections from this address.
+        // A refused probe also shows that the server is alive: it may have too many connections from this
+        // address.
         const probe = new ServerProbe(questions.runs, onAlive);
         network.dial(
           own.address ?? host,

@@ -26,11 +26,11 @@ import { formatServer, type ServerAddress } from "./connection_string.ts";
 import { type Candidate, formatCandidate, ServerRotation } from "./server_rotation.ts";
 import type { FailedAttempt, SessionHandle } from "./types.ts";
 
-/** What a session machine starts with. */
+/** The configuration of a session machine. */
 export interface SessionConfig {
   /** The servers, already shuffled, in the order in which they are tried. Empty until `onServersFound`. */
   readonly servers: readonly ServerAddress[];
-  /** Timeout to ask for, in ms. */
+  /** The session timeout to request, in ms. */
   readonly sessionTimeoutMs: number;
   /** How long the caller waits for the first connection, in ms. Default: the session timeout. */
   readonly connectTimeoutMs?: number | undefined;
@@ -38,7 +38,7 @@ export interface SessionConfig {
   /** An existing session to resume; null to open a new one. */
   readonly session: SessionHandle | null;
   readonly random: Random;
-  /** True if each connection has to log in before it serves. */
+  /** True if each connection must complete a SASL login before it is used. */
   readonly logsIn?: boolean;
   /**
    * The next server is tried as well if an attempt takes longer than this, in ms. Default: attempts never
@@ -47,7 +47,7 @@ export interface SessionConfig {
   readonly overlapAfterMs?: number;
 }
 
-/** An attempt to get the session served by one server. */
+/** One attempt to connect the session to a server. */
 export interface Attempt extends Candidate {
   step: keyof typeof unfinished;
   endMs: number;
@@ -55,7 +55,9 @@ export interface Attempt extends Candidate {
   askedAtMs: number;
 }
 
-/** What a session machine asks of its host. A call must not call the machine back before it returns. */
+/**
+ * The callbacks that a session machine makes to its host. They must not re-enter the machine synchronously.
+ */
 export interface SessionEffects {
   /**
    * Opens a connection. Answered by `onDialed` or `onConnectionClosed`; if the host is a name, `onResolved`
@@ -72,11 +74,11 @@ export interface SessionEffects {
   sendClose(): void;
   /** Asks a server with `isro` whether it takes writes; answered by `onProbed`. */
   probe(server: ServerAddress, timeoutMs: number): void;
-  /** A server serves the session. Credentials, watches and requests may be sent. */
+  /** The session is connected. Credentials, watches and requests may now be sent. */
   established(readOnly: boolean, attempt: Attempt): void;
-  /** The connection is lost. The session may live. */
+  /** The connection was lost. The session may still be alive. */
   lost(reason: string): void;
-  /** A server did not serve the session; the next one is tried. */
+  /** A connection attempt failed; the next server will be tried. */
   attemptFailed(attempt: FailedAttempt): void;
   /** The session has ended, or the client was closed. */
   died(state: "expired" | "authFailed" | "closed", reason: string | null): void;
@@ -97,14 +99,14 @@ const shortLifeMs = 1_000;
 const probeDelayMs = 100;
 const probeDelayMsMax = 60_000;
 
-/** Error texts for a server that was too slow, by the step of its attempt. */
+/** Error texts for a connection attempt that timed out, keyed by the step it had reached. */
 const unfinished = {
   dialing: "could not be reached",
   handshaking: "did not finish the session handshake",
   loggingIn: "did not finish the login",
 } as const;
 
-/** Error texts for a connection that ended, by the step of its attempt. */
+/** Error texts for a connection that closed early, keyed by the step its attempt had reached. */
 const cutOff: Readonly<Record<Attempt["step"], (reason: string) => string>> = {
   dialing: (reason) => `: ${reason}`,
   handshaking: (reason) =>
@@ -171,7 +173,7 @@ export class SessionMachine {
     return this.#timeoutMs;
   }
 
-  /** When the connect request was sent on the last connection that served the session. */
+  /** When the connect request of the last successful connection was sent. */
   get openedAtMs(): number {
     return this.#openedAtMs;
   }
@@ -190,7 +192,7 @@ export class SessionMachine {
     return this.#seenReadWrite ? Infinity : this.#timeoutMs;
   }
 
-  /** The server that serves the session now. */
+  /** The server that the session is currently connected to. */
   get server(): ServerAddress | null {
     return this.#phase === "established" || this.#phase === "closing" ? this.lastServer : null;
   }
@@ -208,7 +210,7 @@ export class SessionMachine {
     return this.#phase === "dead";
   }
 
-  /** Why each server failed since the session was last served, for errors. */
+  /** The failure of each server tried since the session was last connected, for error messages. */
   get failures(): string {
     const { failures } = this.#servers;
     const silent = this.#attempts.map(formatCandidate).filter((name) =>
@@ -229,12 +231,12 @@ export class SessionMachine {
     return Math.ceil(Math.min(this.#timeoutMs / roundLength, firstMsMax));
   }
 
-  /** True if the connection string leads to more than one server. */
+  /** True if the connection string resolves to more than one server. */
   get hasOtherServers(): boolean {
     return this.#servers.roundLength > 1;
   }
 
-  /** @returns The next server to ask while the one that serves the session seems frozen. */
+  /** @returns The next server to probe while the current server appears frozen. */
   nextOtherServer(): ServerAddress {
     return this.#servers.nextOtherServer();
   }
@@ -308,7 +310,7 @@ export class SessionMachine {
     }, attempt);
   }
 
-  /** The answer to `sendConnectRequest`. */
+  /** Handles the server's response to `sendConnectRequest`. */
   onConnectResponse(response: ConnectResponse, nowMs: number, attempt: Attempt): void {
     if (!this.#isAtStep(attempt, "handshaking")) return;
     const asked = this.#seenReadWrite ? this.#sessionId : noSession;
@@ -371,9 +373,9 @@ export class SessionMachine {
     this.#die("closed", null);
   }
 
-  /** Bytes were received. */
+  /** Records that bytes were received from the server. */
   onHeard(nowMs: number): void {
-    // During the handshake, bytes do not prove that the session lives.
+    // Bytes received during the handshake do not prove that the session is alive.
     if (this.#phase !== "searching" || this.#isAtStep(this.#last, "loggingIn")) {
       this.#heardAtMs = nowMs;
     }
@@ -381,11 +383,11 @@ export class SessionMachine {
 
   /** The server has answered something that was sent at `sentAtMs`; -Infinity if that is unknown. */
   onContact(sentAtMs: number): void {
-    // Replies to pings and to requests do not come in the order in which they were sent.
+    // Keep the latest time: ping replies and request replies can arrive out of order relative to each other.
     if (!this.#readOnly && sentAtMs > this.#contactSentAtMs) this.#contactSentAtMs = sentAtMs;
   }
 
-  /** Bytes were sent. */
+  /** Records that bytes were sent to the server. */
   onSent(nowMs: number): void {
     this.#sentAtMs = nowMs;
   }
@@ -413,7 +415,7 @@ export class SessionMachine {
     if (this.#phase === "closing") this.#die("closed", null);
   }
 
-  /** Ends the session. Without a connection it is left to expire. */
+  /** Closes the session. If the client is disconnected, the session is left to expire. */
   close(nowMs: number): void {
     if (this.#phase === "searching") return this.#die("closed", null);
     if (this.#phase !== "established") return;

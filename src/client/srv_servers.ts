@@ -1,14 +1,14 @@
 import type { Clock, Timer } from "../base/clock.ts";
 import type { ServerAddress } from "./connection_string.ts";
 
-/** Interval of lookups while a server serves the session, in ms. It is Apache's default. */
+/** Interval between SRV lookups while the session is connected, in ms. This is Apache's default. */
 const refreshMs = 60_000;
 /** Interval of lookups while the client searches for a server, in ms. */
 const retryMs = 1_000;
 
 export interface SrvServersOptions {
   readonly clock: Clock;
-  /** @returns At least one server. @throws {Error} Its message says why there is none. */
+  /** @returns At least one server. @throws {Error} If none is found; the message says why. */
   lookUp(signal: AbortSignal): Promise<readonly ServerAddress[]>;
   onFound(servers: readonly ServerAddress[]): void;
   onFailed(problem: string): void;
@@ -22,7 +22,7 @@ export interface SrvServersOptions {
 export class SrvServers {
   readonly #options: SrvServersOptions;
   readonly #stopped = new AbortController();
-  /** Null during a lookup. */
+  /** The timer for the next lookup; null while a lookup is running. */
   #timer: Timer | null = null;
   #lookedUpMs = -Infinity;
   #intervalMs = retryMs;
@@ -33,7 +33,7 @@ export class SrvServers {
     this.#lookUp();
   }
 
-  /** Without a server, the records are looked up more often: the servers may have been replaced. */
+  /** Sets the lookup interval. It is shorter while disconnected, as the servers may have been replaced. */
   setServed(isServed: boolean): void {
     this.#intervalMs = isServed ? refreshMs : retryMs;
     if (this.#timer !== null) this.#schedule();

@@ -26,9 +26,9 @@ export type ClientState =
 export interface StateChange {
   readonly state: ClientState;
   readonly previous: ClientState;
-  /** The reason, for people to read; null if nothing failed. */
+  /** A human-readable reason; null if nothing failed. */
   readonly reason: string | null;
-  /** `host:port` of the server that was connected or lost, or that refused; else null. */
+  /** `host:port` of the server that the client connected to, lost, or was refused by; otherwise null. */
   readonly server: string | null;
 }
 
@@ -40,20 +40,20 @@ export interface Credentials {
   readonly auth: string | Uint8Array;
 }
 
-/** The id and password of another client's session, to continue it. */
+/** The id and password needed to resume another client's session. */
 export interface SessionHandle {
   readonly id: SessionId;
   /** The session's password, 16 bytes. */
   readonly password: Uint8Array;
 }
 
-/** A server that did not serve the session. */
+/** A failed attempt to connect to a server. */
 export interface FailedAttempt {
   /** `host:port`, as in the connection string. */
   readonly server: string;
   /** The numeric address that was tried, if the name of `server` was resolved; else null. */
   readonly address: string | null;
-  /** What the server said or did, for people to read. Names the server. */
+  /** A human-readable description of the failure, including the server's name. */
   readonly reason: string;
 }
 
@@ -73,7 +73,7 @@ export interface ClientOptions {
    * Without it, `connect()` prints a warning if it has waited for 3 s.
    */
   readonly onAttemptFailed?: ((attempt: FailedAttempt) => void) | undefined;
-  /** Sent on each connection of the session, before any request. */
+  /** Credentials to send on each connection of the session, before any request. */
   readonly auth?: readonly Credentials[] | undefined;
   /**
    * Logs in by SASL, on each connection, before any request. If a server refuses the login, the client ends
@@ -85,7 +85,7 @@ export interface ClientOptions {
    * certificates.
    */
   readonly tls?: TlsOptions | undefined;
-  /** Accepts a read-only server while there is no other. */
+  /** Allows connecting to a read-only server while no read-write server is available. */
   readonly readOnlyAllowed?: boolean | undefined;
   /** Continues this session instead of opening a new one. */
   readonly session?: SessionHandle | undefined;
@@ -137,7 +137,7 @@ export type CreateMode = "persistent" | "ephemeral" | "container";
 export interface CreateOptions {
   /** Default: `persistent`. */
   readonly mode?: CreateMode | undefined;
-  /** Appends the parent's counter, ten digits. Not for containers. */
+  /** Appends the parent's ten-digit sequence number to the name. Not allowed for containers. */
   readonly sequential?: boolean | undefined;
   /**
    * The server deletes the znode after this many ms without a change, if it has no children. Persistent only.
@@ -145,7 +145,7 @@ export interface CreateOptions {
   readonly ttlMs?: number | undefined;
   /** Default: `openAcl`, which gives everybody all permissions. */
   readonly acl?: readonly Acl[] | undefined;
-  /** Creates missing parents first: persistent, without data, and with `openAcl`. Not in a transaction. */
+  /** Creates missing parents as empty persistent znodes with `openAcl`. Not allowed in a transaction. */
   readonly parents?: boolean | undefined;
 }
 
@@ -191,7 +191,7 @@ export interface NodeAcl {
   readonly stat: Stat;
 }
 
-/** An id that the server knows a client by. ACLs name such ids. */
+/** An identity that the client has authenticated as. ACL entries refer to such identities. */
 export interface Identity {
   readonly scheme: string;
   /** The id, without the password's hash. */
@@ -228,7 +228,10 @@ export interface WatchEvent {
   /** The znode, without the chroot; for `None` the path the watch was set on. */
   readonly path: string;
   readonly state: ClientState;
-  /** The txn that caused the event; -1 from servers before 3.9, at reconnect and for client-made events. */
+  /**
+   * The zxid of the txn that caused the event. It is -1 for servers before 3.9, for events sent on reconnect,
+   * and for events that the client generates.
+   */
   readonly zxid: Zxid;
 }
 
@@ -257,7 +260,7 @@ export interface RemoveWatchesOptions {
 /** The result of one operation of a transaction. */
 export type TransactionResult =
   | { readonly op: "check" | "delete"; readonly path: string }
-  /** The Stat is null from servers before 3.8.2. */
+  /** `stat` is null if the server is older than 3.8.2. */
   | { readonly op: "create"; readonly path: string; readonly stat: Stat | null }
   | { readonly op: "setData"; readonly path: string; readonly stat: Stat };
 

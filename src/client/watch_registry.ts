@@ -7,7 +7,7 @@ import { EventType } from "../protocol/watch_event.ts";
 import { parentPath } from "../protocol/path.ts";
 import type { WatcherType, WatchEventType, WatchListener } from "./types.ts";
 
-/** Lists of watches, in the order in which setWatches2 carries them. */
+/** The kinds of watch, in the order of their lists in a setWatches2 request. */
 export const watchKinds = ["data", "exist", "child", "persistent", "recursive"] as const;
 
 /** One of {@linkcode watchKinds}. */
@@ -24,7 +24,7 @@ export interface RemovedWatch {
 
 type Listeners = Map<string, Set<WatchListener>>;
 
-/** UTF-16 units of paths in one batch (ClientCnxn SET_WATCHES_MAX_LENGTH). */
+/** Maximum total length of the paths in one batch, in UTF-16 units (ClientCnxn SET_WATCHES_MAX_LENGTH). */
 const batchUnitsMax = 128 * 1024;
 
 const kindsOfType: Record<WatcherType, readonly WatchKind[]> = {
@@ -83,7 +83,7 @@ export class WatchRegistry {
     else known.add(listener);
   }
 
-  /** @returns The listeners of an event, each once. One-shot watches are removed. */
+  /** @returns The distinct listeners to notify of an event. One-shot watches are removed. */
   take(type: number, path: string): Set<WatchListener> {
     const hearers = new Set<WatchListener>();
     for (const kind of firedKinds[type] ?? []) {
@@ -160,7 +160,7 @@ export class WatchRegistry {
     return batches;
   }
 
-  /** Calls `visit` for every listener in these lists, with its path. */
+  /** Calls `visit` with the listener and path of every watch of these kinds. */
   forEach(kinds: readonly WatchKind[], visit: (listener: WatchListener, path: string) => void): void {
     for (const kind of kinds) {
       for (const [path, listeners] of this.#lists[kind]) {

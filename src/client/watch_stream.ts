@@ -28,7 +28,7 @@ export class EventStream implements WatchStream {
     this.#remove = remove;
   }
 
-  /** To be registered as the watch's listener. */
+  /** The listener to register for the watch. It feeds events into this stream. */
   readonly listener: WatchListener = (event) => {
     if (this.#ended) return;
     if (event.type === "PersistentWatchRemoved" || event.state === "closed") return this.#end(null);

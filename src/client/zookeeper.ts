@@ -47,7 +47,7 @@ export interface ZooKeeper extends AsyncDisposable {
   readonly sessionId: SessionId;
   /** The session's password, 16 bytes. */
   readonly sessionPassword: Uint8Array;
-  /** The granted timeout in ms; before the first session the requested one. */
+  /** The negotiated session timeout in ms; the requested timeout until a session is established. */
   readonly sessionTimeoutMs: number;
   /**
    * Estimates when the session would expire if the connection were lost now. In ms of the client's
@@ -65,7 +65,7 @@ export interface ZooKeeper extends AsyncDisposable {
   readonly lastZxid: Zxid;
   /** `host:port` of the connected server, or null. */
   readonly server: string | null;
-  /** Path that is put before all paths; "" for none. */
+  /** The prefix that is added to all paths; "" for none. */
   readonly chroot: string;
 
   /** Calls `listener` at every change of state. @returns A function that removes it. */
@@ -144,7 +144,7 @@ export interface ZooKeeper extends AsyncDisposable {
    */
   reconfig(request: ReconfigRequest): Promise<NodeContent>;
 
-  /** Begins a transaction: all of its operations are done, or none. */
+  /** Begins a transaction: either all of its operations are applied, or none. */
   multi(): Transaction;
   /** Sends several reads in one request. Each read succeeds or fails independently. */
   multiRead(reads: readonly ReadOp[]): Promise<ReadResult[]>;

@@ -4,7 +4,7 @@ export interface Chunk {
   readonly dataView: DataView;
 }
 
-/** Pooled chunks have a power of two as their size, from 4 KiB to 2 MiB. */
+/** Pooled chunk sizes are powers of two, from 4 KiB to 2 MiB. */
 const smallestLog2 = 12;
 const largestLog2 = 21;
 export const chunkBytesMin = 1 << smallestLog2;
@@ -33,7 +33,7 @@ export class ChunkPool {
     return this.#pop(log2) ?? newChunk(1 << log2);
   }
 
-  /** Takes a chunk back. Nobody may use its bytes afterwards, not even through an older view. */
+  /** Returns a chunk to the pool. Its bytes must not be used afterwards, even through an existing view. */
   returnChunk(chunk: Chunk): void {
     const { length } = chunk.bytes;
     const log2 = computeSizeClass(length);

@@ -32,8 +32,8 @@ const intakeBytes = 64 * 1024;
 /**
  * A buffer for received chunks, shared by all connections.
  *
- * To read numbers from a chunk takes a DataView. A new one for each chunk takes 0.2 µs, as long as all other
- * work on a small request. To copy the chunk into a buffer that has a view already takes a tenth of that (Bun
+ * Reading numbers from a chunk requires a DataView. Creating one per chunk costs 0.2 µs, as much as all other
+ * work on a small request. Copying the chunk into a buffer that already has a view costs a tenth of that (Bun
  * 1.4.5).
  */
 export class ChunkIntake {
@@ -51,7 +51,7 @@ export class ChunkIntake {
     return this.#bytes;
   }
 
-  /** Frees the buffer, if {@link take} returned it. */
+  /** Releases the shared buffer, if that is what {@link take} returned. */
   give(taken: Uint8Array): void {
     if (taken === this.#bytes) this.#isTaken = false;
   }
@@ -69,7 +69,7 @@ export class FrameSplitter {
   #splitting = false;
   #broken = false;
   #isPutBack = false;
-  /** The long frame that is arriving, and the number of its bytes that have not come yet. */
+  /** The oversized frame that is being received, and the number of its bytes still to come. */
   #long: { readonly frame: LongFrame; left: number } | null = null;
   readonly #intake: ChunkIntake | null;
 
@@ -82,7 +82,7 @@ export class FrameSplitter {
     this.#intake = intake;
   }
 
-  /** Bytes that wait for the rest of their frame, or for {@link resume}. */
+  /** Number of buffered bytes, which are waiting for the rest of their frame or for {@link resume}. */
   get heldBytes(): number {
     return this.#held.length;
   }
@@ -103,12 +103,12 @@ export class FrameSplitter {
     this.#held.reserve(this.arrivingBytes);
   }
 
-  /** Frees the unused part of the buffer, for a long pause. */
+  /** Frees the unused part of the buffer. Useful before a long pause. */
   trimBuffer(): void {
     if (!this.#splitting) this.#held.trim();
   }
 
-  /** Called by a handler that pauses: it gets the current frame again after {@link resume}. */
+  /** A handler that pauses can call this to receive the current frame again after {@link resume}. */
   putBack(): void {
     this.#isPutBack = true;
   }

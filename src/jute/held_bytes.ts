@@ -2,7 +2,7 @@ import { type Chunk, chunks, newChunk } from "./chunk_pool.ts";
 
 const empty = newChunk(0);
 
-/** Bytes of a stream that wait for the rest of their frame or packet. Holds no buffer while empty. */
+/** Buffers received bytes until their frame or packet is complete. Holds no memory while empty. */
 export class HeldBytes {
   start = 0;
   end = 0;

@@ -29,7 +29,7 @@ export class JuteReader {
     if (bytes !== undefined) this.reset(bytes, start, end);
   }
 
-  /** Starts to read other bytes, or another range of the same. */
+  /** Points the reader at a new buffer, or at a new range of the same buffer. */
   reset(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (bytes !== this.bytes) {
       this.bytes = bytes;

@@ -23,7 +23,7 @@ export class JuteWriter {
   bytes: Uint8Array;
   /** Bytes written so far. */
   length = 0;
-  /** A view of the buffer, replaced with it. */
+  /** A DataView of the buffer. It is replaced whenever the buffer is. */
   dataView: DataView;
   /** The buffer does not grow beyond this many bytes. */
   bytesMax = Infinity;
@@ -45,7 +45,7 @@ export class JuteWriter {
     this.#pool = pool;
   }
 
-  /** Removes the content. @param keepBytes A larger buffer is replaced by one of this size. */
+  /** Empties the writer. @param keepBytes If the buffer is larger than this, it shrinks to this size. */
   reset(keepBytes = Infinity): void {
     this.length = 0;
     if (this.inserts !== null) this.dropInsertsAfter(0);
@@ -142,7 +142,7 @@ export class JuteWriter {
     this.length += 8;
   }
 
-  /** Writes a 64-bit value that is exact as a number: a zxid, a time in ms, a counter. */
+  /** Writes an int64 from a number that is a safe integer, such as a zxid, a time in ms or a counter. */
   longNumber(value: number): void {
     this.reserve(8);
     setLongNumber(this.dataView, this.length, value);
@@ -228,9 +228,9 @@ export class JuteWriter {
   }
 }
 
-/** Writes a whole number, which must be exact, as a big-endian int64 at `at`. */
+/** Writes a safe integer as a big-endian int64 at offset `at`. */
 export function setLongNumber(view: DataView, at: number, value: number): void {
-  // `| 0` is applied only to numbers within int32. For larger ones it is slow, as it leaves compiled code.
+  // Apply `| 0` only to numbers that fit in int32: larger ones take a slow path outside JIT-compiled code.
   const high = value < 0 ? Math.floor(value / 0x100000000) : (value / 0x100000000) | 0;
   let low = value - high * 0x100000000;
   if (low > 0x7fffffff) low -= 0x100000000;

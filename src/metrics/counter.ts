@@ -40,7 +40,7 @@ export class KeyedCounter {
 
 type Sizes = Pick<SizeRange, "last" | "minimum" | "maximum">;
 
-/** Last, smallest and largest size in bytes; -1 before the first (BufferStats). */
+/** Last, smallest and largest size in bytes; each is -1 until a size is recorded (BufferStats). */
 export class SizeRange implements Metric<Sizes> {
   last = -1;
   minimum = -1;

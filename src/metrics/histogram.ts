@@ -7,7 +7,7 @@
 export interface SummaryShare {
   readonly count: number;
   readonly sum: number;
-  /** Meaningless while `count` is 0. */
+  /** The minimum and maximum are meaningless while `count` is 0. */
   readonly least: number;
   readonly greatest: number;
   /** Set only by a histogram. */
@@ -23,7 +23,7 @@ export class Summary {
   #least = Infinity;
   #greatest = -Infinity;
 
-  /** @param value A negative one is ignored, as in Apache. It may come from a clock that was set back. */
+  /** @param value Ignored if negative, as in Apache. That can happen when the clock is set back. */
   record(value: number, times = 1): void {
     if (!(value >= 0)) return;
     this.count += times;
@@ -123,7 +123,7 @@ export class Histogram extends Summary {
     if (this.#periods.length > periodsKept) addTo(this.#buckets, this.#periods.shift()!, -1);
   }
 
-  /** Number of the values that quantiles cover. */
+  /** Number of values that the quantiles are computed from. */
   get recentCount(): number {
     return this.#buckets.reduce((sum, count) => sum + count, 0);
   }
@@ -190,7 +190,7 @@ function addTo(buckets: Float64Array, filled: readonly number[], sign: 1 | -1): 
 }
 
 function findBucket(value: number): number {
-  // Rounds as Math.round() does, but faster: every request passes here.
+  // Rounds like Math.round(), but faster. This code runs for every request.
   const whole = value >= valueMax ? valueMax : (value + 0.5) | 0;
   if (whole < exactEnd) return whole;
   const shift = 26 - Math.clz32(whole);

@@ -8,13 +8,13 @@ import { Histogram, Summary, type SummaryShare } from "./histogram.ts";
 import { TreeTraffic } from "./namespace_traffic.ts";
 import { OpCounts } from "./op_counts.ts";
 
-/** TTL znodes that txns have created and deleted. */
+/** Counts of TTL znodes created and deleted. */
 export interface TtlCounts {
   readonly created: Counter;
   readonly deleted: Counter;
 }
 
-/** What a worker process has counted for its clients. */
+/** The metrics that a worker process has recorded for its clients. */
 export interface MetricsShare {
   /** The values, in the order in which {@link ServerMetrics} declares the metrics. */
   readonly metrics: readonly unknown[];
@@ -30,7 +30,7 @@ export class ServerMetrics {
   readonly summaries: [name: string, summary: Histogram][] = [];
   /** Summaries by Apache's names. `mntr` and Prometheus show several quantiles for them. */
   readonly histograms: [name: string, histogram: Histogram][] = [];
-  /** The metrics that workers count, too. */
+  /** The metrics that worker processes also record. */
   readonly #sharedMetrics: Metric[] = [];
 
   /** Requests, pings and four-letter words of clients (`packets_received`). */
@@ -55,7 +55,7 @@ export class ServerMetrics {
   readonly updateLatency: Histogram = this.#registerShared(this.#histogram("updatelatency"));
   /** Time from a txn's append to the end of its fsync, in ms. */
   readonly appendToSyncedTime: Histogram = this.#histogram("sync_processor_queue_and_flush_time_ms");
-  /** Time from a proposal to its quorum of acknowledgements, in ms. */
+  /** Time from a proposal until a quorum has acknowledged it, in ms. */
   readonly quorumAckLatency: Histogram = this.#histogram("quorum_ack_latency");
 
   /** Duration of an fsync of the txn log, in ms. */
@@ -74,7 +74,10 @@ export class ServerMetrics {
   readonly startupTxnsLoaded: Histogram = this.#summary("startup_txns_loaded");
   /** Duration of an election, in ms. */
   readonly electionTime: Histogram = this.#summary("election_time");
-  /** Time outside of the broadcast phase, in ms. The second metric counts only times that end in leading. */
+  /**
+   * Time spent outside the broadcast phase, in ms. The second metric covers only the periods after which this
+   * server became the leader.
+   */
   readonly unavailableTime: Histogram = this.#summary("unavailable_time");
   readonly leaderUnavailableTime: Histogram = this.#summary("leader_unavailable_time");
   /** Time from accepting the epoch to the broadcast phase, in ms. */
@@ -117,7 +120,7 @@ export class ServerMetrics {
   readonly connectionRevalidations: Counter = this.#registerShared(
     this.#counter("connection_revalidate_count"),
   );
-  /** Sessions that learners asked the leader about. */
+  /** Session revalidation requests that the leader received from learners. */
   readonly revalidations: Counter = this.#counter("revalidate_count");
   /** Proposals made and txns committed, by a leader. */
   readonly proposals: Counter = this.#counter("proposal_count");
@@ -127,7 +130,7 @@ export class ServerMetrics {
   readonly learnerCommits: Counter = this.#counter("learner_commit_received_count");
   /** Txns appended to the log. */
   readonly txnsQueuedForLog: Counter = this.#counter("sync_processor_request_queued");
-  /** Learners synchronized by a snapshot and by missing txns. */
+  /** Learners synchronized by a snapshot (SNAP), and learners synchronized by a DIFF. */
   readonly snapshotsSent: Counter = this.#counter("snap_count");
   readonly diffsSent: Counter = this.#counter("diff_count");
   /** Elections that this server took part in. */
@@ -149,9 +152,9 @@ export class ServerMetrics {
     failures: this.#registerShared(this.#counter("ensemble_auth_fail")),
     skips: this.#registerShared(this.#counter("ensemble_auth_skip")),
   };
-  /** TLS handshakes of clients that have not ended (`outstanding_tls_handshake`). */
+  /** Client TLS handshakes in progress (`outstanding_tls_handshake`). */
   readonly pendingHandshakes: Counter = this.#registerShared(new Counter());
-  /** Connections of clients without a TLS certificate, from other machines and from this one. */
+  /** Client connections without a TLS certificate: remote ones and local ones. */
   readonly remoteWithoutCertificate: Counter = this.#registerShared(
     this.#counter("non_mtls_remote_conn_count"),
   );

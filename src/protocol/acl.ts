@@ -5,7 +5,9 @@ import type { JuteWriter } from "../jute/writer.ts";
 /** Permission bits of an ACL entry (ZooDefs.Perms). */
 export const Perms = { read: 1, write: 2, create: 4, delete: 8, admin: 16, all: 31 } as const;
 
-/** An id that a client has proved, or that an ACL entry names: a scheme such as `digest`, and an id in it. */
+/**
+ * A scheme, such as `digest`, and an id in that scheme. Identifies an authenticated client or an ACL grantee.
+ */
 export interface AuthId {
   readonly scheme: string | null;
   readonly id: string | null;
@@ -23,7 +25,7 @@ export const openAcl: readonly Acl[] = [{ perms: Perms.all, scheme: "world", id:
 /** Everybody may read. */
 export const readAcl: readonly Acl[] = [{ perms: Perms.read, scheme: "world", id: "anyone" }];
 
-/** `user:` and the base64 of a digest of 16, 20, 28, 32, 48 or 64 bytes. */
+/** Matches `user:` followed by a base64 digest of 16, 20, 28, 32, 48 or 64 bytes. */
 const digestId = /^[^:]*:(?:[\w+/]{22}==|[\w+/]{27}=|[\w+/]{38}==|[\w+/]{43}=|[\w+/]{64}|[\w+/]{86}==)$/;
 
 /**
@@ -50,7 +52,7 @@ export function encodeAcl(writer: JuteWriter, acl: Acl): void {
   writer.string(acl.id);
 }
 
-/** The client and the shell both warn. The shell prints a warning once only if their texts are equal. */
+/** The client and the shell share this text, so that the shell can recognize and drop a duplicate warning. */
 export function formatIdWarning(problem: string): string {
   return `An ACL entry lets nobody in: ${problem}`;
 }

@@ -37,7 +37,7 @@ export function ttlOwner(ttlMs: number): bigint {
   return ttlTop | BigInt(ttlMs);
 }
 
-/** The kind of a znode, as its ephemeralOwner tells it (EphemeralType.get). */
+/** The kind of a znode, as derived from its ephemeralOwner (EphemeralType.get). */
 export type OwnerKind = "persistent" | "ephemeral" | "container" | "ttl";
 
 /**
@@ -48,9 +48,9 @@ export const kindFolder = "/zookeeper/kind";
 
 /** How to read the ephemeralOwner of stored znodes. */
 export interface OwnerRules {
-  /** TTL znodes are on: 0xFF in the top byte means a TTL (`extendedTypesEnabled`). */
+  /** True if TTL znodes are enabled, so that 0xFF in the top byte marks a TTL (`extendedTypesEnabled`). */
   readonly extendedTypes: boolean;
-  /** Read TTLs as 3.5.3 wrote them: the top bit, and milliseconds in all others (`emulate353TTLNodes`). */
+  /** True to read TTLs in the 3.5.3 format: top bit set, milliseconds in the rest (`emulate353TTLNodes`). */
   readonly emulate353Ttl: boolean;
 }
 

@@ -30,7 +30,7 @@ const states = ["empty", "whole", "damaged"] as const;
 
 /** An operator's decision, such as a restore, that replaced a server's data. */
 export interface Decision {
-  /** The command that made the decision. */
+  /** The command that the operator ran. */
   readonly kind: typeof decisionKinds[number];
   /** The last zxid of the source data, before the decision. */
   readonly from: Zxid;
@@ -49,7 +49,7 @@ export interface HistoryEntry {
   readonly fingerprint: number | null;
   /** The newest txn before this epoch. If that is unknown, the zxid with which this epoch begins. */
   readonly follows: Zxid;
-  /** Set if an operator began this epoch, and not a leader. */
+  /** Set if this epoch was started by an operator's command rather than by a leader. */
   readonly decision?: Decision;
   /**
    * The entries before this one were lost. `follows` is 0, so the history contains no txn of an earlier
@@ -58,7 +58,7 @@ export interface HistoryEntry {
   readonly isGap?: true;
 }
 
-/** The epochs that led to some data, oldest first. Some may be missing. */
+/** The epochs that a server's data has passed through, oldest first. Some may be missing. */
 export type History = readonly HistoryEntry[];
 
 export interface DataSummary {
@@ -69,7 +69,7 @@ export interface DataSummary {
   readonly zxid: Zxid;
   /** A txn that was certainly committed; 0 if none is known. Newer ones may have been committed, too. */
   readonly committed: Zxid;
-  /** The newest txn that the server is known to have had. `zxid, committed <= hadAtLeast` */
+  /** The newest txn that the server is known to have had. Never less than `zxid` or `committed`. */
   readonly hadAtLeast: Zxid;
   readonly history: History;
   /** False if the server has forgotten which epoch it accepted last. */

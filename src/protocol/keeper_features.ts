@@ -20,7 +20,7 @@ export interface KeeperAbilities {
 const conditions: Partial<Record<KeeperFeature, (server: KeeperAbilities) => boolean>> = {
   check_stat: (server) => server.takesKeeperWrites,
   create_ttl: (server) => server.createsTtl,
-  // ClickHouse would also limit its reads to /keeper/max_request_size, but reads may be far larger.
+  // Always off: ClickHouse would apply /keeper/max_request_size to its reads too, which may be far larger.
   max_request_size: () => false,
   list_with_options: () => false,
 };
@@ -34,7 +34,9 @@ export function keeperFeatures(server: KeeperAbilities): [name: string, isOn: bo
   return keeperFeatureNames.map((name) => [name, has(server, name)]);
 }
 
-/** @returns What versions of ClickHouse before 23.6 read in place of features (KeeperApiVersion). */
+/**
+ * @returns The API version, which ClickHouse before 23.6 reads instead of feature flags (KeeperApiVersion).
+ */
 export function keeperApiVersion(features: readonly (readonly [name: string, isOn: boolean])[]): number {
   const isOn = (wanted: KeeperFeature) => features.some(([name, isOn]) => name === wanted && isOn);
   return !isOn("filtered_list") ? 0 : isOn("multi_read") ? 2 : 1;

@@ -73,7 +73,7 @@ const unknownData = -1;
 const newServer = -2;
 const usableData = -3;
 
-/** A checksum of the first txn of an epoch. It differs in the data of another ensemble. */
+/** A checksum of an epoch's first txn. It distinguishes this ensemble's data from another ensemble's. */
 export interface EpochFingerprint {
   readonly epoch: number;
   /** The checksum, as an unsigned 32-bit number. */
@@ -95,7 +95,7 @@ export interface Notification {
   readonly version: number;
   /** The sender's committed configuration as text, unchecked; null if it sent none. */
   readonly configText: string | null;
-  /** Sent only by a server without usable data. */
+  /** The state of the sender's data. Sent only by a server that has no usable data. */
   readonly sender?: SenderData;
   /** Fingerprints of the epochs in the sender's data, if it sends no data summary. */
   readonly fingerprints?: readonly EpochFingerprint[];
@@ -210,7 +210,7 @@ export interface ElectionAddress {
   readonly port: number;
 }
 
-/** How the dialling side introduces itself. */
+/** The first message on an election connection. It identifies the server that dialled. */
 export interface Handshake {
   /** The sender's server id. Undefined for an observer without one. */
   readonly sid: number | undefined;
@@ -223,7 +223,7 @@ export type HandshakeResult =
   | { readonly kind: "more" }
   /** The bytes are not a valid handshake: the connection cannot be used. */
   | { readonly kind: "bad"; readonly reason: string }
-  /** The handshake took the first `size` bytes. */
+  /** The handshake is complete, and consumed the first `size` bytes. */
   | { readonly kind: "done"; readonly handshake: Handshake; readonly size: number };
 
 const oneAddress = -65536n;
@@ -231,7 +231,10 @@ const severalAddresses = -65535n;
 const anonymousSid = 0x7fffffffffffffffn;
 const addressBytesMax = 2048;
 
-/** First bytes of a TLS connection. Read as an old server's id, they would be above 10^18. */
+/**
+ * The first bytes of a TLS handshake. As a pre-3.5 server id they would exceed 10^18, so they are
+ * unambiguous.
+ */
 const tlsStart = [0x16, 3] as const;
 const speaksTls = "the other server speaks TLS, and this port does not (portUnification, sslQuorum)";
 

@@ -13,7 +13,7 @@ export const LearnerFeature = {
   heartbeats: 4,
   /** Since 0.2: the learner understands HANDOVER. */
   handOver: 8,
-  /** Since 0.2: the learner is in its own `preferredLeaders`. */
+  /** Since 0.2: the learner's own `preferredLeaders` setting lists the learner. */
   isPreferred: 16,
   /** Since 0.3: the learner accepts HEARTBEAT before UPTODATE. */
   earlyHeartbeats: 32,
@@ -25,7 +25,10 @@ export const LearnerFeature = {
 export const LeaderFeature = {
   /** Since 0.1: the leader accepts ClickHouse Keeper's writes (keeper_requests.ts) from its learners. */
   keeperWrites: 1,
-  /** Since 0.2: the leader knows HANDOVER and marks moves (session_move.ts), so clients can be held. */
+  /**
+   * Since 0.2: the leader supports HANDOVER and logs session moves (session_move.ts), so its learners can
+   * hold client connections through a leader change.
+   */
   handOver: 2,
   /** Since 0.3: the leader understands RENEW and SICK. */
   leases: 4,

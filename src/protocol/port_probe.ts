@@ -45,7 +45,7 @@ export const portProbes = {
     },
     isAnswer: (bytes) => bytes.length >= 32 && bytes[0] === 0 && bytes[7] <= 3,
   },
-  /** Only a leader answers. Stop there: its next packets would carry all of its data. */
+  /** Only a leader answers. The probe stops after the first packet, before the leader sends all its data. */
   quorum: {
     encodeRequest() {
       const info = new JuteWriter(64), out = new JuteWriter(128);

@@ -156,14 +156,14 @@ export class QuorumPacket {
 export interface RawConsumer {
   /** @returns The number of bytes consumed from `bytes[start, end)`. The next call begins with the rest. */
   push(bytes: Uint8Array, start: number, end: number): number;
-  /** The tree has ended: packets follow. */
+  /** True once the whole tree has been read. The following bytes are packets again. */
   readonly done: boolean;
 }
 
 /** Receives the packets of a connection. */
 export interface PacketHandler {
   onPacket(packet: QuorumPacket): void;
-  /** The stream is malformed. Nothing more comes from it. */
+  /** Reports that the stream is malformed. No further packets are delivered. */
   onBadPacket(reason: string): void;
 }
 
@@ -189,7 +189,7 @@ export class PacketSplitter {
     this.#dataBytesMax = dataBytesMax;
   }
 
-  /** Sends what follows the current packet to `consumer`, until it is done. */
+  /** Passes the raw bytes after the current packet to `consumer`, until it is done. */
   expectRaw(consumer: RawConsumer): void {
     this.#raw = consumer;
   }
@@ -199,7 +199,7 @@ export class PacketSplitter {
     this.#stopped = true;
   }
 
-  /** Takes the next bytes, and gives the handler each packet that they complete. */
+  /** Consumes received bytes, and passes each completed packet to the handler. */
   push(chunk: Uint8Array, handler: PacketHandler): void {
     if (this.#stopped) return;
     const held = this.#held;
@@ -214,7 +214,7 @@ export class PacketSplitter {
     held.consumeUpTo(this.#split(held.bytes, held.start, held.end, handler));
   }
 
-  /** @returns The start of the incomplete packet at the end. */
+  /** @returns The offset of the first byte that was not consumed. */
   #split(bytes: Uint8Array, start: number, end: number, handler: PacketHandler): number {
     let at = start;
     try {
@@ -252,7 +252,7 @@ export class PacketSplitter {
     const ids = int32At(bytes, next);
     if (ids > limits.authIdsMax || ids < -1) throw new JuteError(`unreasonable number of ids: ${ids}`);
     next += 4;
-    // Each of an id's two strings has a length of 4 bytes.
+    // Each id has two strings, each with a 4-byte length prefix.
     const idsEnd = Math.min(next + limits.authIdBytesMax + 8 * ids, at + this.packetBytesMax);
     for (let field = 0; field < 2 * ids; field++) {
       if (end - next < 4) return -1;
@@ -326,7 +326,7 @@ export function writeEntryPacket(
   out.int(-1);
 }
 
-/** How a learner introduces itself (LearnerInfo). */
+/** The data with which a learner identifies itself to the leader (LearnerInfo). */
 export interface LearnerInfo {
   /** The learner's server id; -1 if it sent none. */
   readonly serverId: number;

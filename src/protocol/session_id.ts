@@ -43,7 +43,7 @@ export function sessionPassword(id: SessionId): Uint8Array {
   return password;
 }
 
-/** @returns An id's signed halves, the high one first. */
+/** @returns The high and low halves of a session id, as signed 32-bit numbers. */
 export function sessionIdHalves(id: SessionId): [high: number, low: number] {
   return [Number(BigInt.asIntN(32, id >> 32n)), Number(BigInt.asIntN(32, id))];
 }

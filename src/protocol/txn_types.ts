@@ -15,7 +15,7 @@ export interface FieldValues {
   readonly anyPath: string;
   readonly data: Uint8Array | null;
   readonly acl: readonly Acl[];
-  /** A last field that old versions did not write; -1 if it is absent. */
+  /** A trailing int field that older versions did not write; -1 if it is absent. */
   readonly newerInt: number;
   /** Paths of the session's ephemerals; null if the txn has no list. */
   readonly closedPaths: readonly (string | null)[] | null;
@@ -44,7 +44,7 @@ const create = {
   isPart: true,
 } as const;
 const remove = { fields: [["path", "path"]], change: "delete", isPart: true } as const;
-/** `version`: the znode's version after the txn. */
+/** In this txn, `version` is the znode's version after the change. */
 const setData = {
   fields: [["path", "anyPath"], ["data", "data"], ["version", "int"]],
   change: "setData",
@@ -89,7 +89,7 @@ const txnTypes = {
   [OpCode.deleteContainer]: remove,
   [OpCode.setData]: { ...setData, isPart: true },
   [OpCode.reconfig]: setData,
-  // aversion: the znode's aversion after the txn.
+  // In this txn, `aversion` is the znode's ACL version after the change.
   [OpCode.setACL]: { fields: [["path", "anyPath"], ["acl", "acl"], ["aversion", "int"]], change: "setACL" },
   [OpCode.check]: { fields: [["path", "anyPath"], ["version", "int"]], isPart: true },
   [OpCode.multi]: { fields: [["txns", "parts"]] },

@@ -26,7 +26,7 @@ import type { Zxid } from "./zxid.ts";
 /** The port in a SERVE packet if the server has no plaintext client port. */
 export const noOrdinaryPort = -1;
 
-/** Types of packets between the processes of one server. The quorum protocol has other numbers. */
+/** Packet types used between the processes of one server. They do not overlap with the quorum protocol's. */
 export const WorkerPacketType = {
   serve: 1001,
   config: 1002,
@@ -39,7 +39,9 @@ export const WorkerPacketType = {
 
 export type WorkerPacketType = (typeof WorkerPacketType)[keyof typeof WorkerPacketType];
 
-/** The znode /zookeeper/config. Each server writes it without a txn, so a worker gets it by this packet. */
+/**
+ * The content of /zookeeper/config. Servers update it without a txn, so workers receive it in this packet.
+ */
 export interface ConfigZnode {
   readonly text: string;
   readonly version: Zxid;

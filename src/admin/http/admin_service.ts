@@ -32,7 +32,7 @@ export interface AdminReply {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
-  /** Sent in place of `body`. */
+  /** If set, this stream is sent instead of `body`. */
   readonly stream?: ByteStream;
 }
 
@@ -72,7 +72,7 @@ const notServing = "This ZooKeeper instance is not currently serving requests";
  * | `/ready` | while the server serves clients, and its disk keeps up with the others | send clients only to such servers |
  */
 export class AdminService {
-  /** Read `admin` at each use: a restore replaces it. */
+  /** Do not cache `#server.admin`: a restore replaces that object. */
   readonly #server: { readonly admin: AdminServiceOptions };
   readonly #snapshot = new SnapshotCommand();
   readonly #restore = new RestoreCommand();
@@ -84,7 +84,7 @@ export class AdminService {
     this.#hasCommands = hasCommands;
   }
 
-  /** Answers a request. `done` is called once, before `answer` returns or later. */
+  /** Answers a request. `done` is called exactly once, either synchronously or later. */
   answer(request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { method, path } = request;
     const { commandPath, status } = this.#server.admin;
@@ -176,7 +176,7 @@ function answerReadiness(view: StatusView): AdminReply {
   return makeTextReply(200, `${view.mode}\n`);
 }
 
-/** A command's own error comes before the field `command`, as in Apache. */
+/** Builds a command's JSON reply. An error that the command itself set precedes `command`, as in Apache. */
 function makeCommandReply(fields: CommandFields, command: string, error: string | null): AdminReply {
   const body = printJson("error" in fields ? { ...fields, command } : { ...fields, command, error });
   return makeReply(200, "application/json", body);

@@ -15,7 +15,7 @@ const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "obser
 export function formatPrometheus(view: StatusView): string {
   const out = new FamilyText();
   for (const [name, value] of readGauges(view)) {
-    // Not every system reports its file descriptors.
+    // Omit the file descriptor gauges on systems that do not report them.
     if (value !== -1 || !name.endsWith("file_descriptor_count")) out.addValue(name, "gauge", value);
   }
   const { counters, summaries, histograms } = view.metrics;

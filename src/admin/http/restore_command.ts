@@ -7,7 +7,7 @@ import {
   refuseIfTooSoon,
 } from "./snapshot_command.ts";
 
-/** What the command `restore` needs of a server. */
+/** The server interface that the `restore` command uses. */
 export interface RestoreCommandHost extends CommandHost {
   /**
    * Replaces all data by those of a snapshot. Absent if this server cannot do that while it runs.
@@ -18,7 +18,7 @@ export interface RestoreCommandHost extends CommandHost {
   restore?(snapshot: AsyncIterable<Uint8Array>): Promise<Zxid>;
 }
 
-/** The data were not replaced. The message says why. */
+/** A restore failed and left the data unchanged. The message gives the cause. */
 export class RestoreError extends Error {
   override name = "RestoreError";
 }

@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { type Caller, type CommandHost, type FileOutcome, refuseIfNotAllowed } from "./snapshot_command.ts";
 
-/** What the command `shed_connections` needs of a server. */
+/** The server interface that the `shed_connections` command uses. */
 export interface ShedCommandHost extends Pick<CommandHost, "authenticate"> {
   /**
    * Disconnects this percentage of the clients, across all processes. `done` gets the number disconnected.

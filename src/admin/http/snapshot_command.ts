@@ -15,11 +15,11 @@ export interface ByteStream {
   stop(): void;
 }
 
-/** What the commands `snapshot` and `restore` both need of a server. */
+/** The server interface shared by the `snapshot` and `restore` commands. */
 export interface CommandHost {
-  /** `admin.snapshot.enabled` or `admin.restore.enabled` */
+  /** The value of `admin.snapshot.enabled` or `admin.restore.enabled`, depending on the command. */
   readonly isEnabled: boolean;
-  /** Shortest time between two runs, in ms (`admin.rateLimiterIntervalInMS`). */
+  /** Minimum interval between two runs of the command, in ms (`admin.rateLimiterIntervalInMS`). */
   readonly intervalMs: number;
   readonly errors: Counter;
   readonly rateLimited: Counter;
@@ -44,7 +44,7 @@ export interface SnapshotCommandHost extends CommandHost {
 
 /** The credentials that the client has presented. */
 export interface Caller {
-  /** The header `Authorization`. */
+  /** The value of the `Authorization` header. */
   readonly authorization?: string;
   readonly certificate?: Uint8Array;
 }

@@ -25,7 +25,7 @@ export function conf(view: StatusView): string {
   return lines.join("\n");
 }
 
-/** @returns The reply to `conf` for HTTP. */
+/** @returns The HTTP form of the `conf` reply. */
 export function configuration({ view }: CommandContext): CommandFields {
   const { config } = view;
   const securePort = config.tls?.port?.port ?? -1;
@@ -47,7 +47,7 @@ export function configuration({ view }: CommandContext): CommandFields {
   };
 }
 
-/** @returns The settings that both forms of `conf` add for a member of an ensemble. */
+/** @returns The extra settings that `conf` reports for an ensemble member, both as text and over HTTP. */
 function memberSettings({ config, ensemble }: StatusView): Record<string, number> {
   if (ensemble?.member === undefined) return {};
   const own = findMember(ensemble.member.membership, config.serverId!);

@@ -9,7 +9,10 @@ export function* cons(view: StatusView): Iterable<string> {
   yield "\n";
 }
 
-/** @param isFull False omits sessions and latencies, as in `stat`. @returns The reply to `cons` for HTTP. */
+/**
+ * @param isFull If false, sessions and latencies are omitted, as in `stat`.
+ * @returns The HTTP form of the `cons` reply.
+ */
 export function makeConnectionFields(view: StatusView, isFull: boolean): CommandFields {
   return {
     connections: Array.from(view.connections(), (one) => describeConnection(one, isFull)),

@@ -28,7 +28,7 @@ export function lgif(view: StatusView): string {
     ["last_log_term", epochOf(lastZxid)],
     ["last_committed_log_idx", lastZxid],
   ];
-  // Only the leader knows what the leader has committed.
+  // Only a leader or standalone server knows the leader's last committed zxid.
   if (view.mode === "leader" || view.mode === "standalone") {
     lines.push(["leader_committed_log_idx", lastZxid]);
   }

@@ -36,7 +36,7 @@ export function mntr(view: StatusView): string {
   // them.
   const leader = view.ensemble?.leader;
   if (leader !== undefined) show("followers", leader.learners - leader.syncedObservers);
-  // Apache has no such value, as its server stops when the disk is full.
+  // Apache has no `disk_error` metric, because its server exits when the disk is full.
   show("disk_error", view.diskError === undefined ? 0 : 1);
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
   show("sick", view.sickness === undefined ? 0 : 1);
@@ -107,7 +107,10 @@ export function formatNotServingLines(view: StatusView): string {
   });
 }
 
-/** Lets `zoon status` count the voters while there is no leader. With groups, a count is meaningless. */
+/**
+ * @returns The voter count, which `zoon status` needs while there is no leader. Omitted if the ensemble uses
+ *   groups, where a count is meaningless.
+ */
 function makeVoterFields({ ensemble, config }: StatusView): Record<string, number> {
   const membership = ensemble?.member?.membership;
   if (membership === undefined || membership.groups !== undefined) return {};
@@ -135,7 +138,10 @@ function formatMntrLines(values: Readonly<Record<string, string | number>>): str
     .join("");
 }
 
-/** @returns The values of `mntr` by name without `zk_`. Numbers keep their text, such as `0.0`. */
+/**
+ * @returns The `mntr` values keyed by name, without the `zk_` prefix. Numbers keep their formatting, such as
+ *   `0.0`.
+ */
 export function monitor(view: StatusView): CommandFields {
   const fields: Record<string, Json> = {};
   for (const line of mntr(view).split("\n")) {

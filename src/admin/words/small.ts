@@ -1,4 +1,4 @@
-/** Four-letter words with a short implementation. */
+/** Small admin commands that do not need a file of their own, such as `dirs`, `isro`, `hash` and `envi`. */
 import type { CommandContext, CommandFields, FourLetterSettings } from "../command.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { StatusView } from "../status_view.ts";

@@ -8,7 +8,7 @@ import { formatSicknessLine, makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { formatConnection } from "./connection_text.ts";
 
-/** @returns The number of znodes as in Apache, which counts the root twice: as `` and as `/`. */
+/** @returns The znode count as Apache reports it, with the root counted twice: as "" and as "/". */
 export function nodeCount(view: StatusView): number {
   return view.znodeCount + 1;
 }
@@ -18,7 +18,9 @@ export function srvr(view: StatusView, settings?: FourLetterSettings): string {
   return formatHeading(view) + formatSummary(view) + (settings?.tlsLines ?? "") + formatFaultLines(view);
 }
 
-/** @returns The lines that Zoon adds to `srvr` while the server has a fault, even if it does not serve. */
+/**
+ * @returns The fault lines that Zoon adds to `srvr`. They are printed even while the server is not serving.
+ */
 export function formatFaultLines({ sickness, ensemble }: StatusView): string {
   return formatLookupFailures(ensemble?.failedLookups) + formatSicknessLine(sickness);
 }
@@ -64,7 +66,7 @@ function formatSummary(view: StatusView): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** @returns The reply to `srvr` for HTTP. */
+/** @returns The HTTP form of the `srvr` reply. */
 export function serverStats(view: StatusView): CommandFields {
   const { metrics } = view;
   const response = makeBufferSizeFields(metrics.clientResponseSize);

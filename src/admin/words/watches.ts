@@ -2,7 +2,7 @@ import type { CommandContext, CommandFields } from "../command.ts";
 import { sessionIdToHex } from "../../protocol/session_id.ts";
 import type { StatusView } from "../status_view.ts";
 
-/** @returns The reply to `wchs`: numbers of watches (WatchManager.toString). */
+/** @returns The reply to `wchs`: watch counts (WatchManager.toString). */
 export function wchs(view: StatusView): string {
   const { connections, paths, watches } = view.dataWatchCounts();
   return `${connections} connections watching ${paths} paths\nTotal watches:${watches}\n`;
@@ -26,19 +26,19 @@ export function* listWatchesByPath(view: StatusView, kind: "data" | "child"): It
   yield "\n";
 }
 
-/** @returns The reply to `wchs` for HTTP. */
+/** @returns The HTTP form of the `wchs` reply. */
 export function watchSummary({ view }: CommandContext): CommandFields {
   const { connections, paths, watches } = view.dataWatchCounts();
   return { num_connections: connections, num_paths: paths, num_total_watches: watches };
 }
 
-/** @returns The reply to `wchc` for HTTP. */
+/** @returns The HTTP form of the `wchc` reply. */
 export function watches({ view }: CommandContext): CommandFields {
   const lists = new Map(Array.from(view.dataWatchesBySession(), ([id, paths]) => [String(id), [...paths]]));
   return { session_id_to_watched_paths: lists };
 }
 
-/** @returns The reply to `wchp` for HTTP. */
+/** @returns The HTTP form of the `wchp` reply. */
 export function watchesByPath({ view }: CommandContext): CommandFields {
   return {
     path_to_session_ids: new Map(Array.from(view.watchesByPath("data"), ([path, ids]) => [path, [...ids]])),

@@ -15,7 +15,10 @@ import type { LoginExchange, MechanismStep } from "./mechanism.ts";
  * against it. TLS prevents that.
  */
 
-/** The names that go into the hashes. They differ between clients' logins and servers' logins. */
+/**
+ * The realm and service names used in the hashes. Client logins and server-to-server logins use different
+ * ones.
+ */
 export interface DigestRealm {
   /** Realm and host: `zk-sasl-md5` for clients, `zk-quorum-sasl-md5` between servers. */
   readonly name: string;
@@ -61,7 +64,7 @@ export class DigestServer {
     this.#nonce = randomText(random);
   }
 
-  /** Takes the client's next token. */
+  /** Processes the client's next token. */
   step(token: Uint8Array): DigestOutcome | { readonly kind: "continue"; readonly token: Uint8Array } {
     if (++this.#tokens === 1) return { kind: "continue", token: this.challenge() };
     return this.#tokens === 2
@@ -69,7 +72,7 @@ export class DigestServer {
       : makeRefusal("an unexpected token after the login");
   }
 
-  /** The first token. It does not depend on what the client sent. */
+  /** The server's first token. It does not depend on what the client sent. */
   challenge(): Uint8Array {
     const { name } = this.#realm;
     return utf8.encode(`realm="${name}",nonce="${this.#nonce}",charset=utf-8,algorithm=md5-sess`);

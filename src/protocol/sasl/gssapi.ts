@@ -12,7 +12,7 @@
  */
 import type { LoginExchange, MechanismStep } from "./mechanism.ts";
 
-/** The Kerberos library refused something, or is not installed. */
+/** The Kerberos library reported an error, or is not installed. */
 export class GssError extends Error {
   override name = "GssError";
 }
@@ -27,7 +27,7 @@ export interface GssContext {
   readonly peer: string;
   /** Realm of this side; absent if it is unknown. */
   readonly ownRealm?: string;
-  /** Takes the other side's token. @returns The next token for it; empty if there is none. */
+  /** Processes the peer's token. @returns The next token to send; empty if there is none. */
   step(token: Uint8Array): Uint8Array;
   wrap(message: Uint8Array): Uint8Array;
   unwrap(token: Uint8Array): Uint8Array;

@@ -1,7 +1,7 @@
-/** The next step of the side that logs in. */
+/** What the client side of a SASL login does next. */
 export type MechanismStep =
   | { readonly kind: "send"; readonly token: Uint8Array }
-  /** The other side has accepted the login and proved itself. */
+  /** The peer has accepted the login and authenticated itself. */
   | { readonly kind: "done" }
   /**
    * The reason continues a sentence that begins with the other side's name, such as "does not speak

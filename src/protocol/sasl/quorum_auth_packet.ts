@@ -18,10 +18,10 @@ export const QuorumAuthStatus = { inProgress: 0, success: 1, error: -1 } as cons
 /** The result of decoding the bytes received so far. */
 export type QuorumAuthResult =
   | { readonly kind: "more" }
-  /** The bytes are not a login packet: the other side does not log in. */
+  /** The bytes are not a login packet: the peer is not using SASL. */
   | { readonly kind: "other" }
   | { readonly kind: "bad"; readonly reason: string }
-  /** The packet took the first `size` bytes. */
+  /** The packet is complete, and consumed the first `size` bytes. */
   | { readonly kind: "packet"; readonly status: number; readonly token: Uint8Array; readonly size: number };
 
 /** @returns The packet, in a new buffer. */
