@@ -10,7 +10,7 @@ export interface FailedLookup {
 
 export const lookupRemedy =
   "check the name in the server.N lines, and this server's DNS (getent hosts NAME, /etc/resolv.conf). " +
-  "In a container cluster a name may have no address while its server is down";
+  "In a container cluster, a name may not resolve while its server is down";
 
 /** @returns The lines for `srvr`, the only four-letter word that is always enabled. */
 export function formatLookupFailures(lookups: readonly FailedLookup[] = []): string {

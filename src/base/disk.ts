@@ -12,7 +12,7 @@ const reasons = {
   EXDEV: "the target is on a different file system",
   EISDIR: "it is a directory, not a file",
   EMFILE: "too many files are open",
-  EEXIST: "something else has that name, such as a dangling symlink",
+  EEXIST: "the path already exists, possibly as a dangling symlink",
   EINVAL: undefined,
   ENOTSUP: undefined,
   EIO: undefined,

@@ -72,7 +72,7 @@ export class HostNames {
     if (name === undefined) return undefined;
     const { error, tookMs } = name;
     if (error?.code === noAddress) return "the name has no address";
-    if (error !== null) return `the name service fails (${error.code})`;
+    if (error !== null) return `the name service failed (${error.code})`;
     return Math.max(tookMs, this.#pendingMs(name)) > slowMs ? `no answer within ${slowMs} ms` : undefined;
   }
 

@@ -137,7 +137,9 @@ export const isList: Check = (value, name) =>
 const isPem: Check = (value, name) => {
   const all = Array.isArray(value) ? value : [value];
   const isWrong = all.some((each) => typeof each === "string" && !each.includes("-----BEGIN "));
-  return isWrong ? `${name} must be the text of a PEM file, not its name: read it with readFileSync()` : null;
+  return isWrong
+    ? `${name} must be the contents of a PEM file, not its name: read it with readFileSync()`
+    : null;
 };
 
 const isTls: Check = (value) =>

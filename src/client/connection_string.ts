@@ -94,7 +94,7 @@ function parseServer(text: string, part: string): ServerAddress {
   let port = "";
   if (part.startsWith("[")) {
     const end = part.indexOf("]");
-    if (end === -1) throw refuse(text, `"${part}" lacks the closing bracket`);
+    if (end === -1) throw refuse(text, `"${part}" is missing the closing bracket`);
     host = part.slice(1, end);
     const rest = part.slice(end + 1);
     if (rest !== "" && !rest.startsWith(":")) {

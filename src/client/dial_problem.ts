@@ -4,13 +4,14 @@ import { describeTlsError } from "../tls/library_error.ts";
 const problems: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused, nothing listens there",
   ENOTFOUND: "no such host",
-  EAI_AGAIN: "the name service does not answer",
+  EAI_AGAIN: "the name service is not responding",
   ETIMEDOUT: "does not answer",
   EHOSTUNREACH: "no route to host",
   ENETUNREACH: "no route to host",
-  EADDRNOTAVAIL: "this machine has no address or no free port from which to reach it",
+  EADDRNOTAVAIL: "no local address or port is available for the connection",
   EAFNOSUPPORT: "this machine has no IPv6",
-  ECONNRESET: "drops the connection: it has too many (see its log), or this is not its client port",
+  ECONNRESET:
+    "reset the connection: it has too many connections (see its log), or this is not its client port",
   ERR_SSL_WRONG_VERSION_NUMBER: "does not speak TLS at this port",
   CERT_HAS_EXPIRED: "its certificate has expired",
   DEPTH_ZERO_SELF_SIGNED_CERT: "its certificate is signed by an authority that is not trusted",

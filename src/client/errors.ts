@@ -216,7 +216,9 @@ export class MultiError extends ZkError {
   ) {
     const code = codes[index];
     const place = `operation ${index + 1} of ${codes.length} (${failed.op})`;
-    const reason = `nothing was done, as ${place} failed: ${failed.reason ?? explainCode(code, failed.op)}`;
+    const reason = `nothing was applied, because ${place} failed: ${
+      failed.reason ?? explainCode(code, failed.op)
+    }`;
     super(code, { op: "multi", path: failed.path, reason, cause: createZkError(code, failed) });
     this.index = index;
     this.codes = codes;
@@ -231,7 +233,7 @@ const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string
   [ErrorCode.nodeExists, [NodeExistsError, "the znode already exists"]],
   [ErrorCode.badVersion, [
     BadVersionError,
-    "the version is not the current one: the znode has changed in the meantime",
+    "the version does not match: the znode has changed in the meantime",
   ]],
   [ErrorCode.noAuth, [NoAuthError, "the ACL does not give this session permission"]],
   [ErrorCode.notEmpty, [NotEmptyError, "the znode has children"]],
@@ -249,7 +251,7 @@ const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string
   [ErrorCode.marshallingError, [MarshallingError, "the server could not decode the request"]],
   [ErrorCode.unimplemented, [
     UnimplementedError,
-    "the server does not know this operation or has it switched off",
+    "the server does not support this operation, or has it disabled",
   ]],
   [ErrorCode.notReadOnly, [NotReadOnlyError, "the server is read-only at the moment"]],
   [ErrorCode.ephemeralOnLocalSession, [
@@ -257,13 +259,13 @@ const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string
     "a local session cannot own ephemeral znodes",
   ]],
   [ErrorCode.noWatcher, [NoWatcherError, "there is no such watch"]],
-  [ErrorCode.reconfigDisabled, [ReconfigDisabledError, "reconfiguration is switched off (reconfigEnabled)"]],
+  [ErrorCode.reconfigDisabled, [ReconfigDisabledError, "reconfiguration is disabled (reconfigEnabled)"]],
   [ErrorCode.reconfigInProgress, [ReconfigInProgressError, "another reconfiguration is pending"]],
   [ErrorCode.newConfigNoQuorum, [
     NewConfigNoQuorumError,
-    "the new members have no quorum that is up to date",
+    "no quorum of the new members is up to date",
   ]],
-  [ErrorCode.sessionClosedRequireSaslAuth, [SaslRequiredError, "the ensemble requires a login by SASL"]],
+  [ErrorCode.sessionClosedRequireSaslAuth, [SaslRequiredError, "the ensemble requires SASL authentication"]],
   [ErrorCode.sessionMoved, [SessionMovedError, "the session moved to another server"]],
   [ErrorCode.systemError, [
     SystemError,
@@ -323,7 +325,7 @@ export function describeRefusal<Path extends string | null>(
 function explainCode(code: number, op: string | null): string {
   if (code === ErrorCode.noNode && op === "create") return "its parent does not exist";
   if (code === ErrorCode.connectionLoss) return "the connection was lost";
-  return kinds.get(code)?.[1] ?? "the server refused";
+  return kinds.get(code)?.[1] ?? "the server refused the request";
 }
 
 function formatErrorMessage(code: number, { op, path, reason }: ZkErrorDetails): string {

@@ -165,7 +165,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
 
   onBadLength(length: number): void {
     if (length < 0 || !this.#hasConnectResponse) {
-      return this.end(`the server does not speak ZooKeeper's protocol: a frame of ${length} bytes`);
+      return this.end(`the server does not speak ZooKeeper's protocol: invalid frame length ${length}`);
     }
     const reason = `a reply of ${length} bytes is larger than replyBytesMax allows`;
     // Warn here: a recipe sees only a lost connection, and would keep retrying silently.

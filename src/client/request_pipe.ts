@@ -103,12 +103,13 @@ export class RequestPipe {
   findOverloadError(op: string, path: string | null): ZkError | null {
     const count = this.#inFlight.length + this.#waiting.length;
     if (count >= this.#requestsMax) {
-      const reason = `${count} requests have no reply yet, which is the limit (requestsMax); it was not sent`;
+      const reason =
+        `the request was not sent: the limit of ${count} unanswered requests (requestsMax) is reached`;
       return new ThrottledOpError(ErrorCode.throttledOp, { op, path, reason });
     }
     const bytes = this.#out.length + this.#waitingBytes;
     if (bytes >= limits.clientWaitingBytesMax) {
-      const reason = `${bytes} bytes of earlier requests are waiting to be sent; it was not sent`;
+      const reason = `the request was not sent: ${bytes} bytes of earlier requests are still queued`;
       return new ThrottledOpError(ErrorCode.throttledOp, { op, path, reason });
     }
     return null;
@@ -349,7 +350,7 @@ export class RequestPipe {
 const headerBytes = 16;
 
 function makeTooLargeError(request: PendingRequest, bytes: number, bytesMax: number): ZkError {
-  const reason = `the request takes ${bytes} bytes, and servers drop connections that send more than ` +
-    `${bytesMax} (jute.maxbuffer; requestBytesMax here); it was not sent`;
+  const reason = `the request is ${bytes} bytes, and servers drop connections that send more than ` +
+    `${bytesMax} (jute.maxbuffer, or requestBytesMax in this client); it was not sent`;
   return badArguments(request.kind.op, request.path, reason);
 }

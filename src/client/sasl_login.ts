@@ -77,7 +77,9 @@ export class SaslLogin {
       const code = reader.int();
       if (code !== ErrorCode.ok) {
         return this.#host.onLoginRefused(
-          `refused the login (${exchange.description}; ${errorName(code)}): check name and password; ` +
+          `refused the login (${exchange.description}; ${
+            errorName(code)
+          }): check the user name and password; ` +
             "the server's log says why",
         );
       }

@@ -125,7 +125,8 @@ export class SessionLink implements SessionEffects {
     return new SrvServers({
       clock,
       lookUp: (signal) =>
-        network.resolveSrv?.(records.host, signal) ?? Promise.reject(new Error("this network has no DNS")),
+        network.resolveSrv?.(records.host, signal) ??
+          Promise.reject(new Error("this network does not support SRV lookups")),
       onFound: (servers) => {
         this.#servers = servers;
         this.drive((machine, nowMs) => machine.onServersFound(shuffled(servers, random), nowMs));

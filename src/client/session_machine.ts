@@ -110,7 +110,7 @@ const unfinished = {
 const cutOff: Readonly<Record<Attempt["step"], (reason: string) => string>> = {
   dialing: (reason) => `: ${reason}`,
   handshaking: (reason) =>
-    ` ended the connection instead of serving the session (${reason}): ` +
+    ` ended the connection during the session handshake (${reason}): ` +
     "it has no quorum, its disk is full, or it is behind the last zxid that this session has seen",
   loggingIn: (reason) => ` ended the connection during the login: ${reason}`,
 };

@@ -41,7 +41,7 @@ export class EventStream implements WatchStream {
     const reader = this.#readers.shift();
     if (reader !== undefined) return reader.resolve({ done: false, value: event });
     if (this.#events.length < limits.watchStreamEventsMax) return this.#events.push(event);
-    const reason = `${this.#events.length} events are waiting to be read, which is the limit`;
+    const reason = `the limit of ${this.#events.length} unread events has been reached`;
     this.#end(new WatchOverflowError(watchOverflowCode, { op: "watch", path: this.path, reason }));
     void this.#remove();
   };

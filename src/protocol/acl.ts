@@ -34,10 +34,10 @@ const digestId = /^[^:]*:(?:[\w+/]{22}==|[\w+/]{27}=|[\w+/]{38}==|[\w+/]{43}=|[\
  */
 export function findIdProblem({ scheme, id }: AuthId): string | undefined {
   if (scheme === "digest" && !digestId.test(id ?? "")) {
-    return "an id of scheme digest must be the user and the hash of the password, which `zoon shell digest user:password` prints";
+    return "a digest id must be the user name and the password's hash, as printed by `zoon shell digest user:password`";
   }
   if (scheme === "x509" && !isSubject(id ?? "")) {
-    return "an id of scheme x509 must be a certificate's subject as Java writes it, such as CN=bob,O=Example";
+    return "an x509 id must be a certificate's subject in Java's format, such as CN=bob,O=Example";
   }
   return undefined;
 }

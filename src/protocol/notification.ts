@@ -270,14 +270,14 @@ export function decodeHandshake(bytes: Uint8Array): HandshakeResult {
   const sid = reader.long();
   const length = reader.int();
   if (length <= 0 || length > addressBytesMax) {
-    return { kind: "bad", reason: `an address of ${length} bytes` };
+    return { kind: "bad", reason: `invalid address length ${length}` };
   }
   if (reader.remaining < length) return { kind: "more" };
   const text = utf8Text.decode(bytes.subarray(20, 20 + length));
   const addresses: ElectionAddress[] = [];
   for (const word of text.split("|")) {
     const address = parseAddress(word);
-    if (address === undefined) return { kind: "bad", reason: `the address ${JSON.stringify(word)}` };
+    if (address === undefined) return { kind: "bad", reason: `invalid address ${JSON.stringify(word)}` };
     if (!isWildcard(address.host)) addresses.push(address);
   }
   return finishHandshake(sid, addresses, 20 + length);
@@ -286,7 +286,7 @@ export function decodeHandshake(bytes: Uint8Array): HandshakeResult {
 function finishHandshake(sid: bigint, addresses: readonly ElectionAddress[], size: number): HandshakeResult {
   if (sid === anonymousSid) return { kind: "done", handshake: { sid: undefined, addresses }, size };
   const number = Number(sid);
-  if (!Number.isSafeInteger(number) || number < 0) return { kind: "bad", reason: `the server id ${sid}` };
+  if (!Number.isSafeInteger(number) || number < 0) return { kind: "bad", reason: `invalid server id ${sid}` };
   return { kind: "done", handshake: { sid: number, addresses }, size };
 }
 

@@ -17,7 +17,7 @@ export function findTxnProblem(bytes: Uint8Array, start: number, end: number): s
   const type = txnTypeOf(bytes, start);
   reader.reset(bytes, start + txnHeaderBytes, end);
   try {
-    if (type === OpCode.check || !skipBody(type)) return `it is of type ${type}, which is unknown here`;
+    if (type === OpCode.check || !skipBody(type)) return `it has unknown type ${type}`;
     return null;
   } catch (error) {
     if (!(error instanceof JuteError)) throw error;
@@ -73,7 +73,7 @@ function skipParts(): void {
   const count = Math.max(reader.vectorCount(), 0);
   for (let index = 0; index < count; index++) {
     const type = reader.int();
-    if (!isMultiPart(type)) throw new JuteError(`a multi has a part of type ${type}, which is unknown here`);
+    if (!isMultiPart(type)) throw new JuteError(`a multi contains an operation of unknown type ${type}`);
     const partEnd = Math.max(reader.fieldLength(), 0) + reader.position;
     reader.end = partEnd;
     skipBody(type);

@@ -29,7 +29,7 @@ test.if(process.platform === "linux" && Bun.which("cc") !== null)(
     for (const command of ["status", "doctor"]) {
       const { out } = runProcessSync([leader.binary, command, "-s", ensemble.connectString]);
       const text = out.replace(/\s+/g, " ");
-      expect(text).toContain(".test fails: the name service fails (EAI_AGAIN). It uses the last known");
+      expect(text).toContain(".test fails: the name service failed (EAI_AGAIN). It uses the last known");
       expect(text).toContain(".test fails: no answer within 2000 ms");
     }
     expect(await hanging.stop()).toBe(true);

@@ -124,7 +124,7 @@ function awaitLookup(
 ): Promise<readonly string[] | string> {
   return new Promise((done) => {
     const timer = setTimeout(done, timeoutMs, `no answer within ${explainTimeout(timeoutMs)}`);
-    lookup.then(done, ({ code }) => done(code === noAddress ? [] : `the name service fails (${code})`))
+    lookup.then(done, ({ code }) => done(code === noAddress ? [] : `the name service failed (${code})`))
       .finally(() => clearTimeout(timer));
   });
 }

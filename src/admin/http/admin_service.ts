@@ -157,7 +157,7 @@ export class AdminService {
 
 const prometheusType = "text/plain; version=0.0.4; charset=utf-8";
 const noCommands =
-  "This port has only /metrics, /health and /ready. The commands are on the port of admin.serverPort.\n";
+  "This port serves only /metrics, /health and /ready. Commands are served on admin.serverPort.\n";
 const foreignPage = "Refused: this request came from a web page on another site.\n";
 
 function formatCommandLinks(commandPath: string): string {

@@ -110,7 +110,7 @@ export function refuseIfNotAllowed(
   const ids = authenticate(scheme, credential, certificate);
   if (ids === null) return { status: 401, error: "Not authenticated" };
   if (!ids.some((id) => id.scheme === "super")) return { status: 403, error: notSuperUser };
-  return isEnabled ? undefined : { status: 503, error: `switched off by admin.${command}.enabled=false` };
+  return isEnabled ? undefined : { status: 503, error: `disabled by admin.${command}.enabled=false` };
 }
 
 const notSuperUser =

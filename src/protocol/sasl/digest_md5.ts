@@ -80,7 +80,7 @@ export class DigestServer {
 
   /** Checks the client's answer to the challenge. Call it once. */
   verifyResponse(response: Uint8Array): DigestOutcome {
-    if (response.length > tokenBytesMax) return makeRefusal(`a token of ${response.length} bytes`);
+    if (response.length > tokenBytesMax) return makeRefusal(`an oversized token (${response.length} bytes)`);
     const fields = parseFields(new TextDecoder().decode(response));
     if (fields === undefined) return makeRefusal("a token that is not a DIGEST-MD5 response");
     const user = fields.get("username");
@@ -92,7 +92,9 @@ export class DigestServer {
       if (fields.get(key) !== value) return makeRefusal(`user ${user}: ${key} is not ${value}`);
     }
     if ((fields.get("qop") ?? "auth") !== "auth") return makeRefusal(`user ${user}: qop is not auth`);
-    if (!Object.hasOwn(this.#passwords, user)) return makeRefusal(`user ${user} has no password here`);
+    if (!Object.hasOwn(this.#passwords, user)) {
+      return makeRefusal(`no password is configured for user ${user}`);
+    }
     const authorizationId = fields.get("authzid");
     if ((authorizationId ?? user) !== user) {
       return makeRefusal(`user ${user} asks to act as ${authorizationId}`);
@@ -148,7 +150,7 @@ export class DigestClient implements LoginExchange {
       if (token !== null && this.isValidServerProof(token)) return { kind: "done" };
       return { kind: "failed", reason: "does not prove that it knows the password" };
     }
-    if (token === null) return { kind: "failed", reason: "has no users for SASL in its JAAS file" };
+    if (token === null) return { kind: "failed", reason: "has no SASL users in its JAAS file" };
     const answer = this.answer(token);
     if (answer !== undefined) return { kind: "send", token: answer };
     return { kind: "failed", reason: "does not speak DIGEST-MD5" };

@@ -43,7 +43,7 @@ export function decodeQuorumAuth(bytes: Uint8Array): QuorumAuthResult {
   if (bytes.length < headerBytes) return { kind: "more" };
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   const length = Math.max(0, view.getInt32(magic.length + 4));
-  if (length > tokenBytesMax) return { kind: "bad", reason: `a token of ${length} bytes` };
+  if (length > tokenBytesMax) return { kind: "bad", reason: `an oversized token (${length} bytes)` };
   const size = headerBytes + length;
   if (bytes.length < size) return { kind: "more" };
   return { kind: "packet", status: view.getInt32(magic.length), token: bytes.slice(headerBytes, size), size };

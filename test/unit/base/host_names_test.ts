@@ -79,7 +79,7 @@ test("a dial without any address names the lookup as the cause", async () => {
   expect(await hanging).toBe("Cannot connect to zk:2888: the DNS lookup failed: no answer within 2000 ms");
   const failing = dial();
   await answer("EAI_AGAIN");
-  expect(await failing).toEndWith("the DNS lookup failed: the name service fails (EAI_AGAIN)");
+  expect(await failing).toEndWith("the DNS lookup failed: the name service failed (EAI_AGAIN)");
 });
 
 test("a certificate's name keeps its address while DNS is down, but not once DNS has dropped it", async () => {

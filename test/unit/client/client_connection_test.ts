@@ -376,7 +376,7 @@ test("a request larger than a server takes is refused before it is sent, naming 
   const { world, client, connection } = await connectFake();
   const error = await failure(client.setData("/big", new Uint8Array(1_048_576)));
   expect(error).toBeInstanceOf(BadArgumentsError);
-  expect(error.message).toContain('setData "/big": the request takes 1048600 bytes');
+  expect(error.message).toContain('setData "/big": the request is 1048600 bytes');
   const answer = client.getData("/a");
   await world.settle();
   connection.reply(connection.expect(OpCode.getData), { body: dataBody("x") });
@@ -406,7 +406,7 @@ test("a client with too many requests in flight takes no more, and recovers", as
   const answers = [client.sync(), client.sync()];
   const error = await failure(client.sync());
   expect(error).toBeInstanceOf(ThrottledOpError);
-  expect(error.message).toContain("2 requests have no reply yet");
+  expect(error.message).toContain("the limit of 2 unanswered requests");
   await world.settle();
   for (let count = 0; count < 2; count++) connection.reply(connection.expect(OpCode.sync));
   await Promise.all(answers);

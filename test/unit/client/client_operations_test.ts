@@ -306,7 +306,7 @@ test("a failed transaction names the operation at fault", async () => {
     path: "/b",
     codes: [0, -101, -2],
     message:
-      'multi "/b": nothing was done, as operation 2 of 3 (check) failed: there is no such znode (NONODE)',
+      'multi "/b": nothing was applied, because operation 2 of 3 (check) failed: there is no such znode (NONODE)',
   });
   expect((error as MultiError).cause).toBeInstanceOf(NoNodeError);
 });

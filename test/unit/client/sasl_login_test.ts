@@ -66,7 +66,7 @@ test("a client logs in on each connection, before auth packets, watches and requ
 test.each([
   ["the server refuses", -115, null, 'h1:2181 refused the login (DIGEST-MD5, user "bob"; AUTHFAILED)'],
   ["the server wants another login", -124, null, "refused the login"],
-  ["the server has no users", 0, null, "has no users for SASL"],
+  ["the server has no users", 0, null, "has no SASL users"],
   ["the server speaks another mechanism", 0, "hello", "does not speak DIGEST-MD5"],
 ])("it ends for good if %s", async (_case, code, token, reason) => {
   const { world, server, client } = await begin();

@@ -162,8 +162,8 @@ describe("a leader that breaks the protocol", () => {
       [bytes.slice(0, 31), "its packet for 0x500000001 does not contain a txn with that zxid"],
       [txn(zxid("5.2")).bytes, "its packet for 0x500000001 does not contain a txn with that zxid"],
       [txn(zxid("4.1")).bytes, "its packet for 0x500000001 does not contain a txn with that zxid"],
-      [unknown, "0x500000001 cannot be applied: it is of type 99, which is unknown here"],
-      [check, "0x500000001 cannot be applied: it is of type 13, which is unknown here"],
+      [unknown, "0x500000001 cannot be applied: it has unknown type 99"],
+      [check, "0x500000001 cannot be applied: it has unknown type 13"],
     ];
     for (const after of [2, 3, 4]) {
       for (const [data, reason] of cases) {

@@ -67,7 +67,10 @@ describe("client and server of ours", () => {
 
   test("a wrong password and an unknown user are refused, and the log says which it was", () => {
     expect(login("bob", "bob").outcome).toEqual({ kind: "refused", reason: "user bob: wrong password" });
-    expect(login("eve", "x").outcome).toEqual({ kind: "refused", reason: "user eve has no password here" });
+    expect(login("eve", "x").outcome).toEqual({
+      kind: "refused",
+      reason: "no password is configured for user eve",
+    });
   });
 });
 
@@ -110,7 +113,7 @@ test("any input from a peer gives a verdict and no exception", () => {
   }
   expect(server(random).verifyResponse(new Uint8Array(100_000))).toEqual({
     kind: "refused",
-    reason: "a token of 100000 bytes",
+    reason: "an oversized token (100000 bytes)",
   });
 });
 
