@@ -19,7 +19,7 @@ const listsMax = 1_000;
 
 interface ChildList {
   readonly names: string[];
-  /** True once the names may have changed. */
+  /** True if the cached names may be out of date. */
   isStale: boolean;
   /** True if a recursive watch keeps the names up to date. */
   readonly isFollowed: boolean;
@@ -74,7 +74,7 @@ export class ChildLists {
     return stat !== null && stat.numChildren >= manyChildren;
   }
 
-  /** @returns False if the server is older than 3.6 and has no such watch. */
+  /** @returns False if the server is older than 3.6, and so has no persistent recursive watches. */
   async #addWatch(path: string): Promise<boolean> {
     try {
       await this.#client.addWatch(path, "persistentRecursive", (event) => this.#applyWatchEvent(path, event));

@@ -25,7 +25,7 @@ export class ClientProbe {
     this.#onChange = onChange;
   }
 
-  /** @param sinceMs Requests answered up to this time are left out. */
+  /** @param sinceMs Omit requests that finished at or before this time, in ms since 1970. */
   view(sinceMs: number): readonly Probe[] {
     const known = this.#probes.filter(({ atMs, tookMs }) => atMs + tookMs > sinceMs);
     const atMs = this.#sentMs;

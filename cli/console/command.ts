@@ -22,7 +22,7 @@ Examples:
   $ zoon console --write --port 8080
   $ zoon console -s zk1:2181,zk2:2181,zk3:2181`;
 
-/** `zoon console`: a page in the browser to look at an ensemble. */
+/** `zoon console`: a web interface for inspecting an ensemble. */
 export function defineConsoleCommand() {
   return createClientCommand("console")
     .description("Show znodes, servers and locks in the browser.")

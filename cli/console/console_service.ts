@@ -46,7 +46,7 @@ export interface ConsoleServiceOptions {
   /** Options for opening the session. */
   readonly client: ClientOptions;
   readonly ensemble: EnsembleWatch;
-  /** State of all servers, for a new page. */
+  /** Returns the state of all servers, which is sent to a newly opened page. */
   readonly ensembleView: () => EnsembleView;
   readonly ask: typeof sendFourLetterWord;
   readonly streams: PageStreams;
@@ -249,7 +249,7 @@ export class ConsoleService {
     throw new RequestError(403, "This console only reads. Start it with --write to make changes.");
   }
 
-  /** @returns What was done, in words. */
+  /** @returns The launcher's description of the result. */
   async #runServerAction({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
     const { ensembleDir, ensemble } = this.#options;
     if (ensembleDir === null) throw new RequestError(409, "These servers are not part of a local ensemble.");

@@ -39,7 +39,7 @@ export interface SiteOptions {
   /** Directory of the local ensemble; null if there is none. */
   readonly ensembleDir: string | null;
   readonly ask: typeof sendFourLetterWord;
-  /** Finds the files of a server on this machine; null if none can be known. */
+  /** Finds the data directories of a server on this machine; null if the console has no way to find any. */
   readonly findFiles: (() => Promise<ServerFiles | null>) | null;
 }
 
@@ -56,7 +56,7 @@ export class ConsoleSite {
    */
   readonly #probeSession: ConsoleSession;
   #sentMs = 0;
-  /** True after the connection was lost, until there is another one. */
+  /** True from the loss of the connection until the session reconnects. */
   #wasLost = false;
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
   #membersTimer: ReturnType<typeof setInterval> | undefined;

@@ -7,15 +7,17 @@ export type ServerAction = "kill" | "start" | "pause" | "resume" | "cut" | "heal
 
 /** State and figures of a server. Figures that the server does not report are null. */
 export interface ServerView {
-  /** `host:port` */
+  /** The server's address, as `host:port`. */
   readonly server: string;
   /** The server's number in the local ensemble; null if it is not part of one. */
   readonly node: number | null;
-  /** Whether it has a vote, by the ensemble's list of members; null if it is not on the list. */
+  /** Whether the member list has the server as a voter or an observer; null if the server is not listed. */
   readonly part: "voter" | "observer" | null;
-  /** leader, follower, observer, standalone, read-only, looking, paused, down, unreachable, unknown */
+  /**
+   * One of leader, follower, observer, standalone, read-only, looking, paused, down, unreachable, unknown.
+   */
   readonly state: string;
-  /** True while no other server reaches it. */
+  /** True while the server is cut off from the other servers. */
   readonly isCut: boolean;
   readonly problem: string | null;
   /** A fault that does not stop the server. `text` includes the remedy. */
@@ -40,7 +42,7 @@ export interface DiskView {
   readonly log: number;
 }
 
-/** Figures at one moment. */
+/** A server's state and metrics at one point in time. */
 export interface Sample extends Figures {
   /** Milliseconds since 1970. */
   readonly atMs: number;
@@ -49,7 +51,7 @@ export interface Sample extends Figures {
   readonly epoch: number | null;
 }
 
-/** Figures that are drawn over time; null where they are not known. */
+/** Metrics that are plotted in the charts. A metric is null if it is unknown. */
 export interface Figures {
   /** Packets received from clients per second. */
   readonly requestsPerSecond: number | null;
@@ -60,15 +62,15 @@ export interface Figures {
   /** Number of txns by which this server lags behind the leader. */
   readonly behind: number | null;
   readonly connections: number | null;
-  /** Sessions of the whole ensemble, as this server knows them. */
+  /** Number of sessions in the whole ensemble, according to this server. */
   readonly sessions: number | null;
 }
 
-/** A request of the console that needs a quorum. It shows whether clients are served. */
+/** A test request that needs a quorum. The console sends it to see whether clients are being served. */
 export interface Probe {
-  /** When it was sent. */
+  /** When the request was sent, in ms since 1970. */
   readonly atMs: number;
-  /** Time until the reply, or until now if it is pending. */
+  /** Time until the reply arrived, or time elapsed so far if the request is pending. */
   readonly tookMs: number;
   readonly result: "answered" | "failed" | "waiting";
 }

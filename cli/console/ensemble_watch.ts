@@ -20,10 +20,12 @@ import { classifyChange, Happenings, Stage } from "./happenings.ts";
 import type { Member, Members } from "./members.ts";
 
 const answerMaxMs = 1_000;
-/** Time between two polls of a server: usually, and while states change. An election takes about 50 ms. */
+/**
+ * Poll intervals in ms: the normal one, and a short one while states change. An election takes about 50 ms.
+ */
 const quietMs = 1_000;
 const busyMs = 40;
-/** How long the short interval lasts after a change. */
+/** How long polling stays at the short interval after a change, in ms. */
 const watchfulMs = 4_000;
 /** Disk usage changes slowly, so it is polled less often. */
 const diskMs = 10_000;
@@ -37,9 +39,9 @@ interface Watched extends Member {
   answered: ServerEvidence;
   samples: Sample[];
   diskAskedMs: number;
-  /** When its last poll began, in ms since 1970. */
+  /** When the last poll of this server began, in ms since 1970. */
   polledMs: number;
-  /** The epoch of this server's last election in the list of events. */
+  /** Epoch of the last election that was added to the event list for this server. */
   explainedEpoch?: number;
   isRemoved: boolean;
 }
@@ -93,7 +95,7 @@ export class EnsembleWatch {
     return this.#servers.filter(({ view }) => view.version?.includes("zoon")).map(({ address }) => address);
   }
 
-  /** @param sinceMs Samples up to this time are left out, in ms since 1970. */
+  /** @param sinceMs Omit samples taken at or before this time, in ms since 1970. */
   view(sinceMs: number): Omit<EnsembleView, "probes"> {
     return {
       servers: this.#servers.map(({ view, samples, part }) => {
@@ -211,7 +213,7 @@ export class EnsembleWatch {
     const election = report.mode === "leader" && figures && readElection(figures);
     if (election && server.explainedEpoch !== parseEpoch(report.zxid)) {
       server.explainedEpoch = parseEpoch(report.zxid);
-      // At the first poll, the election may be long past.
+      // On the first poll, the election may have happened long ago.
       const isFirst = server.view.state === nothingKnown.state;
       const who = isFirst ? "Earlier" : `Epoch ${server.explainedEpoch}`;
       const happening = { atMs: Date.now(), who, text: describeElection(election) };
@@ -246,13 +248,13 @@ export class EnsembleWatch {
     }, lastPolledMs);
   }
 
-  /** @param sinceMs A change of the state happened after this time. */
+  /** @param sinceMs The earliest time at which the server's state can have changed. */
   #recordView(server: Watched, view: ServerView, figures: Figures, sinceMs: number): void {
     const before = server.view.state;
     server.view = view;
     const atMs = Date.now();
     const last = server.samples.at(-1);
-    // Polls at the short interval are left out of the charts, which show minutes.
+    // The charts span minutes, so keep only about one sample per normal interval, plus state changes.
     if (last === undefined || atMs - last.atMs >= quietMs * 0.9 || last.state !== view.state) {
       const epoch = view.zxid === null ? null : parseEpoch(view.zxid);
       server.samples = [...server.samples.slice(1 - samplesMax), {

@@ -19,7 +19,7 @@ const labelCharacters = 80;
 const recentMs = 60 * 60_000;
 const changesMax = 20;
 
-/** An instance of a service, as Curator's service discovery and Zoon's write it. */
+/** A service instance, in the JSON format that Curator's and Zoon's service discovery write. */
 const serviceInstance = z.object({
   name: z.string(),
   id: z.string(),
@@ -150,7 +150,7 @@ function parseInstance(text: string): z.infer<typeof serviceInstance> | null {
   }
 }
 
-/** @returns Where clients reach an instance. */
+/** @returns The address and ports at which clients reach a service instance. */
 function formatInstanceAddress(text: string): string {
   const instance = parseInstance(text);
   if (instance === null) return "";

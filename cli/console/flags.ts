@@ -20,11 +20,13 @@ export interface ConsoleFlags extends ClientFlags {
   readonly logDir?: string;
   /** The server's dataDir, if `logDir` holds only its txn logs. */
   readonly snapshotDir?: string;
-  /** A Unix socket to listen on instead of a port: for `zoon server --console`. */
+  /** A Unix socket to listen on instead of a port. Used by `zoon server --console`. */
   readonly socket?: string;
   /** Unix socket on which the server that started this console answers all four-letter words. */
   readonly words?: string;
-  /** Prints a deleted subtree from `--log-dir` and ends. The console starts itself with this flag. */
+  /**
+   * Prints a deleted subtree from `--log-dir` and exits. The console passes this flag to its own subprocess.
+   */
   readonly printDeleted?: string;
 }
 

@@ -12,7 +12,7 @@ export interface GuardSettings {
   readonly hostNames: readonly string[];
   /** The token that the page sends with each POST. */
   readonly token: string;
-  /** The required password; null lets everybody in. */
+  /** The required password; null if no password is required. */
   readonly password: string | null;
 }
 
@@ -22,7 +22,7 @@ export interface GuardedRequest {
   readonly headers: Pick<Headers, "get">;
 }
 
-/** Why a request is not answered. */
+/** The HTTP status and message with which a request is rejected. */
 export interface Refusal {
   readonly status: 401 | 403 | 405 | 421;
   readonly message: string;
@@ -38,7 +38,7 @@ export function isLoopback(host: string): boolean {
   return loopbackNames.includes(host) || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host);
 }
 
-/** @returns Why the request must not be answered; null if it may. */
+/** @returns Why the request must be rejected; null if it is allowed. */
 export function findRefusal({ method, headers }: GuardedRequest, settings: GuardSettings): Refusal | null {
   const host = headers.get("host") ?? "";
   const name = parseHostName(host);
@@ -77,7 +77,7 @@ export interface Login {
   readonly password: string;
 }
 
-/** Reads HTTP's basic authentication. @returns Null if there is none. */
+/** Parses an HTTP Basic `Authorization` header. @returns Null if the header is missing or malformed. */
 export function parseBasicAuth(headers: GuardedRequest["headers"]): Login | null {
   const [, encoded] = /^Basic ([\w+/=]+)$/i.exec(headers.get("authorization") ?? "") ?? [];
   if (encoded === undefined) return null;

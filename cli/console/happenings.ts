@@ -24,7 +24,7 @@ export const Stage = {
 } as const;
 export type Stage = typeof Stage[keyof typeof Stage];
 
-/** @returns The stage of a server's change from one state to another. */
+/** @returns The failover stage to which a server's state change belongs. */
 export function classifyChange(before: string, state: string): Stage {
   if (state === "leader" || state === "standalone") return Stage.leading;
   if (state === "follower" || state === "observer") return Stage.following;

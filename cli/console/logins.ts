@@ -28,7 +28,7 @@ interface Visitor {
 export class Logins {
   readonly #mayEnter: (login: Login) => Promise<boolean>;
   readonly #open: (login: Login) => ConsoleSite;
-  /** Visitors by a hash of their login. The most recently checked one is last. */
+  /** Visitors, keyed by a hash of their login, and ordered from least to most recently checked. */
   readonly #visitors = new Map<string, Visitor>();
   readonly #validMs: number;
   readonly #timer: ReturnType<typeof setInterval>;
@@ -65,7 +65,7 @@ export class Logins {
     } finally {
       this.#checks--;
     }
-    // Several requests of one page may have been checked together.
+    // A concurrent request with the same login may already have added the visitor.
     const visitor = this.#visitors.get(key) ?? { login, site: this.#open(login), checkedMs: 0 };
     visitor.checkedMs = performance.now();
     this.#visitors.delete(key);
@@ -90,7 +90,8 @@ export class Logins {
           continue;
         }
       } catch {
-        // No server answers, so nobody can read anything. The page shows when servers are back.
+        // Keep the login: while no server responds, nobody can read anything, and the page can show when the
+        // servers are back.
         continue;
       }
       this.#visitors.delete(key);
@@ -109,7 +110,7 @@ export class Logins {
  * @throws {ZkError} No server answers.
  */
 export async function mayLogIn(client: ZooKeeper, path: string): Promise<boolean> {
-  // The ACL may have changed, and this server may not know yet.
+  // Sync first, since the connected server may not have seen a recent ACL change yet.
   await client.sync(path);
   try {
     return await mayRead(client, path) && !await letsEverybodyRead(client, (await client.getAcl(path)).acl);

@@ -7,14 +7,14 @@ import type { EnsembleView } from "./ensemble_messages.ts";
 export interface TreeRow {
   readonly path: string;
   readonly name: string;
-  /** 0 for the root. */
+  /** Depth of the znode in the tree; 0 for the root. */
   readonly depth: number;
   readonly isOpen: boolean;
   /** Null if the znode was deleted a moment ago. */
   readonly info: RowInfo | null;
 }
 
-/** What a line of the tree says about a znode. */
+/** The details that a tree row shows about a znode. */
 export interface RowInfo {
   readonly children: number;
   readonly dataBytes: number;
@@ -23,7 +23,10 @@ export interface RowInfo {
   readonly isHidden: boolean;
 }
 
-/** "lasting" is any kind but ephemeral. Apache's servers do not report the exact kind. */
+/**
+ * "lasting" means any non-ephemeral kind. It is used for Apache's servers, which do not report the exact
+ * kind.
+ */
 export type ZnodeKind = "lasting" | "persistent" | "ephemeral" | "container" | "ttl";
 
 /** Requests a range of the tree's lines, given which znodes are expanded. */
@@ -31,7 +34,7 @@ export interface RowsRequest {
   readonly open: readonly string[];
   readonly from: number;
   readonly count: number;
-  /** A path to find. If it is visible, the part of the tree around it is sent instead. */
+  /** A path to locate. If the path is visible, the rows around it are sent instead of the requested range. */
   readonly find?: string;
 }
 
@@ -40,7 +43,7 @@ export interface RowsReply {
   readonly total: number;
   readonly from: number;
   readonly rows: readonly TreeRow[];
-  /** Line of the path to find; null if it is not in the tree. */
+  /** Line number of the path in {@link RowsRequest.find}; null if that path is not in the tree. */
   readonly found: number | null;
 }
 
@@ -48,9 +51,9 @@ export interface RowsReply {
 export interface ZnodeDetails {
   readonly path: string;
   readonly kind: ZnodeKind;
-  /** Only for `ttl`. */
+  /** The znode's TTL in ms; null unless `kind` is "ttl". */
   readonly ttlMs: number | null;
-  /** Base64; null if there is no data or it may not be read. */
+  /** The data in base64; null if there is no data, or no permission to read it. */
   readonly data: string | null;
   /** Why the data cannot be shown; null if it can. */
   readonly dataProblem: string | null;
@@ -79,14 +82,14 @@ export interface ZnodeStat {
 export interface SessionView {
   /** `host:port` of the client. */
   readonly client: string | null;
-  /** The server that it is connected to. */
+  /** The server that the session's client is connected to. */
   readonly server: string | null;
   readonly timeoutMs: number | null;
-  /** Time until it expires if its client stays silent. */
+  /** Time until the session expires if its client stays silent. */
   readonly expiresInMs: number | null;
-  /** Ephemeral znodes that the session owns. */
+  /** Number of ephemeral znodes that the session owns. */
   readonly ephemerals: number;
-  /** Why its client is not known; null if it is. */
+  /** Why the session's client is unknown; null if the client is known. */
   readonly problem: string | null;
 }
 
@@ -119,7 +122,7 @@ export interface HistoryReply {
 
 export interface HistoryEntry {
   readonly atMs: number;
-  /** The session that changed it. */
+  /** The session that made the change. */
   readonly session: string;
   readonly kind: "create" | "delete" | "setData" | "setACL";
   /** Version of the data after the change; null if it did not change. */
@@ -140,9 +143,9 @@ export interface DeletedReply {
 
 export interface DeletedZnode {
   readonly path: string;
-  /** When it was deleted. */
+  /** When the znode was deleted, in ms since 1970. */
   readonly atMs: number;
-  /** Deleted znodes below it. */
+  /** Number of deleted descendants. */
   readonly below: number;
 }
 
@@ -195,7 +198,7 @@ export interface RecipesReply {
   readonly changes: readonly RecentChange[];
   readonly recipes: readonly RecipeView[];
   readonly znodes: number;
-  /** What ended the scan early; null if all was seen. */
+  /** Why the scan ended early; null if it covered the whole tree. */
   readonly limit: string | null;
 }
 
@@ -229,7 +232,7 @@ export interface UndeletePlan {
   /** Number of znodes that would be created. `paths` lists the first few. */
   readonly znodes: number;
   readonly paths: readonly string[];
-  /** Number of znodes that exist again, and would be left unchanged. */
+  /** Number of znodes that have been recreated since, and would be left unchanged. */
   readonly kept: number;
 }
 
@@ -240,7 +243,7 @@ export interface ConnectionView {
   readonly reason: string | null;
 }
 
-/** What the stream of events carries, by the event's name. */
+/** The payload of each server-sent event, by event name. */
 export interface PageEvents {
   readonly hello: {
     readonly servers: string;
@@ -248,17 +251,17 @@ export interface PageEvents {
     readonly mayWrite: boolean;
     /** True if the servers belong to a local ensemble. */
     readonly isLocal: boolean;
-    /** Who has logged in; null if there is no login. */
+    /** Name of the logged-in user; null if the console requires no login. */
     readonly user: string | null;
     /** True if the console can read the txn logs of a server. */
     readonly hasHistory: boolean;
     readonly version: string;
-    /** Differs each time the console is started. */
+    /** A start time by which the page detects that the console has restarted. */
     readonly started: string;
   };
   readonly session: ConnectionView;
   readonly ensemble: EnsembleView;
-  /** Children of an open znode have changed, or the whole tree must be read again. */
+  /** Sent when the children of an expanded znode have changed, or when the whole tree must be reloaded. */
   readonly tree: Record<string, never>;
   /** The znode that the page shows has changed. */
   readonly znode: { readonly path: string };

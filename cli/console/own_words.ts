@@ -1,4 +1,6 @@
-/** Sends four-letter words to the server that started this console. On this socket it answers all words. */
+/**
+ * Sends four-letter words to the server that started this console, over a Unix socket that allows all words.
+ */
 import { connect } from "node:net";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { sendFourLetterWord, type WordAnswer } from "../lib/kit/connect/four_letter_word.ts";

@@ -28,7 +28,7 @@ interface PageFile {
 export class PageFiles {
   readonly #files: ReadonlyMap<string, PageFile>;
 
-  /** @param token Goes into the page, which sends it with each POST. */
+  /** @param token The token to embed in the page. The page sends it back with each POST. */
   constructor(token: string) {
     const { script, style } = bundlePage();
     this.#files = new Map([
@@ -39,7 +39,7 @@ export class PageFiles {
     ]);
   }
 
-  /** @returns Null if there is no such file. */
+  /** @returns A response with the file at `path`; null if there is no such file. */
   answer(path: string, acceptsGzip: boolean): Response | null {
     const file = this.#files.get(path);
     if (file === undefined) return null;

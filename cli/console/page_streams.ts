@@ -1,7 +1,7 @@
 /** Streams of events to the open pages (server-sent events). */
 import type { PageEvents } from "./messages.ts";
 
-/** An event waits this long, so that later ones with the same key can replace it. */
+/** Events are delayed by this many ms, so that a later event with the same key can replace an earlier one. */
 const sendDelayMs = 80;
 /** Interval of keep-alive comments. A closed page leaves them unread, which ends its stream. */
 const heartbeatMs = 15_000;
@@ -76,7 +76,10 @@ export class PageStreams {
   }
 }
 
-/** @returns An event as the browser's EventSource reads it. JSON has no line feeds. */
+/**
+ * @returns An event in the server-sent events format. The JSON contains no newlines, so one data line is
+ * enough.
+ */
 export function formatEvent<Name extends keyof PageEvents>(name: Name, data: PageEvents[Name]): string {
   return `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
 }

@@ -4,7 +4,7 @@ import { IpAuth } from "../../src/auth/ip_auth.ts";
 import { digestBytes } from "../../src/base/digest_algorithms.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 
-/** Hash functions that servers may use for scheme digest. */
+/** Hash algorithms that servers may use for the `digest` scheme. */
 const algorithms = Object.keys(digestBytes);
 const addresses = new IpAuth();
 

@@ -1,4 +1,4 @@
-/** Completes a path that somebody types. */
+/** Autocompletion of znode paths. */
 import { ZkError } from "../../mod.ts";
 import { CliError } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
@@ -8,7 +8,7 @@ import { childPath } from "../../src/protocol/path.ts";
 
 const shownMax = 20;
 
-/** @returns Paths that begin with a text; none if it is not a path, or its parent cannot be read. */
+/** @returns Paths that start with `text`; none if `text` is not a path, or its parent cannot be read. */
 export async function listPathsWithPrefix(
   lists: Pick<ChildLists, "listChildren">,
   text: string,

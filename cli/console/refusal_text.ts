@@ -1,4 +1,6 @@
-/** What the page says if the servers refuse a request: the shell's sentences, with remedies for the page. */
+/**
+ * Messages for requests that the servers refuse. They reuse the shell's wording, with advice for the console.
+ */
 import { BadVersionError, ErrorCode, MultiError, type ZkError, type ZooKeeper } from "../../mod.ts";
 import { formatZkError } from "../lib/kit/error_text.ts";
 import { CliError } from "../lib/kit/errors.ts";

@@ -23,7 +23,7 @@ import { limits } from "../../src/base/limits.ts";
 
 /** Delay before answering a wrong password, so that guessing is slow. */
 const wrongPasswordMs = 500;
-/** Room for the largest znode that a client reads, in base64. */
+/** Maximum size of a request body. It fits the largest znode that a client can read, encoded in base64. */
 const bodyBytesMax = 1.5 * limits.clientReplyBytesMax;
 
 /**

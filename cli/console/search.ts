@@ -18,7 +18,7 @@ export interface SearchRequest {
   readonly inData: boolean;
 }
 
-/** Sends each match, ignoring case. The last line has kind `end`. */
+/** Searches case-insensitively, and sends one line per match. The last line has kind `end`. */
 export async function search(
   client: ZooKeeper,
   { text, from, inData }: SearchRequest,

@@ -5,9 +5,9 @@ import { type Visited, walk } from "../lib/subtrees/walk.ts";
 export interface WalkEnd {
   /** Number of znode names that the walk saw. */
   readonly znodes: number;
-  /** Znodes that may not be read. */
+  /** Number of znodes that the session has no permission to read. */
   readonly unread: number;
-  /** What ended the walk early; null if it saw everything. */
+  /** Why the walk ended early; null if it visited every znode. */
   readonly limit: string | null;
 }
 
@@ -50,13 +50,13 @@ export async function walkWithinLimits(
   } catch (error) {
     if (signal.aborted) return { znodes, unread, limit: String(signal.reason) };
     if (visits > 0) throw error;
-    // Nothing was visited, so it is the root that could not be listed.
+    // No znode was visited, so the error came from listing the root.
     onError(error);
   }
   return { znodes, unread, limit: null };
 }
 
-/** A time limit. It also aborts as soon as `outer` does. */
+/** An AbortController that aborts after a timeout, or as soon as the `outer` signal aborts. */
 export class WalkTime extends AbortController implements Disposable {
   readonly #timer: ReturnType<typeof setTimeout>;
 

@@ -20,7 +20,7 @@ export async function findServers(
   if (flags.dataDir !== undefined && !ensemble?.isRunning) {
     throw failure(`--data-dir ${flags.dataDir}: no ensemble is running there`);
   }
-  // The page identifies a local ensemble's servers by address, so they must be named without a proxy.
+  // The page identifies a local ensemble's servers by address, so proxy addresses would not match.
   return {
     hosts: servers,
     ensembleDir: ensemble?.isRunning && ensemble.owns(servers) ? ensemble.dataDir : null,

@@ -1,4 +1,4 @@
-/** Finds a session's client, time of expiry and watches in the replies to four-letter words. */
+/** Extracts a session's client address, expiry time and watches from the replies to four-letter words. */
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
 import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
@@ -75,7 +75,7 @@ export async function readWatchers(
   };
 }
 
-/** @returns Null if no server refused a word. */
+/** @returns Advice to whitelist the four-letter words that servers refused; null if none was refused. */
 function describeRefusedWords(answers: Readonly<Record<string, readonly Answer[]>>): string | null {
   const words = Object.keys(answers).filter((word) => answers[word].some(({ text }) => isForbidden(text)));
   return words.length === 0
@@ -131,7 +131,7 @@ export function parseConnection(
   return null;
 }
 
-/** Offsets of time zones are multiples of this. */
+/** Every time zone's UTC offset is a multiple of 15 minutes. */
 const zoneStepMs = 15 * 60_000;
 
 /**

@@ -1,4 +1,4 @@
-/** What the console shows to whom: one site for everybody, or one for each user who logs in. */
+/** Chooses the site for a request: one shared site, or a separate site for each logged-in user. */
 import { openClient } from "../../mod.ts";
 import { CliError } from "../lib/kit/errors.ts";
 import { openSession } from "../lib/kit/connect/session.ts";

@@ -59,7 +59,7 @@ async function loadReadableSubtree(
   );
 }
 
-/** Znodes that exist stay as they are. */
+/** Plans the restore of a subtree. Znodes that already exist are left unchanged. */
 async function buildPlan(
   client: ZooKeeper,
   path: string,

@@ -1,7 +1,7 @@
 /** Computes the visible lines of a tree without listing all lines: there may be millions. */
 
 export interface OpenZnode {
-  /** Names of its children, sorted. */
+  /** Names of the znode's children, sorted. */
   readonly names: readonly string[];
   /** The open children, each with its index in `names`, in ascending order. */
   readonly open: readonly (readonly [place: number, znode: OpenZnode])[];
@@ -31,7 +31,7 @@ export function listVisibleLines(root: OpenZnode, from: number, count: number): 
   return lines;
 }
 
-/** Adds the lines `from` to `to - 1` below a znode. */
+/** Appends lines `from` to `to - 1` of a znode's visible descendants to `lines`. */
 function addLines(
   { names, open }: OpenZnode,
   path: string,
@@ -40,7 +40,7 @@ function addLines(
   to: number,
   lines: Line[],
 ): void {
-  /** Line of the child at `place`. */
+  /** Line number of the child at index `place`. */
   let line = 0;
   let place = 0;
   const addUntil = (end: number, openPlace = -1) => {

@@ -88,14 +88,14 @@ function readAclEntry(text: string): Acl {
   return entry;
 }
 
-/** Deletes what was shown to the user, and refuses if more is there now. */
+/** Deletes the subtrees, unless they now have more znodes than the user was shown. */
 async function deleteAll(
   client: ZooKeeper,
   { paths, znodes }: Extract<Write, { op: "deleteAll" }>,
   signal: AbortSignal,
 ): Promise<void> {
   if (paths.includes("/")) throw failure("The root cannot be deleted, only what is below it.");
-  // Counts znodes that were just created through another server, too.
+  // Sync first, so that the count includes znodes just created through another server.
   await client.sync("/");
   const now = await measureSubtrees(client, paths);
   if (now.znodes > znodes) {
@@ -131,7 +131,7 @@ async function copy(
 ): Promise<void> {
   if (from === "/") throw failure("The root cannot be copied or moved, only what is below it.");
   if (to === from || to.startsWith(`${from}/`)) throw failure(`${to} is inside ${from}.`);
-  // Includes znodes that were just created through another server.
+  // Sync first, so that the copy includes znodes just created through another server.
   await client.sync("/");
   const { znodes } = await measureSubtrees(client, [from]);
   if (znodes > copyMax) {

@@ -6,7 +6,7 @@ import { kindOf } from "../lib/subtrees/znode_kind.ts";
 import { describeRefusalForPage } from "./refusal_text.ts";
 import type { ZnodeDetails, ZnodeStat } from "./messages.ts";
 
-/** @returns What is known of the kind of a znode. */
+/** @returns The znode's kind and TTL, as far as the server reports them. */
 export async function readKind(
   client: ZooKeeper,
   path: string,

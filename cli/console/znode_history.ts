@@ -15,7 +15,7 @@ const deletedMax = 200;
 
 /** Directories of a server on this machine. */
 export interface ServerFiles {
-  /** dataLogDir, or dataDir if it has the logs, too. */
+  /** The directory that holds the txn logs: dataLogDir if it is set, otherwise dataDir. */
   readonly logs: string;
   /** The server's dataDir. */
   readonly snapshots: string;
@@ -66,7 +66,7 @@ function toHistoryEntry({ time, session, kind, version, data }: LoggedChange): H
 
 /** @returns False if the znode does not exist any more. */
 async function checkRead(client: ZooKeeper, path: string): Promise<boolean> {
-  // The ACL may have changed, and this server may not know yet.
+  // Sync first, since the connected server may not have seen a recent ACL change yet.
   await client.sync(path);
   try {
     await client.getData(path);
@@ -119,7 +119,7 @@ class NameRights {
   /** Znodes whose ACL may have changed since a deletion below them. */
   readonly #changed = new Set<string>();
 
-  /** @param top The znode below which names are searched. */
+  /** @param top The root of the subtree that is searched. */
   constructor(top: string, mayRead: PastRights) {
     this.#top = top;
     this.#mayRead = mayRead;
@@ -164,7 +164,7 @@ class NameRights {
     return hidden;
   }
 
-  /** @returns The znodes between the top and a path, the top included. */
+  /** @returns The ancestors of `path`, up to and including the root of the searched subtree. */
   #listAncestors(path: string): string[] {
     const above: string[] = [];
     let at = path;

@@ -21,7 +21,7 @@ export interface Banner {
   readonly consoleUrl: string | undefined;
 }
 
-/** @returns The lines. The commands in them work in any directory. */
+/** @returns The banner's lines. Its example commands work from any directory. */
 export function formatBanner(
   { zoon, layout, dataDir, isSecure, consoleUrl }: Banner,
   { leader, startMs }: { readonly leader: number; readonly startMs: number },

@@ -22,7 +22,7 @@ import {
 const defaultVoters = 3;
 const defaultBasePort = 2181;
 
-/** @returns A message if the directory holds an ensemble of another size than asked for. */
+/** @returns A message if the existing ensemble's size differs from the requested size. */
 export function describeSizeMismatch(
   layout: Layout,
   voters: number | undefined,
@@ -59,7 +59,7 @@ export async function chooseLayout(
   // With --base-port 0 an existing ensemble keeps its ports.
   const asked = flags.basePort === 0 && before !== undefined ? undefined : flags.basePort;
   if (asked === 0) {
-    // Many temporary ensembles may start at once, and must not find the same ports free.
+    // Reserve the ports: several temporary ensembles may start at once, and must not pick the same ones.
     const reserved = flags.temporary &&
       await reserveBlocks(3, async (port) => (await findBusyPorts(withBase(port + 1))).length === 0);
     const basePort = reserved === undefined ? await findFreeBasePort(size, randomBasePorts()) : reserved + 1;
@@ -72,7 +72,7 @@ export async function chooseLayout(
   const busy = await findBusyPorts(layout);
   if (busy.length === 0) return layout;
   const other = await findFreeBasePort(size, nextBasePorts(layout.basePort));
-  // The user of a child ensemble did not type `zoon ensemble`, so do not suggest that command.
+  // When `ChildEnsemble` started this process, the user never typed `zoon ensemble`, so do not suggest it.
   const command = flags.exitWithStdin
     ? ""
     : `${getProgramName()} ensemble${formatSizeFlags(voters, flags)}${formatDataDirFlag(dataDir)} `;

@@ -53,7 +53,7 @@ class EnsembleCommandLine extends Command {
     if (this.job?.length === 0) this.error("error: a command must follow --");
     if (word === "restart") {
       const rest = args.filter((each) => each !== word).map(quoteForShell).join(" ") || "ID";
-      // After the stop, `leader` would name another server, so the start needs an id.
+      // Once the leader is stopped, `leader` refers to another server, so the start command needs an id.
       const ids = rest.replace(/(?<=^| )leader(?= |$)/, "ID");
       const [stop, start] = [
         `${getProgramName()} ensemble stop ${rest}`,

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { readLine, toSocketAddress } from "../lib/kit/launcher_socket.ts";
 import { type ControlReply, type ControlRequest, controlRequest } from "../lib/servers/control_protocol.ts";
 
-/** When the launcher ends, it waits this long for pending answers, in ms. */
+/** How long the launcher waits for pending replies when it exits, in ms. */
 const lastAnswersMs = 1_000;
 
 /** The launcher's socket for commands from other terminals. */

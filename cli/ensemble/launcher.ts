@@ -21,9 +21,9 @@ import { chooseNodes } from "./choose_nodes.ts";
 const stragglersMs = 2_000;
 /** The longest time that `start` waits for the node to serve clients, in ms. */
 const startWatchMs = 5_000;
-/** If there is no leader this long after the start, a message says so, in ms. */
+/** Time after startup at which the user is told that there is still no leader, in ms. */
 const noLeaderNoticeMs = 15_000;
-/** A node that has not stopped after this time is killed, in ms. */
+/** How long to wait for a node to stop, in ms. When the whole ensemble stops, slower nodes are killed. */
 const stopMaxMs = 10_000;
 
 export interface LauncherOptions {
@@ -46,7 +46,7 @@ export class Launcher {
   /** Callbacks that run after every change, until they return true. */
   readonly #waiting = new Set<() => boolean>();
   #leaderSeenAt: number | undefined;
-  /** The latest epoch for which the leader was asked to explain its election. */
+  /** The latest epoch whose election details have been requested from the leader. */
   #explainedEpoch = 0;
   #ready = false;
   /** True once a command for a node has been carried out. */

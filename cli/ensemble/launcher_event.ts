@@ -8,7 +8,7 @@ export type LauncherEvent =
   /** The state of a node has changed. */
   | { readonly event: "node"; readonly node: NodeView }
   | { readonly event: "election"; readonly epoch: number } & ElectionStatus
-  /** Clients can connect. Happens once. */
+  /** Emitted once, when the ensemble is ready for clients. */
   | {
     readonly event: "ready";
     readonly connectionString: string;
@@ -18,13 +18,13 @@ export type LauncherEvent =
     /** Time since the launcher's process began. */
     readonly startMs: number;
   }
-  /** Something that the user should know. */
+  /** An informational message for the user. */
   | { readonly event: "notice"; readonly message: string }
   /** All nodes are about to stop. `reason` is the name of a signal, or a command. */
   | { readonly event: "stopping"; readonly reason: string }
   | { readonly event: "stopped" };
 
-/** Shows the user what happens. */
+/** Presents the launcher's events and the nodes' states to the user. */
 export interface Display {
   tell(event: LauncherEvent): void;
   /** Receives the current state of all nodes. Called whenever it changes. */

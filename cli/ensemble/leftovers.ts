@@ -4,7 +4,7 @@ import { nodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { Layout } from "../lib/servers/layout.ts";
 import { runsNode } from "./process_table.ts";
 
-/** How long orphaned nodes get to stop by themselves, and then after a signal, in ms. */
+/** How long to wait for an orphaned node to exit, in ms: first on its own, then after a signal. */
 const leaveMs = 2_000;
 const stopMs = 5_000;
 const checkMs = 20;

@@ -3,9 +3,9 @@ import type { Node } from "./node.ts";
 import { isServing, type NodeView, toNodeState } from "../lib/servers/node_view.ts";
 import { readRssBytes } from "./process_table.ts";
 
-/** A node that does not answer in this time counts as silent, in ms. */
+/** A node that does not answer within this many ms is reported as silent. */
 const answerTimeoutMs = 2_000;
-/** Interval at which each node is polled: while states change, and at other times, in ms. */
+/** Poll intervals in ms: a short one while states are changing, and a long one otherwise. */
 const busyMs = 50;
 const quietMs = 1_000;
 /**
@@ -20,7 +20,7 @@ export interface MonitorHost {
   now(): number;
   ask(node: Node): Promise<ServerFinding>;
   rssBytes(pid: number): number | null;
-  /** Calls `fire` later. @returns A function that cancels this. */
+  /** Calls `fire` after `delayMs`. @returns A function that cancels the timer. */
   later(delayMs: number, fire: () => void): () => void;
 }
 

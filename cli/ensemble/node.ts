@@ -6,13 +6,13 @@ import type { NodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { NodePlan } from "../lib/servers/layout.ts";
 import { findExitReason } from "./log_reason.ts";
 
-/** Number of bytes at the end of the log that are searched for the reason of an exit. */
+/** Number of bytes at the end of the log that are searched to find out why the process exited. */
 const tailBytes = 64 * 1024;
 
 export interface NodeEvents {
   /** Called before the process starts. If it throws, the process is not started. */
   onStart(): void;
-  /** Clients can connect. Happens once for each start. */
+  /** Called once per start, when the node is ready for clients. */
   onReady(): void;
   onEnd(reason: string): void;
 }
@@ -86,7 +86,7 @@ export class Node extends LocalServer {
     super.resume();
   }
 
-  /** Cuts the node off from the others, or connects it again. A new process is not cut off. */
+  /** Cuts the node off from the other nodes, or reconnects it. A restarted node begins connected. */
   setCut(isCut: boolean): void {
     this.tell(isCut ? "cut" : "heal");
     this.#isCut = isCut;

@@ -45,7 +45,7 @@ export async function findFreeBasePort(
   return undefined;
 }
 
-/** Random base ports below 32768: systems use higher ones for outgoing connections. */
+/** Yields random base ports below 32768. Operating systems use higher ports for outgoing connections. */
 export function* randomBasePorts(): Iterable<number> {
   for (let tries = 0; tries < 200; tries++) yield 10_000 + Math.floor(Math.random() * 22_000);
 }

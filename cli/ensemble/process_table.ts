@@ -19,7 +19,7 @@ function askPs(pid: number, column: string): string {
   return spawnSync("ps", ["-ww", "-o", `${column}=`, "-p", String(pid)], { encoding: "utf8" }).stdout ?? "";
 }
 
-/** @returns True if a process is a server with this zoo.cfg. Its pid may have been reused. */
+/** @returns True if process `pid` is a server that uses this zoo.cfg. This guards against reused pids. */
 export function runsNode(pid: number, config: string): boolean {
   return readCommandLine(pid).includes(` server ${config} `);
 }

@@ -63,7 +63,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   try {
     if (found !== undefined) notices.push(...await endLeftovers(dataDir, found));
     layout = await chooseLayout(before, voters, flags, dataDir);
-    // Checks everything before it deletes anything.
+    // Check everything before deleting anything.
     notices.push(...checkSettings(dataDir, layout, settings, before));
     if (flags.fresh === true && found !== undefined) wipeEnsemble(dataDir, found);
     writeEnsemble(dataDir, layout, settings, before);

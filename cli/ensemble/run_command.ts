@@ -12,7 +12,7 @@ import {
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
 import type { EnsembleFlags } from "./flags.ts";
 
-/** Time from TERM to KILL for processes that the command leaves behind. */
+/** Delay between SIGTERM and SIGKILL for processes that the command leaves behind, in ms. */
 const graceMs = 2_000;
 
 /**

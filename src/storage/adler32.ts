@@ -2,7 +2,7 @@ import { nativeBytesMin, nativeChecksums } from "../base/native_checksums.ts";
 
 /** Largest prime below 2^16. */
 const modulus = 65521;
-/** Bytes after which the sums are reduced, so that both stay below 2^31. */
+/** Number of bytes between two modulo reductions, chosen so that both sums stay below 2^31. */
 const reduceEvery = 3792;
 
 /**
@@ -61,9 +61,13 @@ export class Adler32 {
     this.#high = high;
   }
 
-  /** Extends the checksum by `length` bytes that have `checksum`. The runtime cannot continue a checksum. */
+  /**
+   * Combines this checksum with the `checksum` of the next `length` bytes. The runtime's Adler32 cannot
+   * resume from an earlier value.
+   */
   #append(checksum: number, length: number): void {
-    // The appended block's low sum began at 1, but here `offset` higher. Each byte adds that to the high sum.
+    // The block's low sum started at 1, but should have started `offset` higher. Each byte of the block
+    // therefore adds `offset` to the high sum.
     const offset = this.#low - 1 + modulus;
     this.#low = ((checksum & 0xffff) + offset) % modulus | 0;
     this.#high = (this.#high + (checksum >>> 16) + length * offset) % modulus | 0;

@@ -9,7 +9,7 @@ const chunkBytes = 128 * 1024;
 export class ChunkQueue {
   /** Bytes added since the last {@link take}. */
   length = 0;
-  /** Bytes that were taken and are not released yet. */
+  /** Number of bytes that {@link take} returned and that have not been released yet. */
   takenBytes = 0;
   /** All chunks but the last are full. */
   #filled: Chunk[] = [];
@@ -55,7 +55,7 @@ export class ChunkQueue {
     );
   }
 
-  /** The bytes of the last {@link take} are no longer needed. */
+  /** Recycles the chunks that the last {@link take} returned. */
   release(): void {
     recycle(this.#taken);
     this.takenBytes = 0;

@@ -5,7 +5,7 @@ import { joinPath } from "./file_names.ts";
 import { overwriteFile, readText } from "./small_files.ts";
 import { runNow } from "./disk_work.ts";
 
-/** What a lock of a data directory needs to know about this process and others. */
+/** What a data directory lock needs to know about this process and other processes. */
 export interface LockHolder {
   /** One line that identifies this process: its id, and a value that differs if the id is reused. */
   readonly identity: string;
@@ -19,7 +19,9 @@ export interface LockHolder {
   takeSystemLock?(directory: string): SystemLock;
 }
 
-/** The lock, or "taken" if another process holds it, or the reason why there is no lock. */
+/**
+ * Result of a locking attempt: the lock, "taken" if another process holds it, or why locking is unavailable.
+ */
 export type SystemLock = DataLock | "taken" | keyof typeof missingLocks;
 
 export const missingLockWarning =
@@ -102,7 +104,7 @@ export function lockDataDir(
   if (typeof system === "string") logger.warn(missingLockWarning, { path: dataDir, ...missingLocks[system] });
   return {
     release() {
-      // If the removal fails, the next server finds that the lock's process has ended.
+      // A failed removal is harmless: the next server sees that the lock's process has exited.
       catchDiskError(() => readText(disk, path) === text && disk.remove(path));
       lock?.release();
     },

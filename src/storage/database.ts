@@ -31,7 +31,7 @@ import type { MemoryBudget } from "../base/memory_budget.ts";
 import { promoteOrRemovePendingLogs } from "./recovery/pending_log.ts";
 import { type LeaderData, type OldData, TruncAndSnap } from "./trunc_and_snap.ts";
 
-/** The server that owns a {@link Database}. It is told what happens to its txns. */
+/** Callbacks through which a {@link Database} tells its server what happened to the txns. */
 export type DatabaseEffects =
   & Pick<ServerLogEffects, "onDurable" | "onRefused" | "onFatal">
   & Partial<Pick<ServerLogEffects, "onStepEnd">>;
@@ -81,7 +81,7 @@ type Use =
  * epochs and snapshots wait for the txns before them.
  */
 export class Database {
-  /** True if the disk has refused txns that the tree has. Then the data must be loaded again. */
+  /** True if txns were applied to the tree but could not be logged. The data must then be reloaded. */
   hasLostTxns = false;
   readonly tree: DataTree;
   readonly log: ServerLog;
@@ -99,7 +99,7 @@ export class Database {
   /** Why an epoch or a leader's data could not be written; null once clients are served. */
   #syncError: DiskError | null = null;
   #isDeclaredNew = false;
-  /** Queue for the files whose writes need no ordering with the txns. */
+  /** Queue for file writes that need not be ordered relative to the txns. */
   readonly #otherFiles: DiskQueue;
 
   constructor(options: DatabaseOptions, effects: DatabaseEffects) {
@@ -160,7 +160,7 @@ export class Database {
     });
   }
 
-  /** The epoch of the last leader that this server followed, or was. */
+  /** The epoch in which this server last followed or led. */
   get currentEpoch(): number {
     return this.#epochs.planned.currentEpoch;
   }
@@ -175,7 +175,7 @@ export class Database {
     return this.#damage;
   }
 
-  /** The summary of its data that this server sends to other servers. */
+  /** The data summary that this server sends to other servers. */
   get summary(): DataSummary {
     if (this.#use.name === "changing") return this.#use.old.summary;
     const epochs = this.#epochs.planned;
@@ -188,7 +188,7 @@ export class Database {
     );
   }
 
-  /** @returns The data summary that this server sends its learners as the leader of an epoch. */
+  /** @returns The data summary that this server sends to its learners when it leads `epoch`. */
   summarizeAsLeader(epoch: number): DataSummary {
     const history = this.#history.previewEpoch(epoch, this.#lastZxid, null);
     return { ...this.summary, ...cutHistoryAt(history, Math.max(this.#lastZxid, makeZxid(epoch, 0))) };
@@ -207,7 +207,7 @@ export class Database {
     return this.#use.name === "changing";
   }
 
-  /** True if the tree has txns that wait for this server's disk. */
+  /** True if the tree contains txns that are not yet durable on this server. */
   get isTreeAhead(): boolean {
     const { lastZxid, durableZxid } = this.log;
     return durableZxid < Math.min(lastZxid, this.tree.lastProcessedZxid);
@@ -249,7 +249,7 @@ export class Database {
     return recovered;
   }
 
-  /** Reads the state from the disk. {@link #makeDurable} must follow before any of it is acknowledged. */
+  /** Reads the data from the disk. Call {@link #makeDurable} before acknowledging any of that data. */
   #read(): Recovered {
     const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#options;
     const isMember = ensemble !== undefined;
@@ -373,7 +373,7 @@ export class Database {
     this.#epochs.stage(epoch, this.#options.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
-  /** Writes the next epoch's files under temporary names. The log is busy until that succeeds or fails. */
+  /** Writes the next epoch's files under temporary names. The log is busy until the writes finish or fail. */
   prepareEpoch(): void {
     this.#stageEpoch(this.acceptedEpoch + 1);
     this.#queueLogStep(this.#epochs.awaitStaged(), () => {});
@@ -426,7 +426,7 @@ export class Database {
     this.#syncError = error;
   }
 
-  /** From now on, and until {@link endServing}, the tree has only committed txns. */
+  /** Enters the "serving" state: until {@link endServing}, the tree contains only committed txns. */
   beginServing(): void {
     assert(this.#damage === null, "damaged data is not served");
     assert(this.#use.name === "idle", "serving begins with loaded data that nothing else uses");
@@ -444,7 +444,7 @@ export class Database {
     if (this.#use.name === "serving") this.#use = { name: "idle" };
   }
 
-  /** Keeps a committed txn in memory for learners that lag. Its bytes must not change. */
+  /** Caches a committed txn for lagging learners. The caller must not modify the txn's bytes afterwards. */
   cacheCommittedTxn(entry: LoggedEntry): void {
     this.committedLog.appendWithoutCopy(entry);
   }
@@ -522,7 +522,7 @@ export class Database {
     return loaded;
   }
 
-  /** Must be called before the tree is loaded from a leader: a snapshot that is being written stops. */
+  /** Aborts any snapshot that is being written. Must be called before a leader's tree is loaded. */
   beginReceiving(): void {
     assert(this.#use.name === "idle", "a leader's tree arrives only before clients are served");
     this.#truncAndSnap.stopSnapshots();
@@ -547,7 +547,7 @@ export class Database {
   /** See {@link openHistory}. @param isPreferred Use the log even if a snapshot would be smaller. */
   openHistory(zxid: Zxid, isPreferred = false): HistoryReader | null {
     const { config: { storage }, disk, dirs, logger } = this.#options;
-    // The log is read on the event loop. A snapshot comes from memory.
+    // Reading the log from a stalled disk would block the event loop. A snapshot is sent from memory.
     if (this.#options.isDiskStalled?.()) return null;
     const { logPreallocateBytes: preallocBytes } = storage;
     const snapshotSizeFactor = storage.snapshotSizeFactor * (isPreferred ? Infinity : 1);

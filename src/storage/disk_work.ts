@@ -32,7 +32,7 @@ export type ReadWork<Result> = Generator<ReadCall, Result, unknown>;
 
 export type StorageError = DiskError | RecoveryError | CorruptLogError;
 
-/** Called when the work ends. There is a result only if there is no error. */
+/** Called when disk work finishes. `result` is set only if `error` is null. */
 export type WorkDone<Result = void> = (error: StorageError | null, result?: Result) => void;
 
 type Starter = Pick<AsyncDisk, "start">;
@@ -51,7 +51,7 @@ export function fsyncDirectoryCall(directory: string): FileCall {
   return { op: "fsyncDirectory", path: directory };
 }
 
-/** Does work that may fail without harm. @returns Its error; null if there is none. */
+/** Runs disk work whose failure is harmless. @returns The error, or null on success. */
 export function* attempt(work: DiskWork<unknown> | FileCall): DiskWork<DiskError | null> {
   try {
     if ("op" in work) yield work;
@@ -63,7 +63,7 @@ export function* attempt(work: DiskWork<unknown> | FileCall): DiskWork<DiskError
   }
 }
 
-/** Starts disk work, with its file calls on threads. If it makes no file call, `done` is called at once. */
+/** Runs disk work in the background. If the work makes no file call, `done` is called synchronously. */
 export function runLater<Result>(disk: Starter, work: DiskWork<Result>, done: WorkDone<Result>): void {
   let failure: StorageError | null = null;
   let value: unknown;
@@ -105,7 +105,7 @@ export function runNow<Result>(disk: Disk, work: DiskWork<Result>): Result {
   return runBlocking(work, (call) => runCallBlocking(disk, call));
 }
 
-/** Like {@link runNow}, for work that changes nothing. @throws {StorageError} */
+/** Like {@link runNow}, but for read-only work. @throws {StorageError} */
 export function readNow<Result>(disk: DiskReader, work: ReadWork<Result>): Result {
   return runBlocking(work, (call) => runReadCallBlocking(disk, call as ReadCall));
 }
@@ -168,7 +168,7 @@ export class DiskQueue {
     if (this.#waiting.push({ work, done }) === 1) this.#runFirst();
   }
 
-  /** Like {@link add}, from within other work. @throws {StorageError} */
+  /** Queues `work` like {@link add}, and waits for it to finish. @throws {StorageError} */
   *addAndWait(work: DiskWork | null): DiskWork {
     yield (done) => this.add(work, done);
   }

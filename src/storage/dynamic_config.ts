@@ -97,7 +97,7 @@ function formatDynamicConfig(membership: Membership): string {
   return formatMembershipLines(membership).map(escapeValue).sort().map((line) => `${line}\n`).join("");
 }
 
-/** @param text Has no characters outside of ISO-8859-1. */
+/** @param text Must contain only ISO-8859-1 characters. */
 function encodeLatin1(text: string): Uint8Array {
   return Uint8Array.from(text, (unit) => unit.charCodeAt(0));
 }

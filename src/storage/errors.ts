@@ -18,7 +18,7 @@ export class CorruptLogError extends Error {
   readonly file: string;
   /** Where in the file the damage begins, in bytes. */
   readonly offset: number;
-  /** The damage and its place, without the remedy. */
+  /** Description of the damage and its location, without the remedy. */
   readonly what: string;
   /** What an operator can do. */
   readonly remedy: string;
@@ -35,7 +35,7 @@ export class CorruptLogError extends Error {
   }
 }
 
-/** The txn log lacks txns between two others. */
+/** Txns are missing from the middle of the txn log. */
 export class MissingTxnsError extends CorruptLogError {
   override name = "MissingTxnsError";
   /** The last txn before the gap. */

@@ -46,10 +46,10 @@ export const nextLogName = ".log.next";
 export const historyName = ".zoon.epochs";
 export const historyCopyName = "epochHistory";
 
-/** See zxid_seen.ts. */
+/** Name of the file in which an empty server records the highest zxid seen: see zxid_seen.ts. */
 export const zxidSeenName = ".zoon.heard";
 
-/** See sync_marker.ts. */
+/** Name of the incomplete-sync marker file: see sync_marker.ts. */
 export const syncMarkerName = ".zoon.doubt";
 
 /** @returns The temporary name that a file has until it is complete. */
@@ -111,7 +111,7 @@ export function parseCompressionFromName(name: string): Compression {
   return ending === "gz" || ending === "snappy" ? ending : "none";
 }
 
-/** @returns The logs or snapshots of a directory, by zxid. @throws {DiskError} */
+/** @returns The logs or snapshots in a directory, sorted by zxid. @throws {DiskError} */
 export function listByZxid(disk: DiskReader, directory: string, kind: FileKind): DatedFile[] {
   return readNow(disk, listByZxidInSteps(directory, kind));
 }

@@ -8,7 +8,7 @@ import { DiskError } from "../base/disk.ts";
 /** Pause between two scans of the data directories, in ms: a minimum, plus some time for each file. */
 const pauseMsMin = 1000;
 const pauseMsPerFile = 20;
-/** Factor by which the pause grows if no txn was logged meanwhile. */
+/** Factor by which the pause between scans grows if no txn was logged since the last scan. */
 const idleFactor = 10;
 
 /**

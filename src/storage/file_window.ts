@@ -1,7 +1,10 @@
 import type { ReadableFile } from "../base/disk.ts";
 import { type ByteSource, FileSource } from "./byte_source.ts";
 
-/** Size up to which the read buffer grows while the file fills it. Most files read at startup are small. */
+/**
+ * The read buffer grows to this size if reads keep filling it. It starts smaller, since most files read at
+ * startup are small.
+ */
 const usualBytes = 256 * 1024;
 
 /**
@@ -27,7 +30,7 @@ export class FileWindow {
     this.view = new DataView(this.bytes.buffer);
   }
 
-  /** Begins at the start of a file, or at `offset`. The caller closes the file. */
+  /** Starts reading `file` at `offset`. The caller must close the file. */
   open(file: ReadableFile, offset = 0): void {
     this.#source = new FileSource(file, offset);
     this.at = 0;
@@ -40,7 +43,7 @@ export class FileWindow {
     return this.#startOffset + this.at;
   }
 
-  /** Number of bytes that are read and not used yet. */
+  /** Number of buffered bytes that have not been consumed yet. */
   get available(): number {
     return this.#filled - this.at;
   }
@@ -67,7 +70,7 @@ export class FileWindow {
     this.#filled -= this.at;
     this.at = 0;
     if (this.#filled < this.bytes.length && !(wasFull && this.bytes.length < usualBytes)) return;
-    // The buffer is only doubled, as the needed length may come from damaged bytes and be huge.
+    // Grow by doubling, not straight to the requested length: a corrupt length field may be huge.
     const larger = new Uint8Array(2 * this.bytes.length);
     larger.set(this.bytes);
     this.bytes = larger;

@@ -24,11 +24,11 @@ interface TimedCall {
  * 1 s or more until the next fsync that is quicker.
  */
 export class FsyncTimer {
-  /** The given disk, with its calls timed. */
+  /** A wrapper around the given disk that times every call. */
   readonly disk: AsyncDisk;
   /** The calls in flight, oldest first. */
   readonly #inFlight: TimedCall[] = [];
-  /** The last slow call of each slow directory. */
+  /** The most recent slow call in each directory that is currently slow. */
   readonly #slow = new Map<string, SlowCall>();
   #slowLog: SlowCall | undefined;
 
@@ -45,7 +45,7 @@ export class FsyncTimer {
     });
   }
 
-  /** A call, on any file, that shows that a disk is slow; undefined if there is none. */
+  /** A pending or recent file call that shows that a disk is slow; undefined if there is none. */
   get slow(): SlowCall | undefined {
     return pickSlowerCall(this.#inFlight[0], this.#slow.values().next().value);
   }

@@ -6,7 +6,7 @@ import { attempt, type DiskWork, fileCall, fsyncDirectoryCall, readNow, type Rea
 /** Maximum length of a text file in a data directory. A longer one is damaged. */
 const textBytesMax = 64 * 1024;
 
-/** @param from Where to begin. A negative number counts from the end. */
+/** @param from Offset at which to start reading. A negative offset counts from the end of the file. */
 export function* readBytes(path: string, bytesMax = Infinity, from = 0): ReadWork<Uint8Array> {
   using file = yield* fileCall({ op: "open", path, mode: "read" });
   const size = yield* fileCall({ op: "size", file });
@@ -32,13 +32,13 @@ export function* readTextInSteps(path: string): ReadWork<string | null> {
   try {
     return new TextDecoder().decode(yield* readBytes(path, textBytesMax));
   } catch (error) {
-    // Another process may remove it meanwhile.
+    // Another process may have removed the file in the meantime.
     if (error instanceof DiskError && error.code === "ENOENT") return null;
     throw error;
   }
 }
 
-/** Reads a text file, and blocks. @returns Null if there is no such file. */
+/** Reads a text file synchronously. @returns The text; null if the file does not exist. */
 export function readText(disk: DiskReader, path: string): string | null {
   return readNow(disk, readTextInSteps(path));
 }
@@ -85,14 +85,14 @@ export function* overwriteFile(path: string, text: string, oldLength?: number): 
   return bytes.length;
 }
 
-/** Removes a file if it exists. @returns True if it did. */
+/** Removes a file if it exists. @returns True if the file existed. */
 export function* removeIfExists(path: string): DiskWork<boolean> {
   const error = yield* attempt({ op: "remove", path });
   if (error !== null && error.code !== "ENOENT") throw error;
   return error === null;
 }
 
-/** Removes an unfinished file, which nobody reads. If that fails, the next start removes it. */
+/** Removes an unfinished file, ignoring errors: the file is never read, and the next start removes it. */
 export function* discardFile(path: string): DiskWork {
   yield* attempt({ op: "remove", path });
 }

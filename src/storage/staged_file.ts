@@ -31,13 +31,17 @@ export class StagedFile<Content> {
     this.#queue.add(this.#stageIfWanted(content));
   }
 
-  /** Like {@link stage}, and waits for it. @throws {DiskError} */
+  /** Like {@link stage}, but waits until the file is written. @throws {DiskError} */
   stageAndWait(content: Content): DiskWork {
     this.#wanted = content;
     return this.#queue.addAndWait(this.#stage(content));
   }
 
-  /** Puts a file with this content at `to`. Its name is not durable yet. @throws {DiskError} */
+  /**
+   * Stages `content` if necessary, and renames the file to `to`. The rename is not durable yet.
+   *
+   * @throws {DiskError}
+   */
   renameTo(to: string, content: Content): DiskWork {
     this.#wanted = content;
     return this.#queue.addAndWait(this.#renameTo(to, content));

@@ -95,9 +95,9 @@ export class TruncAndSnap {
     this.#received = null;
   }
 
-  // TRUNC.
+  // Handling of a TRUNC.
 
-  /** @returns False if the disk does not have the state at `zxid`, or is damaged. */
+  /** @returns False if the data on disk is damaged, or does not contain the state at `zxid`. */
   *truncate(zxid: Zxid, old: OldData, leader: HistoryUpTo | undefined): DiskWork<boolean> {
     const { config, log, snapshots, logger, trace } = this.#options;
     const entryBytesMax = config.limits.fieldBytesMax;
@@ -125,7 +125,7 @@ export class TruncAndSnap {
     }
   }
 
-  // SNAP.
+  // Handling of a SNAP.
 
   /** Begins the file for a leader's tree, which has all txns up to `zxid`. */
   receive(zxid: Zxid): ReceivedSnapshot {
@@ -154,7 +154,7 @@ export class TruncAndSnap {
     this.#logReplacement(old, leader, moved);
   }
 
-  /** @returns See {@link #completeSnapshot}. */
+  /** @returns The result of {@link #completeSnapshot}. */
   *#replaceValidData(leader: LeaderData, moved: MovedFiles): DiskWork<ReceivedSnapshot | null> {
     const { dirs, tree, log } = this.#options;
     if (yield* this.#wouldPendingLogBeIgnored()) this.stopSnapshots();
@@ -172,7 +172,7 @@ export class TruncAndSnap {
     return received;
   }
 
-  /** @returns See {@link #completeSnapshot}. */
+  /** @returns The result of {@link #completeSnapshot}. */
   *#replaceInvalidData(
     { damage }: OldData,
     leader: LeaderData,
@@ -265,7 +265,10 @@ export class TruncAndSnap {
     return new MovedFiles(isRedundant ? name + redundantEnding : name);
   }
 
-  /** Usually these txns were never committed. If the ensemble has lost data, this may be the last copy. */
+  /**
+   * Logs where the truncated txns are kept. Usually they were never committed, but if the ensemble has lost
+   * data, they may be the last copy.
+   */
   #warnOfRemovedTxns({ directories }: MovedFiles): void {
     if (directories.length === 0) return;
     this.#options.logger.warn("The leader lacks txns that this server had. They are kept for a week", {

@@ -13,7 +13,7 @@ export async function renewToken(): Promise<void> {
   token = page.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? token;
 }
 
-/** The console's server has refused something; the message says why. Status 0: it did not answer. */
+/** An error response from the console's server. The status is 0 if the server did not respond. */
 export class Refused extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
@@ -65,7 +65,7 @@ async function readResponse<T>(sent: Promise<Response>): Promise<T> {
   return body;
 }
 
-/** Searches; `onLine` gets each line as it comes. */
+/** Runs a search, and calls `onLine` for each result line as it arrives. */
 export async function search(
   query: Record<string, string>,
   signal: AbortSignal,
@@ -79,7 +79,9 @@ export async function search(
 /** Receivers of the server's events. */
 export type Listeners = { readonly [Name in keyof PageEvents]: (data: PageEvents[Name]) => void };
 
-/** Whether the console's server answers this page. `refused`: it wants a login, or another one. */
+/**
+ * State of the page's connection to the console. "refused" means that the login is missing or was rejected.
+ */
 export type Contact = "open" | "lost" | "refused";
 
 const retryMs = 2_000;
@@ -95,7 +97,7 @@ export async function listen(
 ): Promise<void> {
   for (;;) {
     try {
-      // An EventSource could not send the login.
+      // Use fetch, because an EventSource cannot send the login header.
       const response = await send("/api/events");
       if (response.status === 401) return onContact("refused", (await response.json()).problem);
       if (response.ok && response.body !== null) {

@@ -1,4 +1,4 @@
-/** A figure over time, with a line for each server. */
+/** A line chart of one metric over time, with a line for each server. */
 import {
   buildSvgPath,
   type Point,
@@ -16,7 +16,7 @@ export interface Series {
   readonly points: readonly Point[];
 }
 
-/** What charts on one page share. */
+/** State that all charts on a page share. */
 export interface ChartFrame {
   readonly span: TimeSpan;
   /** Times at which a server began to lead. */

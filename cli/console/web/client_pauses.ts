@@ -1,4 +1,4 @@
-/** Finds out from the console's requests when clients were not served. */
+/** Uses the console's probe requests to find the periods in which clients were not served. */
 import type { Probe } from "../ensemble_messages.ts";
 
 /** Time between two requests. */
@@ -12,7 +12,7 @@ export function chooseProbeTone({ result, tookMs }: Probe): string {
   return tookMs > slowMs ? "warn" : "good";
 }
 
-/** A time without an answer. */
+/** A period in which requests were not answered. */
 export interface Pause {
   readonly atMs: number;
   readonly ms: number;

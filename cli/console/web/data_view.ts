@@ -74,7 +74,7 @@ function formatJsonView(text: string): string | null {
   } catch {
     return null;
   }
-  // Numbers that a double cannot hold would be shown changed.
+  // Skip JSON with very long numbers: parsing them as doubles would change their digits.
   if (/(?<![\w."])-?\d{16,}(?![\w"])/.test(text)) return null;
   return escapeInvisibleKeepingLines(JSON.stringify(value, null, 2)).replace(
     /^(\s*(?:"(?:[^"\\]|\\.)*": )?)(\d{10}|\d{13}|"\d{13}")(,?)$/gm,
@@ -90,13 +90,13 @@ function formatDateNote(text: string): string {
   return ms >= 978_307_200_000 && ms < 4_102_444_800_000 ? `  ← ${formatDateTime(ms)}` : "";
 }
 
-/** A counter, with its date if it is a time. */
+/** Formats the bytes as a counter, followed by a date if the value looks like a timestamp. */
 function formatNumberView(bytes: Uint8Array): string | null {
   const value = formatCounter(bytes);
   return value === null ? null : value + formatDateNote(value);
 }
 
-/** @returns Lines of offset, 16 bytes and their characters. */
+/** @returns A hex dump: each line has an offset, 16 bytes in hex, and the same bytes as characters. */
 export function formatHexView(bytes: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < Math.min(bytes.length, hexBytesMax); at += 16) {

@@ -4,10 +4,10 @@ import { get } from "./api.ts";
 import { toHref } from "./place.ts";
 import { escapeInvisible, formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
 
-/** Lists the znodes deleted below this one. Each one's own page shows its former content. */
+/** Lists the deleted descendants of a znode. Each links to a page that shows its former content. */
 export function Deleted({ path, onPutBack }: {
   readonly path: string;
-  /** Null if the page is read-only. */
+  /** Called to restore a deleted znode; null if the page is read-only. */
   readonly onPutBack: ((path: string) => void) | null;
 }) {
   const [reply, setReply] = useState<DeletedReply | null>(null);

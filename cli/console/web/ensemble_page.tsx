@@ -1,4 +1,4 @@
-/** The page of the servers: states, pauses for clients, figures and events. */
+/** The Servers page: server states, pauses that clients saw, charts and events. */
 import { useState } from "preact/hooks";
 import type { EnsembleView, Figures, Happening, ServerAction, ServerView } from "../ensemble_messages.ts";
 import { post } from "./api.ts";

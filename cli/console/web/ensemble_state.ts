@@ -1,4 +1,4 @@
-/** The servers' state on the page, and its description in words. */
+/** Tracks the servers' state in the page, and describes that state in words. */
 import type { EnsembleView, ServerAction, ServerView } from "../ensemble_messages.ts";
 
 const samplesMax = 180;
@@ -103,7 +103,7 @@ export function findEpochStarts(servers: readonly Pick<ServerView, "samples">[])
   return times;
 }
 
-/** @returns How many voters take part in decisions. Observers have a state of their own. */
+/** @returns The number of servers that are leading or following. Observers have a separate state. */
 export function countActiveVoters(servers: readonly ServerView[]): number {
   return servers.filter(({ state }) => state === "leader" || state === "follower").length;
 }
@@ -119,7 +119,7 @@ export function chooseStateTone(state: string): string {
   return ["looking", "paused", "starting", "unknown"].includes(state) ? "warn" : "bad";
 }
 
-/** @returns What can be done to a server of the local ensemble now. */
+/** @returns The actions that are currently available for a server of the local ensemble. */
 export function listActions({ state, isCut }: ServerView): readonly ServerAction[] {
   if (state === "down") return ["start"];
   return state === "paused" ? ["resume", "kill"] : ["kill", "pause", isCut ? "heal" : "cut"];

@@ -1,4 +1,4 @@
-/** What a visitor sees first: who leads, what changed in the last hour, who waits for a lock. */
+/** The overview that a visitor sees first: the leader, changes in the last hour, and lock waiters. */
 import { useEffect, useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { DeletedReply, RecentChange, RecipeView } from "../messages.ts";

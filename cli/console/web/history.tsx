@@ -1,4 +1,4 @@
-/** Who changed a znode, when, and what it was before. */
+/** Shows a znode's history: who changed it, when, and what its earlier data was. */
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEntry, HistoryReply } from "../messages.ts";
 import { get } from "./api.ts";
@@ -20,7 +20,7 @@ export function History({ path, isOpen = false, onPutBack }: {
   readonly path: string;
   /** True to search the logs immediately, without a click. */
   readonly isOpen?: boolean;
-  /** Null if the page is read-only. */
+  /** Called to restore an old version; null if the page is read-only. */
   readonly onPutBack: ((data: Bytes) => void) | null;
 }) {
   const [reply, setReply] = useState<HistoryReply | null>(null);
@@ -44,7 +44,7 @@ export function History({ path, isOpen = false, onPutBack }: {
     if (isOpen) void read();
   }, []);
   const changes = reply?.changes ?? [];
-  /** The version that the znode has now. */
+  /** Index of the change that produced the znode's current data; -1 if there is none. */
   const present = isOpen ? -1 : changes.findIndex(({ kind }) => kind !== "setACL");
   return (
     <section aria-label="History">

@@ -1,4 +1,4 @@
-/** Locks, elections and services: who holds, who waits, who is there, for how long. */
+/** Shows locks, elections and services, with their holders, waiters and members, and the age of each. */
 import type { RecipeKind, RecipeMember, RecipeView } from "../messages.ts";
 import { toHref } from "./place.ts";
 import { Session } from "./session.tsx";

@@ -1,4 +1,4 @@
-/** Who has logged in. The browser keeps it for this tab alone, until it is closed or the user logs out. */
+/** Stores the user's login for this browser tab only, until the tab is closed or the user logs out. */
 import { encodeBase64 } from "./data_view.ts";
 
 const key = "zoon-login";

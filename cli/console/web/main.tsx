@@ -162,7 +162,7 @@ function App() {
   );
 }
 
-/** @returns Which ensemble this is, in a few words. */
+/** @returns A short label for the ensemble. */
 function ensembleName({ servers, chroot, isLocal }: PageEvents["hello"]): string {
   const [first, ...more] = servers.split(",");
   return (isLocal ? "local ensemble" : first + (more.length > 0 ? ` +${more.length}` : "")) +

@@ -10,7 +10,7 @@ export interface Place {
   readonly path: string;
 }
 
-/** @returns The view and znode that a URL names; the root if it names none. */
+/** @returns The view and znode that a URL fragment selects; by default the root of the tree. */
 export function parsePlace(hash: string): Place {
   if (hash === "#servers" || hash === "#locks") return { view: hash.slice(1) as View, path: "/" };
   try {

@@ -1,6 +1,8 @@
-/** Joins neighbouring parts of a strip that look the same, so that a strip has few elements and no seams. */
+/**
+ * Merges adjacent segments of a status strip that look the same, to avoid extra elements and visible seams.
+ */
 
-/** A part of a strip. */
+/** A segment of a status strip: a time range with one colour. */
 export interface Run {
   readonly tone: string;
   readonly startMs: number;

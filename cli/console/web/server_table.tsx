@@ -1,4 +1,4 @@
-/** A line for each server. */
+/** The table of servers, with one row per server. */
 import type { DiskView, ServerAction, ServerView } from "../ensemble_messages.ts";
 import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { actionHelp, chooseStateTone, formatServerName, isServing, listActions } from "./ensemble_state.ts";
@@ -13,7 +13,7 @@ const sicknessNames = { disk: "slow disk", standstill: "stood still", port: "quo
 export function ServerTable({ servers, span, control }: {
   readonly servers: readonly ServerView[];
   readonly span: TimeSpan;
-  /** Null if the page cannot control the servers. */
+  /** Controls for killing, pausing and starting servers; null if the page cannot control them. */
   readonly control: Control | null;
 }) {
   return (

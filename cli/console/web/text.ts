@@ -1,4 +1,4 @@
-/** How names, times and amounts are written. */
+/** Formats names, times and quantities for display. */
 
 /**
  * Characters that would be invisible or change the direction of writing. Names from users must look like what
@@ -26,20 +26,20 @@ export function escapeInvisibleKeepingLines(text: string): string {
 
 const units: readonly (readonly [string, number])[] = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]];
 
-/** @returns `4 min`, `12 s`: one unit, rounded down. */
+/** @returns The duration in a single unit, rounded down, such as `4 min` or `12 s`. */
 export function formatDuration(ms: number): string {
   const seconds = Math.floor(Math.max(0, ms) / 1000);
   const [unit, size] = units.find(([, each]) => seconds >= each) ?? ["s", 1];
   return `${Math.floor(seconds / size)} ${unit}`;
 }
 
-/** @returns `just now`, `4 min ago` */
+/** @returns A relative time, such as `just now` or `4 min ago`. */
 export function formatTimeAgo(atMs: number): string {
   const ms = Date.now() - atMs;
   return ms < 1_000 ? "just now" : `${formatDuration(ms)} ago`;
 }
 
-/** @returns `2026-12-21 08:15:02`, in the browser's time zone. */
+/** @returns The date and time in the browser's time zone, such as `2026-12-21 08:15:02`. */
 export function formatDateTime(ms: number): string {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) return String(ms);
@@ -48,12 +48,12 @@ export function formatDateTime(ms: number): string {
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
 }
 
-/** @returns `08:15:02.123` */
+/** @returns The time of day with milliseconds, such as `08:15:02.123`. */
 export function formatTimeOfDay(ms: number): string {
   return `${formatDateTime(ms).slice(11)}.${String(Math.floor(ms) % 1000).padStart(3, "0")}`;
 }
 
-/** @returns `12 B`, `1.5 KB` */
+/** @returns The size with a unit, such as `12 B` or `1.5 KB`. */
 export function formatBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   const [value, unit] = bytes < 1024 ** 2
@@ -64,7 +64,7 @@ export function formatBytes(bytes: number): string {
   return `${value < 10 ? value.toFixed(1) : Math.round(value)} ${unit}`;
 }
 
-/** @returns `12,345` */
+/** @returns The number with thousands separators, such as `12,345`. */
 export function formatInteger(value: number): string {
   return value.toLocaleString("en");
 }

@@ -11,13 +11,13 @@ const rowHeight = 25;
 const margin = 60;
 /** Maximum list height in pixels, as browsers limit element heights. Longer lists use scaled scrolling. */
 const heightMax = 8_000_000;
-/** Counts of children and sizes in the visible lines are read again at this interval. */
+/** Interval at which the child counts and sizes in the visible lines are refreshed, in ms. */
 const refreshMs = 3_000;
 
 /** Keys pressed within this time of each other count as one typed name. */
 const typingMs = 800;
 
-/** Znodes that are marked, to change several at once. */
+/** The znodes that the user has marked for a bulk change. */
 export interface Marks {
   readonly paths: ReadonlySet<string>;
   readonly toggle: (path: string) => void;
@@ -74,7 +74,7 @@ export function Tree({ selected, isShown, changes, marks }: {
   /** While the tree is hidden, it loads nothing. */
   readonly isShown: boolean;
   readonly changes: number;
-  /** Null if the page is read-only. */
+  /** The marked znodes; null if the page is read-only. */
   readonly marks: Marks | null;
 }) {
   const box = useRef<HTMLDivElement>(null);
@@ -114,7 +114,7 @@ export function Tree({ selected, isShown, changes, marks }: {
     loader.current?.load(from, Math.min(500, visibleCount() + 2 * margin), find);
   };
 
-  /** Scrolls as little as needed. */
+  /** Scrolls a line into view. A line that is far away is centred. */
   function showLine(line: number): void {
     const element = box.current;
     if (element === null) return;
@@ -125,7 +125,7 @@ export function Tree({ selected, isShown, changes, marks }: {
     const target = line < top ? line : line + 1 - count;
     const isFar = Math.abs(target - top) > count;
     const start = isFar ? line - count / 2 : target;
-    // The list may have grown with this answer, and is not drawn yet.
+    // The latest reply may have made the list longer, and has not been rendered yet, so set the height now.
     (element.firstElementChild as HTMLElement).style.height = `${heightOf(total)}px`;
     element.scrollTop = start / (total - count) * (heightOf(total) - viewHeight());
   }
@@ -175,7 +175,7 @@ export function Tree({ selected, isShown, changes, marks }: {
     showLine(wanted);
     loadVisible();
   };
-  /** Goes to the next name that starts with the letters typed just now. */
+  /** Type-ahead: selects the next znode whose name starts with the letters just typed. */
   const jump = async (letter: string, current: string) => {
     clearTimeout(typing.current);
     typing.current = setTimeout(() => typed.current = "", typingMs);
@@ -195,7 +195,7 @@ export function Tree({ selected, isShown, changes, marks }: {
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const { from, rows } = latest.current;
-    // The page may not have been drawn since the last key.
+    // Read the selection from the URL, since the page may not have re-rendered since the last key press.
     const { path: current } = parsePlace(location.hash);
     const at = rows.findIndex(({ path }) => path === current);
     const row = rows[at];
@@ -214,7 +214,7 @@ export function Tree({ selected, isShown, changes, marks }: {
       if (row.isOpen) selectLine(line + 1);
       else toggle(row.path, false);
     } else if (event.key === "ArrowLeft") {
-      // After a jump its line may not be loaded yet.
+      // After a jump, the selected znode's row may not be loaded yet.
       if (row?.isOpen === true && row.path !== "/") toggle(row.path, true);
       else goTo(parentOf(current));
     } else if (event.key === " " && marks !== null && typed.current.length === 0) marks.toggle(current);
@@ -255,7 +255,10 @@ export function Tree({ selected, isShown, changes, marks }: {
   );
 }
 
-/** A name that does not fit is cut before its sequence number, which tells the children of a lock apart. */
+/**
+ * Shows a znode's name. A name that does not fit is truncated in the middle to keep its sequence number,
+ * which distinguishes the children of a lock.
+ */
 function Name({ text }: { readonly text: string }) {
   const at = text.search(/(?:[a-z]{1,6}-|__[a-z]{4,5}__)?\d{10}$/i);
   if (at <= 0) return <bdi class="name" title={text}>{text}</bdi>;

@@ -26,7 +26,7 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
 }) {
   const [isSearching, setIsSearching] = useState(false);
   const [marked, setMarked] = useState(nothing);
-  /** A change of all marked znodes. */
+  /** The bulk change that the user has begun for the marked znodes. */
   const [change, setChange] = useState<Change | null>(null);
   /** The paths that were deleted last; null once they are restored or the user has dismissed the offer. */
   const [deleted, setDeleted] = useState<readonly string[] | null>(null);

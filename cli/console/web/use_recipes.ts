@@ -26,7 +26,8 @@ export function useRecipes(
       } catch (error) {
         if (!own.signal.aborted) setProblem((error as Error).message);
       }
-      // Looking through a large tree must not keep the servers busy.
+      // Wait at least ten times as long as the scan took, so that a large tree does not keep the servers
+      // busy.
       const nextMs = Math.max(refreshMs, 10 * (performance.now() - startMs));
       if (!own.signal.aborted) timer = setTimeout(read, nextMs);
     };

@@ -1,4 +1,4 @@
-/** Everything about a znode but its data. */
+/** Shows a znode's metadata: everything except its data. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ZnodeDetails } from "../messages.ts";

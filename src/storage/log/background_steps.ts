@@ -1,6 +1,8 @@
 import type { Clock } from "../../base/clock.ts";
 
-/** Longest wait for an fsync, ms. A slower fsync is waiting for the disk, not for a CPU core. */
+/**
+ * Longest time that a step waits for an fsync, in ms. A slower fsync is limited by the disk, not by the CPU.
+ */
 const waitMsMax = 2;
 /** Longest time for which snapshot steps run back to back, without waiting for an fsync, in ms. */
 const burstMsMax = 5;

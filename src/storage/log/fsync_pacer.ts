@@ -32,7 +32,7 @@ export class FsyncPacer {
     this.#log.append(bytes, start, end, zxid);
   }
 
-  /** The event-loop turn ends: writes and fsyncs the appended txns, now or later. */
+  /** Called at the end of an event-loop turn. Flushes the appended txns, immediately or after a delay. */
   onTurnEnd(): void {
     const { flushDelayMs, batchTxnsMax } = this.#config;
     if (flushDelayMs === 0 || this.#appended >= batchTxnsMax) {
@@ -40,7 +40,7 @@ export class FsyncPacer {
     } else if (this.#appended > 0) this.#timer ??= this.#clock.setTimer(flushDelayMs, () => this.#flush());
   }
 
-  /** Txns have become durable. Must be called before their clients are answered. */
+  /** Must be called when txns have become durable, before their clients get replies. */
   onDurable(): void {
     this.#recordFsync();
     this.onTurnEnd();
@@ -53,7 +53,7 @@ export class FsyncPacer {
     this.#log.flush();
   }
 
-  /** Records the latest fsync in the metrics. With `forceSync=no` there is none. */
+  /** Records the latest fsync in the metrics. Does nothing with `forceSync=no`. */
   #recordFsync(): void {
     const { counters } = this.#log;
     if (counters.fsyncs === this.#fsyncsSeen) return;

@@ -22,13 +22,13 @@ const smallWriteMax = 32 * 1024;
 export class LogFile {
   readonly #file: FileHandle;
   readonly #preallocBytes: number;
-  /** End of the last whole entry. */
+  /** File offset of the end of the last complete entry. */
   #endBytes = logHeaderBytes;
   #fileBytes: number;
-  /** The file has disk blocks up to this offset. A hole may follow. */
+  /** Disk blocks are allocated up to this offset. The rest of the file may be sparse. */
   #blocksEnd = logHeaderBytes;
 
-  /** @param file Made by {@link createLog}. */
+  /** @param file A file that {@link createLog} created. */
   constructor(file: FileHandle, preallocBytes: number) {
     this.#file = file;
     this.#fileBytes = initialLogBytes(preallocBytes);

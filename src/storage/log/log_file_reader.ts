@@ -40,7 +40,7 @@ export interface LogFileReaderOptions {
    * interrupted its write.
    */
   readonly hadZxid?: Zxid;
-  /** Entries with a wrong checksum are read too: see {@link LogFileReader.hasBadChecksum}. */
+  /** If true, entries with a bad checksum are returned too: see {@link LogFileReader.hasBadChecksum}. */
   readonly readsBadChecksums?: boolean;
   /** Called for each damaged entry, which the reader then skips. If absent, damage is thrown as an error. */
   onDamage?(damage: CorruptLogError): void;
@@ -66,11 +66,11 @@ type Problem = "end" | "cut" | "length" | "end byte" | "checksum" | "too short";
  * Apache leaves out what follows a length of 0 or a wrong end byte.
  */
 export class LogFileReader {
-  /** The txn is `bytes[start, end)`, until the next call of {@link next}. */
+  /** The current txn is `bytes[start, end)`. It is valid until the next call to {@link next}. */
   start = 0;
   end = 0;
   zxid: Zxid = -1;
-  /** Path of the file; "" before the first. */
+  /** Path of the current file; "" until a file is opened. */
   path = "";
   /** The last txn before this file, according to the file's header; 0 if the header has none. */
   zxidBefore: Zxid = 0;
@@ -206,7 +206,7 @@ export class LogFileReader {
     throw damage;
   }
 
-  /** Reads the entry at the window's position. @returns Null if the entry is whole. */
+  /** Reads the entry at the window's position. @returns The entry's problem, or null if it is intact. */
   #readEntry(): Problem | null {
     const window = this.#window;
     if (!window.has(logEntryContentOffset)) return "end";
@@ -232,7 +232,7 @@ export class LogFileReader {
     return null;
   }
 
-  /** True if the file is long enough for an entry of that length. */
+  /** True if an entry of `length` bytes at the current offset fits in the file. */
   #entryFitsInFile(length: number): boolean {
     return this.#window.offset + length + logEntryOverhead <= (this.#file?.size() ?? 0);
   }
@@ -256,10 +256,10 @@ export class LogFileReader {
     }
   }
 
-  /** True if the last entry of the file is whole except for its length or its end byte. */
+  /** True if the file's last entry is intact except for its length field or its end byte. */
   #isOnlyFramingDamaged(): boolean {
     const window = this.#window;
-    // Ask for no more than the file has, or the window would grow for nothing.
+    // Do not request more bytes than the file has, or the buffer would grow needlessly.
     window.has(Math.min(this.#entryBytesMax + logEntryOverhead, this.#file!.size() - window.offset));
     const { bytes, view, at, available } = window;
     if (available < logEntryOverhead + txnHeaderBytes) return false;

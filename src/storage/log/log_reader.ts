@@ -10,7 +10,9 @@ export interface LogReaderOptions extends LogFileReaderOptions {
   readonly directory: string;
   /** Skip txns before this zxid. */
   readonly fromZxid: Zxid;
-  /** The first txn must have `fromZxid`, or begin a new epoch. Otherwise txns are missing. Default: false. */
+  /**
+   * If true, txns count as missing unless the first txn has `fromZxid` or begins a new epoch. Default: false.
+   */
   readonly gapless?: boolean;
   /** A log that is read after the logs of the directory: see pending_log.ts. */
   readonly pendingLog?: DatedFile;
@@ -124,7 +126,7 @@ export function listLogsFrom(disk: DiskReader, directory: string, zxid: Zxid): D
  * @throws {DiskError}
  */
 export function sumLogBytesFrom(disk: DiskReader, directory: string, zxid: Zxid): number {
-  // A log may be purged meanwhile.
+  // A log may have been purged since the directory was listed.
   const sizeOf = ({ path }: DatedFile) => unlessDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;
   return listLogsFrom(disk, directory, zxid).reduce((bytes, log) => bytes + sizeOf(log), 0);
 }

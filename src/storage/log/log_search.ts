@@ -6,7 +6,9 @@ import { adler32 } from "../adler32.ts";
 import { FileWindow } from "../file_window.ts";
 import { findWriteStart, logEntryContentOffset, logEntryEnd, logEntryOverhead } from "./txn_log_format.ts";
 
-/** The search ends after this number of zeros in a row: a log is up to 64 MiB longer than its txns. */
+/**
+ * The search stops after this many consecutive zero bytes, because a log has up to 64 MiB of zero padding.
+ */
 const zerosMax = 512 * 1024;
 
 /** The whole entries that follow a bad entry in a log. */

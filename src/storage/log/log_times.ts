@@ -7,7 +7,7 @@ import { readNow, type ReadWork } from "../disk_work.ts";
 import { readBytes } from "../small_files.ts";
 import { logEntryContentOffset, logHeaderBytes } from "./txn_log_format.ts";
 
-/** A first txn that is longer than this counts as damage. */
+/** A log is treated as damaged if its first txn is longer than this many bytes. */
 const firstTxnBytesMax = 64 * 1024 * 1024;
 
 /**

@@ -20,7 +20,7 @@ import { joinPath, logName, nextLogName } from "../file_names.ts";
 import { discardFile } from "../small_files.ts";
 import { StagedFile } from "../staged_file.ts";
 
-/** How a log reports to its owner when a batch has ended. */
+/** Callbacks through which the log reports the outcome of a batch to its owner. */
 export interface LogEffects {
   /** All txns up to `lastZxid` are durable. */
   onDurable(lastZxid: Zxid): void;
@@ -30,9 +30,12 @@ export interface LogEffects {
    * 3.9.5).
    */
   onRefused(firstZxid: Zxid, error: DiskError): void;
-  /** A snapshot is due, as a new log file begins. */
+  /** Called when the log rolls over to a new file and a snapshot is due. */
   onSnapshotWanted(): void;
-  /** It is unknown which txns are on the disk. Nothing more is written: the process must stop and recover. */
+  /**
+   * Called after an error that leaves it unknown which txns are on disk. The log writes nothing more, and the
+   * process must stop and recover.
+   */
   onFatal(error: DiskError): void;
 }
 
@@ -45,28 +48,30 @@ export interface LogWriterOptions {
   readonly clock: Clock;
   readonly effects: LogEffects;
   readonly rollPolicy: RollPolicy;
-  /** Bytes by which a file is extended before it is full (`preAllocSize`). 0 or less: not at all. */
+  /** Number of bytes to preallocate when a file is nearly full (`preAllocSize`). 0 or less disables this. */
   readonly preallocBytes: number;
-  /** False: never fsync, and report txns as durable when they are written (`forceSync=no`). */
+  /** If false, never fsync, and report txns as durable once they are written (`forceSync=no`). */
   readonly forceSync: boolean;
   /**
    * A new file begins after this length, including the zeros at its end (`txnLogSizeLimitInKb`). 0 or less:
    * no limit.
    */
   readonly fileBytesLimit: number;
-  /** A longer fsync causes a warning, in ms (`fsync.warningthresholdms`). */
+  /** An fsync that takes longer than this many ms causes a warning (`fsync.warningthresholdms`). */
   readonly fsyncWarningMs: number;
-  /** @returns The newest durable txn of the server. A log that begins an epoch names it in its header. */
+  /**
+   * @returns The server's newest durable zxid, which is stored in the header of a log that begins an epoch.
+   */
   durableZxid?(): Zxid;
   readonly recentFsyncs?: RecentFsyncs;
 }
 
-/** Totals since the start. */
+/** Statistics of the txn log since the server started. */
 export interface LogCounters {
   fsyncs: number;
   /** Duration of the latest write and its fsync, in ms. */
   lastFsyncMs: number;
-  /** Durable txns. */
+  /** Number of txns made durable. */
   txns: number;
 }
 
@@ -91,7 +96,7 @@ export class LogWriter {
   readonly #buffer: LogEntryBuffer;
   /** The current file; null until the next txn. */
   #file: LogFile | null = null;
-  /** The next file. It is usually created before it is needed, as its first fsync takes long. */
+  /** The next log file. It is usually created ahead of time, because a file's first fsync is slow. */
   readonly #next: StagedFile<"header">;
   #state: "open" | "closed" | "failed" = "open";
   #inFlight: LogBatch | null = null;
@@ -151,7 +156,7 @@ export class LogWriter {
     runLater(this.#options.disk, this.#writeBatch(this.#inFlight), this.#onBatchEnd);
   }
 
-  /** Closes the current file, so that other code may change the logs. The next txn begins a new one. */
+  /** Closes the current file, so that other code may change the logs. The next txn starts a new file. */
   roll(): void {
     assert(!this.busy, "all txns are durable before the log is changed");
     this.#closeCurrentFile();

@@ -1,9 +1,9 @@
 const kept = 5;
 const countMin = 3;
-/** Maximum age of an fsync that counts, ms. Older ones say nothing about the present. */
+/** Fsyncs older than this many ms are ignored: they say nothing about the disk's current speed. */
 const ageMsMax = 60_000;
 
-/** The last few fsyncs of the txn log. The mean since the start would show a change only after hours. */
+/** Durations of the txn log's last few fsyncs. A mean since startup would take hours to show a change. */
 export class RecentFsyncs {
   readonly #durationsMs = new Float64Array(kept);
   readonly #endsMs = new Float64Array(kept).fill(-Infinity);
@@ -15,7 +15,7 @@ export class RecentFsyncs {
     this.#next = (this.#next + 1) % kept;
   }
 
-  /** @returns Undefined if there were too few in the last minute. */
+  /** @returns The median fsync time; undefined if there were too few fsyncs in the last minute. */
   medianMs(nowMs: number): number | undefined {
     const recent = this.#durationsMs.filter((_, at) => nowMs - this.#endsMs[at] <= ageMsMax).sort();
     return recent.length < countMin ? undefined : recent[(recent.length - 1) >> 1];

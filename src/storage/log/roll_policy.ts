@@ -1,10 +1,12 @@
 import { type Random, randomBelow } from "../../base/random.ts";
 
-/** Limits after which a new log file and a snapshot begin. */
+/** Limits that trigger a new log file and a snapshot. */
 export interface RollLimits {
   /** Number of txns (`snapCount`). Less than 2 counts as 2. */
   readonly snapCount: number;
-  /** Length of the logs, including the zeros at their end (`snapSizeLimitInKb`). 0 or less: no limit. */
+  /**
+   * Maximum total size of the logs, including zero padding (`snapSizeLimitInKb`). 0 or less means no limit.
+   */
   readonly snapSizeLimitBytes: number;
 }
 

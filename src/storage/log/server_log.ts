@@ -54,7 +54,7 @@ export interface ServerLogOptions extends DataFiles {
 
 /** The txn log of a running server. It also tracks write errors. */
 export class ServerLog implements LogEffects {
-  /** All txns up to here are durable. */
+  /** All txns up to this zxid are durable. */
   durableZxid: Zxid = -1;
   /** The newest txn that was appended. `durableZxid <= lastZxid` */
   lastZxid: Zxid = -1;
@@ -103,7 +103,7 @@ export class ServerLog implements LogEffects {
     return this.#writer.bufferedBytes + this.#queuedBytes;
   }
 
-  /** Why the log could not be written; null while all is well. */
+  /** Why the log could not be written; null if there is no error. */
   get error(): DiskError | null {
     return this.#failure ?? this.#refusedBy;
   }
@@ -142,7 +142,9 @@ export class ServerLog implements LogEffects {
     this.#options.clock.endOfTurn(() => this.#advance());
   }
 
-  /** Writes the queued txns that precede the next {@link LogStep}, and runs it once they are durable. */
+  /**
+   * Writes the queued txns that precede the next {@link LogStep}, and runs the step once they are durable.
+   */
   #advance(): void {
     if (this.#isStepRunning || this.hasFailed || this.#queue.length === 0) return;
     let next = this.#queue.peek();
@@ -191,12 +193,12 @@ export class ServerLog implements LogEffects {
     for (const step of steps) step.onEnd(error);
   }
 
-  /** Ends an event-loop turn: what was appended is written and fsynced. */
+  /** Called at the end of an event-loop turn, to write and fsync the appended txns. */
   onTurnEnd(): void {
     this.#pacer.onTurnEnd();
   }
 
-  /** Writes and fsyncs what was appended, without waiting for more. */
+  /** Writes and fsyncs the appended txns without waiting for more txns to batch. */
   flush(): void {
     this.#writer.flush();
   }
@@ -207,7 +209,7 @@ export class ServerLog implements LogEffects {
     return truncateLogs(this.#options, afterZxid, { entryBytesMax, ...options });
   }
 
-  /** The data was loaded or replaced, and ends with this txn. */
+  /** Sets the log's last zxid after the data was loaded or replaced. */
   continueAfter(zxid: Zxid): void {
     assert(!this.#hasWaitingTxns || this.hasFailed, "the log is idle when its data is replaced");
     this.durableZxid = this.lastZxid = zxid;
@@ -222,7 +224,7 @@ export class ServerLog implements LogEffects {
     yield* this.#cleanUp.drainInSteps();
   }
 
-  /** Closes the files, so that other code may change them. The next txn begins a new one. */
+  /** Closes the log files, so that other code may change them. The next txn starts a new file. */
   releaseFiles(): void {
     assert(!this.#hasWaitingTxns, "all txns are durable before the log is changed");
     this.#writer.roll();

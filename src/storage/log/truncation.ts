@@ -58,7 +58,7 @@ export function* truncateLogs(files: DataFiles, afterZxid: Zxid, options: Trunca
   yield* truncateAt(files, afterZxid, findTruncationPoint(files, afterZxid, options), options.moved);
 }
 
-/** Where a file is to be cut. */
+/** The file and offset at which the log is to be truncated. */
 interface TruncationPoint {
   readonly path: string;
   readonly bytes: number;
@@ -66,7 +66,7 @@ interface TruncationPoint {
   readonly isAfterTxn: boolean;
 }
 
-/** @returns Null if the log ends before that zxid. */
+/** @returns Where to truncate the log; null if the log ends before `afterZxid`. */
 function findTruncationPoint(
   { disk, dirs, logger }: DataFiles,
   afterZxid: Zxid,
@@ -109,7 +109,9 @@ function* truncateAt(
   yield { op: "fsync", file };
 }
 
-/** @returns The offset at which the log's last txn ends, even a torn one; `from` if no txn follows `from`. */
+/**
+ * @returns The offset at which the log's last txn ends, even if it is torn; `from` if no txn follows `from`.
+ */
 function findEndOfTxns(disk: DiskReader, { path, bytes: from }: TruncationPoint): number {
   using file = disk.open(path, "read");
   const size = file.size();

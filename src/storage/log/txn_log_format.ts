@@ -39,22 +39,26 @@ export const logHeaderBytes = 16;
 /** Offset of the header field that holds the last txn before this log. */
 export const zxidBeforeOffset = 8;
 
-/** Bytes that an entry needs in addition to its content. */
+/** Size of an entry's framing in bytes: checksum, length and end byte. */
 export const logEntryOverhead = 13;
 
-/** Where the content of an entry begins, from the entry's start. */
+/** Offset of an entry's content from the start of the entry. */
 export const logEntryContentOffset = 12;
 
 /** The last byte of every entry. */
 export const logEntryEnd = 0x42;
 
-/** Bytes of the tag at the end of an entry that was written together with the one before it. */
+/** Size in bytes of the tag that ends an entry if it is part of the same write as the previous entry. */
 export const tagBytes = 12;
 
 const tagHigh = -1;
 const tagLow = 0x5a575254;
 
-/** Writes the tag. No txn ends with the tag's last 8 bytes. @param distance -1 if nothing is fsynced. */
+/**
+ * Writes an entry's tag. No txn ends with the tag's last 8 bytes, so a tag cannot be mistaken for data.
+ *
+ * @param distance -1 if the log is never fsynced.
+ */
 export function writeTag(view: DataView, at: number, distance: number): void {
   view.setInt32(at, distance);
   view.setInt32(at + 4, tagHigh);

@@ -27,9 +27,9 @@ export type EpochName = typeof epochNames[number];
 
 /** The epochs of a member of an ensemble: `epoch of the newest txn <= currentEpoch <= acceptedEpoch`. */
 export interface Epochs {
-  /** Epoch of the last leader that the server followed, or was itself. */
+  /** The epoch in which the server last followed or led. */
   readonly currentEpoch: number;
-  /** Newest epoch that the server has accepted from a leader. It accepts no older one. */
+  /** Newest epoch that the server has accepted from a leader. The server rejects older epochs. */
   readonly acceptedEpoch: number;
 }
 
@@ -43,7 +43,10 @@ export interface EpochFile {
   readonly isPlain?: true;
 }
 
-/** Any other text is damage, so that a file which has lost `sum=` does not pass for one of Apache's. */
+/**
+ * The format of an epoch file. Anything else counts as damage, so that a file that has lost its `sum=` is not
+ * mistaken for a file written by Apache.
+ */
 const shape = /^((\d{1,10})(?:\n([0-9a-f]{1,14}))?)(?:\nsum=(\w+))?$/;
 const damaged: EpochFile = { epoch: null, loggedZxid: 0, isDamaged: true };
 
@@ -66,7 +69,7 @@ function parseEpochFile(name: EpochName, text: string | null): EpochFile {
   if (text === null) return { ...damaged, isDamaged: false };
   const [, lines, epoch, zxid, sum] = shape.exec(text.replaceAll("\r", "").trim()) ?? [];
   if (lines === undefined || (sum !== undefined && sum !== computeChecksum(lines))) return damaged;
-  // The highest valid epoch. No leader could choose a higher one.
+  // Treat an epoch above the maximum as damage: no leader could choose a higher epoch.
   if (name === "acceptedEpoch" && Number(epoch) > epochMax) return damaged;
   const loggedZxid = zxid !== undefined && sum !== undefined ? Number.parseInt(zxid, 16) : 0;
   return { epoch: Number(epoch), loggedZxid, isDamaged: false, ...(sum === undefined && { isPlain: true }) };

@@ -39,7 +39,9 @@ type Accepted =
 /** Whether the server may record the log's last zxid in `currentEpoch` when it starts or stops. */
 type LogEnd =
   | "known"
-  /** From a TRUNC or SNAP until the next write of `currentEpoch`: the files may lack txns of the tree. */
+  /**
+   * Set from a TRUNC or SNAP until `currentEpoch` is next written. The files may lack txns that the tree has.
+   */
   | "moving";
 
 export type EpochRecordOptions = Pick<ServerLogOptions, "disk" | "dirs" | "logger" | "trace">;
@@ -47,7 +49,7 @@ export type EpochRecordOptions = Pick<ServerLogOptions, "disk" | "dirs" | "logge
 export class EpochRecord {
   readonly #options: EpochRecordOptions;
   readonly #files: Record<EpochName, StagedFile<string>>;
-  /** The epochs from the files, or else from the verdict. `currentEpoch <= acceptedEpoch` */
+  /** The epochs, read from the epoch files or else taken from the verdict. `currentEpoch <= acceptedEpoch` */
   #epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
   /** Writes that wait for the disk, oldest first. */
   readonly #plans: Partial<Epochs>[] = [];
@@ -120,12 +122,12 @@ export class EpochRecord {
     for (const file of Object.values(this.#files)) yield* file.drainInSteps();
   }
 
-  /** Writes this accepted epoch to a temporary file, unless that is already done. @throws {DiskError} */
+  /** Writes `epoch` to the temporary `acceptedEpoch` file, unless it is already there. @throws {DiskError} */
   *stageAccepted(epoch: number): DiskWork {
     yield* this.#files.acceptedEpoch.stageAndWait(formatEpochFile(epoch, 0));
   }
 
-  /** Removes the files of {@link stage}, unless a planned write needs them. */
+  /** Removes the temporary files that {@link stage} created, unless a pending write needs them. */
   unstage(): void {
     if (this.hasPlans) return;
     for (const file of Object.values(this.#files)) file.stage(null);
@@ -174,7 +176,7 @@ export class EpochRecord {
     this.#options.trace?.({ kind: name, epoch });
   }
 
-  /** A TRUNC or SNAP begins. {@link forgetTxnsAfter} must follow before a txn is removed. */
+  /** Called when a TRUNC or SNAP begins. Call {@link forgetTxnsAfter} before removing any txn. */
   beginRemoval(): void {
     this.#logEnd = "moving";
   }

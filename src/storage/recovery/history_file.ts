@@ -56,7 +56,7 @@ export interface HistoryFile {
   readonly content: StoredHistory | "missing" | "damaged";
 }
 
-/** @returns `.zoon.epochs`, and its copy. */
+/** @returns The contents of `.zoon.epochs` and of its backup copy. */
 export function readHistoryFiles(disk: DiskReader, directory: string): [HistoryFile, HistoryFile] {
   const read = (name: string): HistoryFile => {
     const path = joinPath(directory, name);
@@ -106,7 +106,7 @@ export function* writeHistoryCopy(directory: string, stored: StoredHistory): Dis
   yield* writeAtomically(joinPath(directory, historyCopyName), formatHistoryFile(stored));
 }
 
-/** Writes over `.zoon.epochs`: see {@link overwriteFile}. @throws {DiskError} */
+/** Overwrites `.zoon.epochs` in place: see {@link overwriteFile}. @throws {DiskError} */
 export function overwriteHistory(
   directory: string,
   stored: StoredHistory,

@@ -43,7 +43,7 @@ type Files =
   /** A file is missing, damaged or too old. {@link HistoryRecord.repair} writes both. */
   | "outdated"
   | "ready"
-  /** The last background write failed. The next txn tries again, and the timer does not. */
+  /** The last background write failed. It is retried after the next txn, not by the timer. */
   | "failed"
   /** The files are being replaced or removed. */
   | "rewriting";
@@ -52,9 +52,9 @@ type Files =
 type Pace =
   /** A write may begin at the next fsync of the log. */
   | { readonly name: "idle" }
-  /** A write may begin at the next fsync or at the timer: the last txn may commit after its fsync. */
+  /** A write may begin at the next fsync or when the timer fires: the last txn may commit after its fsync. */
   | { readonly name: "watching"; readonly timer: Timer }
-  /** A write may begin only at the timer. */
+  /** A write may begin only when the timer fires. */
   | { readonly name: "paused"; readonly timer: Timer }
   /** No write may begin. */
   | { readonly name: "closed" };
@@ -63,9 +63,9 @@ export type HistoryRecordOptions = Pick<ServerLogOptions, "disk" | "dirs" | "log
 
 /** What a {@link HistoryRecord} asks of its database. */
 export interface HistorySource {
-  /** @returns A txn that is committed and durable now; 0 for none. */
+  /** @returns The zxid of a txn that is both committed and durable; 0 if there is none. */
   findCommittedZxid(): Zxid;
-  /** @returns True while an epoch file waits for the disk. The history must not be ahead of it. */
+  /** @returns True while a write of an epoch file is pending. The history must not get ahead of that file. */
   isEpochPlanned(): boolean;
 }
 
@@ -122,7 +122,8 @@ export class HistoryRecord {
       // Warn only about the copy. `.zoon.epochs` is not fsynced, so a power cut may tear it.
       logger.warn("Rewriting a history file", { reason: problem });
     }
-    // Without a copy, the next start could not tell Apache's data from data that has lost its history.
+    // Make sure that the backup copy exists. Without it, the next start could not distinguish Apache's data
+    // from data that has lost its history.
     if (state === "whole" && (!isCopied || problem !== null)) this.#files = "outdated";
   }
 
@@ -146,7 +147,7 @@ export class HistoryRecord {
     );
   }
 
-  /** The server has the data of a leader, so it is not empty any more. */
+  /** Clears the highest zxid seen. Called once the server has a leader's data, and so is no longer empty. */
   forgetZxidSeen(): void {
     if (this.#highestZxidSeen === 0) return;
     this.#highestZxidSeen = 0;
@@ -168,10 +169,10 @@ export class HistoryRecord {
     this.#stored = { ...this.#stored, history: this.previewEpoch(epoch, lastZxid, fingerprint) };
   }
 
-  /** @returns The history after {@link onEpoch}. */
+  /** @returns The history that {@link onEpoch} would produce. */
   previewEpoch(epoch: number, lastZxid: Zxid, fingerprint: number | null): History {
     const known = this.#stored.history.find((entry) => entry.epoch === epoch);
-    // Epoch 0 is from before the server was in an ensemble.
+    // Epoch 0 dates from before the server joined an ensemble.
     if (
       epoch === 0 || known?.decision || known?.isGap ||
       (known !== undefined && (fingerprint === null || fingerprint === known.fingerprint))
@@ -219,7 +220,7 @@ export class HistoryRecord {
     return isFree && !this.#queue.isBusy && !this.#source.isEpochPlanned();
   }
 
-  /** A running timer is not restarted. */
+  /** Switches to the given pace, and starts the timer unless it is already running. */
   #waitForTimer(name: "watching" | "paused"): void {
     const pace = this.#pace;
     if (pace.name === "closed" || pace.name === name) return;
@@ -265,7 +266,10 @@ export class HistoryRecord {
     this.#copied = stored.history;
   }
 
-  /** Without fsyncs a power cut may lose committed txns, which must not count as damage. */
+  /**
+   * With `forceSync=no`, stores no committed zxid: a power cut may lose committed txns, and that must not
+   * count as damage.
+   */
   #clearCommittedWithoutFsync(stored: StoredHistory): StoredHistory {
     return this.#options.config.storage.forceSync ? stored : { ...stored, committed: 0 };
   }
@@ -293,7 +297,7 @@ export class HistoryRecord {
     }
   }
 
-  /** Does work on the files, while nothing else writes them. */
+  /** Runs `work` with exclusive access to the history files. */
   *#rewrite(work: DiskWork): DiskWork {
     assert(this.#files !== "rewriting", "the files of the history have one writer at a time");
     this.#files = "rewriting";
@@ -314,13 +318,13 @@ export class HistoryRecord {
     this.#copied = stored.history;
   }
 
-  /** Begins no more background writes. */
+  /** Prevents further background writes. */
   close(): void {
     if ("timer" in this.#pace) this.#pace.timer.cancel();
     this.#pace = { name: "closed" };
   }
 
-  /** Waits for the calls in flight. */
+  /** Waits for pending file calls to finish. */
   drain(): DiskWork {
     return this.#queue.drainInSteps();
   }

@@ -28,9 +28,9 @@ import {
 } from "./verdict.ts";
 
 export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZxid"> {
-  /** A member of an ensemble needs its epoch files, too. */
+  /** True for a member of an ensemble, whose epoch files are checked too. */
   readonly isMember: boolean;
-  /** Also loads the txns that follow damage. Default: the tree ends at the first damage. */
+  /** If true, txns after a damaged part are loaded too. By default, loading stops at the first damage. */
   readonly readsBehindDamage?: boolean;
 }
 
@@ -97,7 +97,7 @@ export function inspect(
     if (!isDamage(error)) throw error;
     damages.push(error);
   }
-  // Without a snapshot that could be loaded, the tree may have parts of a damaged one.
+  // If no snapshot could be loaded, the tree may contain parts of a damaged snapshot.
   if (snapshot !== null || damages.length === 0 || options.readsBehindDamage) {
     loadedZxid = tree.lastProcessedZxid;
   }

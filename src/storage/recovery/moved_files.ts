@@ -20,9 +20,9 @@ import { discardFile, renameDurably } from "../small_files.ts";
 export type MoveReason = "before" | "replaced" | "kept";
 
 const replaced = /^version-2\.replaced-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/;
-/** How long replaced files stay, in ms: a week. */
+/** How long replaced files are kept, in ms (one week). */
 const replacedKeptMs = 7 * 24 * 3600 * 1000;
-/** Suffix for a directory of replaced files if the leader had all of their txns. */
+/** Suffix that marks a directory of replaced files as redundant: the leader had all of their txns. */
 export const redundantEnding = "-redundant";
 /**
  * Those are removed early if newer directories have this number of snapshots. Otherwise a member that often
@@ -43,7 +43,7 @@ export function makeOldFilesDirName(reason: MoveReason, wallMs: number): string 
  */
 export class MovedFiles {
   readonly #name: string;
-  /** New directories, by the directory from which the files come. */
+  /** Maps each source directory to the new directory that receives its files. */
   readonly #directories = new Map<string, string>();
   /**
    * All new directories with files, including those that {@link #abandonDirectory} removed from
@@ -114,7 +114,9 @@ export class MovedFiles {
     }
   }
 
-  /** Stops using the new directory for files of `from`, and removes it if it is empty. */
+  /**
+   * Stops using the destination directory for files from `from`, and removes that directory if it is empty.
+   */
   *#abandonDirectory(from: string): DiskWork {
     const directory = this.#directories.get(from)!;
     this.#directories.delete(from);

@@ -47,7 +47,7 @@ function findNearbyData(disk: DiskReader, dirs: DataDirs): string[] {
   return [...copies, ...traces.map((name) => joinPath(dataDir, name)).filter((path) => disk.exists(path))];
 }
 
-/** What a server has loaded. */
+/** Summary of the data that a server loaded at startup. */
 interface Loaded {
   readonly snapshotZxid: Zxid | null;
   readonly lastZxid: Zxid;

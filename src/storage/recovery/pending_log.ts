@@ -61,7 +61,7 @@ export function* findPendingLog(dirs: DataDirs): ReadWork<DatedFile | undefined>
 /** Durably renames the valid pending log to a real log, and removes all others. @throws {DiskError} */
 export function* promoteOrRemovePendingLogs(dirs: DataDirs): DiskWork {
   for (const { path, zxid, counts } of yield* listPendingLogs(dirs)) {
-    // The process that renamed the snapshot may have been killed before that was durable.
+    // The process that renamed the snapshot may have been killed before the rename was durable.
     yield fsyncDirectoryCall(dirs.snapshots);
     yield counts ? { op: "rename", path, to: joinPath(dirs.logs, logName(zxid)) } : { op: "remove", path };
     yield fsyncDirectoryCall(dirs.logs);
@@ -74,7 +74,7 @@ function* listPendingLogs(dirs: DataDirs): ReadWork<(DatedFile & { counts: boole
     const [zxid, after] = pendingName.exec(name)?.slice(1).map((hex) => Number.parseInt(hex, 16)) ?? [];
     if (zxid === undefined) continue;
     const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
-    // Apache and earlier releases ignore the file, and may have written logs since.
+    // Apache and earlier Zoon releases ignore a pending log, and may have written newer logs since.
     const logs = yield* listByZxidInSteps(dirs.logs, "log");
     const counts = snapshots.at(-1)?.zxid === after && logs.every((log) => log.zxid <= after);
     found.push({ name, path: joinPath(dirs.logs, name), zxid, counts });

@@ -80,7 +80,10 @@ function removeUnfinished({ disk, dirs, logger }: PrepareOptions): void {
   logger.warn("An unfinished file cannot be removed; it only takes up disk space", { error: error.message });
 }
 
-/** Removes an empty log. A server leaves one if it stops while it creates the file (FileTxnLog of 3.9.5). */
+/**
+ * Removes the newest log if it is empty. That happens if a server stops while it creates the file (FileTxnLog
+ * of 3.9.5).
+ */
 function removeEmptyLastLog({ disk, dirs, logger }: PrepareOptions): void {
   const last = listByZxid(disk, dirs.logs, "log").at(-1);
   if (last === undefined || disk.sizeOf(last.path) > 0) return;
@@ -131,7 +134,10 @@ export function* removeInitializeFiles(dirs: DataDirs): DiskWork<boolean> {
   return wasThere;
 }
 
-/** In both data directories: Apache expects the file in dataLogDir, but its script creates it in dataDir. */
+/**
+ * Lists the possible paths of the `initialize` file. Apache expects the file in dataLogDir, but Apache's
+ * script creates it in dataDir.
+ */
 function listInitializePaths(dirs: DataDirs): string[] {
   return [...new Set([parentOf(dirs.logs), parentOf(dirs.snapshots)])].map((parent) =>
     joinPath(parent, "initialize")

@@ -23,9 +23,12 @@ export interface RecoveryOptions extends DataFiles {
   readonly fieldBytesMax: number;
   /** See `LogFileReaderOptions.hadZxid`. */
   readonly hadZxid?: Zxid;
-  /** Selects the snapshot's znodes to load; no replayed txn may change the others. Default: all. */
+  /**
+   * Selects which znodes to load from the snapshot (default: all). Replayed txns must not change other
+   * znodes.
+   */
   readonly choice?: ZnodeChoice;
-  /** Replays only the txns up to this one. Default: all. */
+  /** Replays only the txns up to this zxid. Default: all txns. */
   readonly untilZxid?: Zxid;
   /**
    * Called for all damage. Recovery then goes on without what is damaged or missing. Without it, the first
@@ -41,7 +44,7 @@ export interface RecoveryOptions extends DataFiles {
 export interface LoadedSnapshot {
   readonly path: string;
   readonly zxid: Zxid;
-  /** The snapshot may contain parts of txns up to this one. */
+  /** The snapshot may contain partial changes from txns up to this zxid. */
   readonly endZxid: Zxid;
 }
 

@@ -83,7 +83,7 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
 /** What {@link applyOperatorDecision} needs. */
 export interface DecisionOptions {
   readonly kind: Decision["kind"];
-  /** The old data that the operator was shown. The operator accepts losing its txns, but no newer txns. */
+  /** The old data that was shown to the operator, who agrees to lose its txns but not any newer txns. */
   readonly seen: readonly OldData[];
   readonly wallMs: number;
   /** See `bootstrapFrom`. */
@@ -120,11 +120,11 @@ export function applyOperatorDecision(
 /** What {@link replaceDataInSteps} writes. */
 export interface NewData {
   readonly dirs: DataDirs;
-  /** The tree as {@link applyOperatorDecision} left it. */
+  /** The tree after {@link applyOperatorDecision} has been applied to it. */
   readonly tree: DataTree;
   readonly history: History;
   readonly old: OldData;
-  /** Name of the new directories for old files. */
+  /** Name of the directories into which the old files are moved. */
   readonly aside: string;
 }
 

@@ -7,13 +7,13 @@ import type { DataDirs } from "../data_dirs.ts";
 import { inspect, summarizeData } from "./inspect.ts";
 import { findOldData, type OldData } from "./restore.ts";
 
-/** What can still be read from the files of a stopped server, whether they are damaged or not. */
+/** The data that can be salvaged from a stopped server's files, which may be damaged. */
 export interface Survivor {
   /** The tree with all data that can be read. */
   readonly tree: DataTree;
   readonly old: OldData;
   readonly data: DataSummary;
-  /** When the leader made the newest txn, by its clock, Unix ms; null if the log does not have the txn. */
+  /** The leader's timestamp on the newest txn, in ms since 1970; null if that txn is not in the log. */
   readonly newestMs: number | null;
   /** What is damaged or missing. Empty if the data is whole. */
   readonly damages: readonly string[];

@@ -18,7 +18,7 @@ import { joinPath, syncMarkerName } from "../file_names.ts";
 import { readText, removeIfExists, writeAtomically } from "../small_files.ts";
 
 export interface SyncMarker {
-  /** The newest txn that this server can have acknowledged; null if unknown. */
+  /** The newest txn that this server may have acknowledged; null if unknown. */
   readonly acknowledgedMax: Zxid | null;
   readonly isAcceptedKnown: boolean;
 }
@@ -36,7 +36,7 @@ export function* removeSyncMarker(dirs: DataDirs): DiskWork {
   }
 }
 
-/** @returns Null if there is no such file. @throws {DiskError} */
+/** @returns The marker's content; null if there is no marker file. @throws {DiskError} */
 export function readSyncMarker(disk: DiskReader, dirs: DataDirs): SyncMarker | null {
   const text = readText(disk, joinPath(dirs.snapshots, syncMarkerName));
   if (text === null) return null;

@@ -51,7 +51,7 @@ export interface Findings {
   /** False if there is neither a usable snapshot nor a log. */
   readonly hasData: boolean;
   readonly hasLogs: boolean;
-  /** What is wrong in snapshots and logs, one sentence per problem. */
+  /** Problems found in the snapshots and logs, one sentence each. */
   readonly damages: readonly string[];
   /** The newest txn that was loaded. */
   readonly loadedZxid: Zxid;
@@ -62,14 +62,14 @@ export interface Findings {
   readonly marker: SyncMarker | null;
   /** Null for a standalone server, which needs no epochs. */
   readonly epochFiles: { readonly current: EpochFile; readonly accepted: EpochFile } | null;
-  /** Called only for damaged data, as it reads the newest log again. */
+  /** Finds the end of the log. Called only for damaged data, because it reads the newest log again. */
   logEnd(): LogEnd;
 }
 
 export interface LogEnd {
   /** The newest whole txn in the logs; 0 if there is none. */
   readonly zxid: Zxid;
-  /** True if no damage follows that txn. */
+  /** True if the log has no damage after {@link zxid}. */
   readonly isReadable: boolean;
   /** The newest zxid in the file name of a log or snapshot. */
   readonly namedZxid: Zxid;
@@ -124,9 +124,9 @@ export function findNewestRecordedZxid(
   return Math.max(end.zxid, end.namedZxid, marker?.acknowledgedMax ?? 0, ...evidence.map(({ zxid }) => zxid));
 }
 
-/** What the small files say about the history. */
+/** The inputs for judging the history: the history files, the epoch files and the snapshot's epoch. */
 export interface HistoryFindings {
-  /** `.zoon.epochs`, and its copy. */
+  /** `.zoon.epochs` and its backup copy. */
   readonly histories: readonly [HistoryFile, HistoryFile];
   readonly current: EpochFile;
   readonly accepted: EpochFile;
@@ -143,7 +143,10 @@ export interface HistoryVerdict {
   readonly isCopied: boolean;
 }
 
-/** @returns The txns that the history files prove; none if the data was replaced after the server stopped. */
+/**
+ * @returns The txns that the history files prove this server had; none if the data was replaced after the
+ * server stopped.
+ */
 export function collectHistoryEvidence(findings: HistoryFindings): Evidence[] {
   const { histories, current, accepted } = findings;
   const isApache = isFromApache(findings);
@@ -171,7 +174,8 @@ function hasChecksum({ epoch, isPlain }: EpochFile): boolean {
 export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdict {
   const { histories, snapshotEpoch } = findings;
   const lastEpochOf = ({ history }: StoredHistory) => history.at(-1)?.epoch ?? 0;
-  // Ignore a file that records more txns (it is from other data), or lacks a decision (it is outdated).
+  // Ignore a history file that records more txns than the server had (the file belongs to other data), or
+  // that lacks a decision (the file is outdated).
   const [hidden, copy] = histories.map(({ content }) =>
     typeof content === "string" || content.committed > had ||
       (content.history.length > 0 && snapshotEpoch >= lastEpochOf(content) + epochsAhead)
@@ -201,7 +205,8 @@ export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdi
     return { stored: noHistory, problem: isDamaged ? problem : null, isLost: false, isCopied: false };
   }
   const history = [{ epoch: snapshotEpoch, fingerprint: null, follows: 0, isGap: true } as const];
-  // The committed txns are unknown here. But a history without the last epoch must not replace this data.
+  // The committed zxid is unknown. Use the start of the last epoch, so that a history that lacks this epoch
+  // cannot replace this data.
   const committed = makeZxid(epochOf(had), 0);
   return { stored: { ...noHistory, history, committed }, problem, isLost: true, isCopied: false };
 }

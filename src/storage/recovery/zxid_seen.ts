@@ -14,7 +14,9 @@ import type { DiskWork } from "../disk_work.ts";
 import { joinPath, zxidSeenName } from "../file_names.ts";
 import { discardFile, readText, writeAtomically } from "../small_files.ts";
 
-/** @returns 0 if there is no such file. A damaged one still shows that there was some txn. */
+/**
+ * @returns The stored zxid; 0 if the file is missing; 1 if it is damaged, since some txn must have existed.
+ */
 export function readZxidSeen(disk: DiskReader, dirs: DataDirs): Zxid {
   const text = unlessDiskError(() => readText(disk, joinPath(dirs.snapshots, zxidSeenName)));
   if (text === null) return 0;

@@ -49,7 +49,7 @@ export function* computeFirstPurgeDelay(
 /** @returns The stored end of the grace period, in ms since 1970. If none is stored, one is written. */
 function* findGracePeriodEnd(dirs: DataDirs, nowMs: number): DiskWork<number> {
   const path = joinPath(parentOf(dirs.snapshots), ".zoon.purge");
-  // The file holds the version of its format, and the time.
+  // The file contains a format version and the end of the grace period.
   const [, stored] = /^1 (\d+)\n/.exec((yield* readTextInSteps(path)) ?? "") ?? [];
   if (stored !== undefined) return Number(stored);
   const endMs = Math.round(nowMs + graceMs);

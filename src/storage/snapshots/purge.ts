@@ -11,9 +11,9 @@ const keepMin = 3;
 
 /** Which files to keep. A file is removed only if neither rule needs it. */
 export interface PurgeRules {
-  /** Keep this number of complete snapshots, the newest ones. Less than 3 counts as 3. */
+  /** Number of most recent complete snapshots to keep. Values below 3 are treated as 3. */
   readonly keep: number;
-  /** Keep what is needed to show the tree at this time, in ms since 1970, and at all later times. */
+  /** Keep the files needed to reconstruct the tree at any time from this one on, in ms since 1970. */
   readonly sinceMs?: number;
   /** The current time, in ms since 1970. */
   readonly nowMs: number;

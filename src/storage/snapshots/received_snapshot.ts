@@ -15,7 +15,7 @@ const fsyncEveryBytes = 16 * 1024 * 1024;
 export interface ReceivedSnapshotOptions extends SnapshotSource, SnapshotTarget {
   readonly disk: AsyncDisk;
   readonly queue: DiskQueue;
-  /** Limits the bytes that wait for the disk. Above the limit, the file is discarded. */
+  /** Limits how many bytes may be queued for the disk. If the limit is exceeded, the file is discarded. */
   readonly budget: Pick<MemoryBudget, "logQueueBytesMax">;
 }
 
@@ -27,11 +27,11 @@ export interface ReceivedSnapshotOptions extends SnapshotSource, SnapshotTarget 
  * next. They must be in the log before the file is used: see {@link txns}.
  */
 export class ReceivedSnapshot {
-  /** The file has all txns up to this one. */
+  /** The file contains all txns up to this zxid. */
   readonly zxid: Zxid;
   /** Committed txns after {@link zxid}. */
   readonly txns: LoggedEntry[] = [];
-  /** True if the file was given up. The tree must then be written to disk after all of it has arrived. */
+  /** True if the file was discarded. The tree must then be written to disk once all of it has arrived. */
   isDiscarded = false;
   readonly #options: ReceivedSnapshotOptions;
   readonly #file: SnapshotFile;

@@ -14,11 +14,11 @@ const chunkBytes = 64 * 1024;
 /** The tree and the settings from which a snapshot is made. */
 export interface SnapshotSource {
   readonly tree: DataTree;
-  /** Write the part `last zxid`, which exists since 3.9 (`serializeLastProcessedZxid.enabled`). */
+  /** Whether to write the last zxid, as ZooKeeper does since 3.9 (`serializeLastProcessedZxid.enabled`). */
   readonly withLastZxid: boolean;
 }
 
-/** Makes the bytes of a snapshot file in small chunks, while the tree changes: see snapshot_format.ts. */
+/** Serializes a snapshot in small chunks while the tree keeps changing: see snapshot_format.ts. */
 export class SnapshotBytes {
   readonly #cursor: TreeSnapshotCursor;
   readonly #partsAfterTree: () => readonly Uint8Array[];
@@ -36,12 +36,12 @@ export class SnapshotBytes {
     this.#partsAfterTree = partsAfterTree;
   }
 
-  /** The snapshot has all txns up to this one. It may also have parts of later ones. */
+  /** The snapshot contains all txns up to this zxid, and possibly parts of later txns. */
   get zxid(): Zxid {
     return this.#cursor.zxid;
   }
 
-  /** True after the last chunk was made. */
+  /** True once the last chunk has been produced. */
   get isDone(): boolean {
     return this.#isDone;
   }
@@ -83,7 +83,7 @@ export function writeEnd(out: JuteWriter, sum: Adler32, parts: readonly Uint8Arr
 
 const noBytes = new Uint8Array(0);
 
-/** @returns The parts that follow the tree in a snapshot, as they are now. */
+/** @returns The sections that follow the znodes in a snapshot, encoded from the tree's current state. */
 export function encodeTrailerParts({ tree, withLastZxid }: SnapshotSource): Uint8Array[] {
   const parts: Uint8Array[] = [];
   if (tree.digestEnabled) {

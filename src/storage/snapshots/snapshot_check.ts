@@ -64,7 +64,7 @@ export class SnapshotCheck {
       this.#aclKeys.add(input.longAt(input.at));
       input.consumeBytes(8);
       for (let entries = this.#readInt(); entries > 0; entries--) {
-        // Permissions, scheme and id.
+        // Skip the entry's permissions, scheme and id.
         input.consumeBytes(4);
         input.consumeBytes(4 + this.#lengthAt(0));
         input.consumeBytes(4 + this.#lengthAt(0));
@@ -96,7 +96,8 @@ export class SnapshotCheck {
     this.#input.consumeBytes(5);
     const end = this.#input.readEnd();
     const digest = end.digest?.version === digestVersion ? end.digest : null;
-    // Zxid 0 means no txn since the server's start. Then there is no digest, but the snapshot is exact.
+    // A zxid of 0 means that there was no txn since the server started. The snapshot then has no digest, but
+    // it is exact.
     const agrees = digest === null ? null : digest.zxid === 0 || digest.digest === this.#digest.value;
     const zxid = Math.max(end.lastZxid ?? digest?.zxid ?? 0, this.#found.zxid);
     return { ...this.#found, zxid, isExact: this.#lacksAcl ? false : agrees };

@@ -5,11 +5,11 @@ import { type Compression, joinPath, partialName, snapshotName } from "../file_n
 import { discardFile, renameDurably } from "../small_files.ts";
 import { ChunkQueue } from "../chunk_queue.ts";
 
-/** Compresses bytes piece by piece. Header and pieces together are a valid stream. */
+/** Compresses data in pieces. The header followed by the pieces forms a valid compressed stream. */
 export interface SnapshotPacker {
   /** Bytes that come before the first piece. */
   readonly header: Uint8Array;
-  /** @returns One piece: for gzip a member, for snappy a block with its length. */
+  /** @returns One compressed piece: a gzip member, or a length-prefixed snappy block. */
   pack(bytes: Uint8Array): Uint8Array;
 }
 
@@ -81,7 +81,7 @@ export class SnapshotFile {
     yield* renameDurably(this.#partialPath, this.path);
   }
 
-  /** Frees the collected bytes at once. @returns The work that removes the unfinished file. */
+  /** Frees the buffered bytes immediately. @returns Disk work that removes the unfinished file. */
   discard(): DiskWork {
     this.#collected.clear();
     return this.#remove();

@@ -37,7 +37,7 @@ const others: readonly (readonly [at: number, bytes: string, what: string])[] = 
   [0, "ZKSN", "it is a snapshot"],
 ];
 
-/** @returns The format of the file that begins with `bytes[start, end)`, if it is another known one. */
+/** @returns A description of the file that begins with `bytes[start, end)`, if its format is recognized. */
 export function detectOtherFormat(bytes: Uint8Array, start: number, end: number): string | undefined {
   return others.find(([at, text]) => has(bytes.subarray(start, end), at, text))?.[2];
 }

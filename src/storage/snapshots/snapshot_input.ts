@@ -19,7 +19,10 @@ import { decodeLatin1 } from "../../base/text.ts";
 import type { ReadWork } from "../disk_work.ts";
 import { readBytes } from "../small_files.ts";
 
-/** The parts of a snapshot after its znodes. Null for a part that an older version or a setting left out. */
+/**
+ * The sections that follow the znodes in a snapshot. A section is null if an older version or a setting
+ * omitted it.
+ */
 export interface SnapshotEnd {
   /**
    * Digest and zxid of the tree after the last znode was written. The zxid is 0 if there was no txn since the
@@ -111,7 +114,7 @@ export class SnapshotInput extends FileWindow {
   }
 }
 
-/** @returns The compression that the first bytes of a file show. */
+/** @returns The file's compression, detected from its first bytes. */
 export function* readCompression(path: string): ReadWork<Compression> {
   const first = decodeLatin1(yield* readBytes(path, 8));
   if (first.startsWith("\x1f\x8b")) return "gz";

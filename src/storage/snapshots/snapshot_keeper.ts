@@ -36,7 +36,7 @@ export interface LastSnapshot {
   readonly timeMs: number;
 }
 
-/** Takes snapshots, one at a time, while the server serves, and removes old files. */
+/** Takes snapshots in the background, one at a time, and purges old files. */
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
@@ -53,7 +53,7 @@ export class SnapshotKeeper {
     this.#purges = new DiskQueue(options.disk);
   }
 
-  /** Writes a snapshot without a pause: a new database needs one before its first txn. @throws {DiskError} */
+  /** Writes a whole snapshot in one go. A new database needs one before its first txn. @throws {DiskError} */
   *takeAtOnce(): DiskWork {
     yield* this.#options.queue.drainInSteps();
     this.#onWritten(yield* SnapshotWriter.writeAtOnce(this.#options));
@@ -137,7 +137,7 @@ export class SnapshotKeeper {
     if (txnsReplayed >= snapCount / 2) this.take();
   }
 
-  /** Stops snapshots that are being written or sent, and a purge. */
+  /** Aborts any snapshot that is being written or sent, and any running purge. */
   stop(): void {
     this.#isPurgeWanted = false;
     this.#export?.stop();
@@ -157,7 +157,7 @@ export class SnapshotKeeper {
     this.last = { zxid, timeMs: this.#options.clock.wallMs() };
   }
 
-  /** @param done Gets the time until the first purge after the start, in ms. */
+  /** @param done Called with the delay until the first purge after startup, in ms. */
   planFirstPurge(config: PurgeConfig, done: (inMs: number) => void): void {
     const work = computeFirstPurgeDelay(this.#options, config, this.#makePurgeRules(config));
     runLater(this.#options.disk, work, (_error, inMs) => done(inMs!));

@@ -10,7 +10,7 @@ export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
   readonly disk: AsyncDisk;
   /** Runs `work` at a time when it does not delay the txn log's fsyncs. Default: at once. */
   schedule?(work: () => void): void;
-  /** Calls `done` when the log has all txns of the tree, durably. Default: at once. */
+  /** Calls `done` once all txns in the tree are durable in the log. Default: immediately. */
   whenLogged?(done: (error: DiskError | null) => void): void;
 }
 
@@ -25,7 +25,7 @@ const batchBytes = 1024 * 1024;
  * made.
  */
 export class SnapshotWriter {
-  /** The snapshot has all txns up to this one. It may also have parts of later ones. */
+  /** The snapshot contains all txns up to this zxid, and possibly parts of later txns. */
   readonly zxid: Zxid;
   readonly #source: SnapshotBytes;
   readonly #file: SnapshotFile;

@@ -2,7 +2,7 @@ import type { ByteSource } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
 import { FileWindow } from "../file_window.ts";
 
-/** `82 SNAPPY 00`, version and compatible version: xerial's stream around snappy blocks. */
+/** Size of the xerial snappy stream header: the magic `82 SNAPPY 00`, a version and a compatible version. */
 const headerBytes = 16;
 /** A block that is larger, packed or unpacked, counts as damage. Java writes blocks of 32 KiB. */
 const blockBytesMax = 64 * 1024 * 1024;
@@ -71,7 +71,7 @@ function unpackBlock(packed: Uint8Array): Uint8Array {
     const count = kind === 1 ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1;
     const offset = kind === 1 ? (tag >>> 5) * 256 + number(1) : number(kind === 2 ? 2 : 4);
     if (offset === 0 || offset > end || end + count > length) throw makeDamagedBlockError();
-    // Byte by byte, since a copy may overlap its own output.
+    // Copy byte by byte, because the source may overlap the destination.
     for (const until = end + count; end < until; end++) block[end] = block[end - offset];
   }
   if (end !== length) throw makeDamagedBlockError();

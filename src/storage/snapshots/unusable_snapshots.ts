@@ -9,9 +9,9 @@ interface UnusableSnapshot {
   readonly isCut: boolean;
   /** The newest replayed txn that is older than the snapshot; -1 for none. */
   before: Zxid;
-  /** The txn with the snapshot's zxid was replayed. */
+  /** True once the txn with the snapshot's zxid has been replayed. */
   isReached: boolean;
-  /** A newer txn was replayed. */
+  /** True once a txn newer than the snapshot has been replayed. */
   isPassed: boolean;
 }
 
@@ -27,7 +27,7 @@ export class UnusableSnapshots {
   /** The unusable snapshots, newest first. */
   readonly #snapshots: UnusableSnapshot[] = [];
 
-  /** Adds a snapshot. Call it for the newest first. */
+  /** Records an unusable snapshot. Snapshots must be added from newest to oldest. */
   add(file: DatedFile, reason: string, isCut: boolean): void {
     this.#snapshots.push({ file, reason, isCut, before: -1, isReached: false, isPassed: false });
   }

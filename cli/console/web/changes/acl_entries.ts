@@ -1,9 +1,9 @@
-/** Entries of an ACL, as text `scheme:id:permissions` and in parts. */
+/** Converts ACL entries between the text form `scheme:id:permissions` and separate fields. */
 
 export interface AclEntry {
   readonly scheme: string;
   readonly id: string;
-  /** Letters of {@link permissions}, in their order. */
+  /** Permission letters, in the order of {@link permissions}. */
   readonly perms: string;
 }
 
@@ -15,7 +15,7 @@ export const permissions = [
   ["a", "admin"],
 ] as const;
 
-/** Schemes of every ZooKeeper server. `id` is set where there is only one. */
+/** ZooKeeper's built-in ACL schemes. `id` is set if the scheme has only one possible id. */
 export const schemes: Readonly<
   Record<string, { readonly id?: string; readonly hint: string; readonly help?: string }>
 > = {
@@ -52,7 +52,7 @@ export function mergeAcl(
   ];
 }
 
-/** @returns `everything`, or the names of what is allowed. */
+/** @returns The names of the granted permissions, or "everything" or "nothing". */
 export function formatPermissions(perms: string): string {
   const names = permissions.filter(([letter]) => perms.includes(letter)).map(([, name]) => name);
   return names.length === permissions.length ? "everything" : names.join(", ") || "nothing";

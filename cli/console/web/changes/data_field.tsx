@@ -15,7 +15,7 @@ type Form = "text" | "number" | "hex";
 
 const formNames: Readonly<Record<Form, string>> = { text: "Text", number: "Number", hex: "Hex" };
 
-/** What the field shows. */
+/** The current content of the data field, and its format. */
 export interface Draft {
   readonly form: Form;
   readonly text: string;
@@ -28,7 +28,7 @@ export interface Draft {
 export const dataDraft = "data";
 
 export function DataField({ form: owner, before, onChange }: {
-  /** Key of the form's drafts. */
+  /** The key under which the form's drafts are stored. */
   readonly form: string;
   readonly before: Uint8Array<ArrayBuffer>;
   /** Called with the new data; null while the text is not valid. */

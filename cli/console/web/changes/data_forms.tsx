@@ -26,7 +26,8 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   const [data, setData] = useState<Bytes | null>(base.data);
   const [note, setNote] = useState("");
   const isNew = now !== null && (now.version !== base.version || !isSame(now.data, base.data));
-  // A new version is not somebody else's if it equals the typed data: the user has just saved it.
+  // If the new version equals the typed data, this user has just saved it, so it is not somebody else's
+  // change.
   const isForeign = isNew && hasUnsavedInput(form) && (data === null || !isSame(now.data, data));
   const startFrom = (next: Version, text: string) => {
     if (hasUnsavedInput(form)) keepDraft(form, "base", next);

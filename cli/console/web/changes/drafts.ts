@@ -24,7 +24,7 @@ export function getDraft<T>(form: string, field: string): T | undefined {
   return drafts.get(form)?.[field] as T | undefined;
 }
 
-/** @param value Undefined forgets this field. */
+/** @param value The field's draft; undefined removes the draft. */
 export function keepDraft(form: string, field: string, value: unknown): void {
   const fields = { ...drafts.get(form), [field]: value };
   if (Object.values(fields).every((each) => each === undefined)) drafts.delete(form);

@@ -6,7 +6,7 @@ const linesMax = 10_000;
 
 export interface Merged {
   readonly lines: readonly string[];
-  /** Number of places that both sides changed in different ways. There, the lines of `mine` are kept. */
+  /** Number of conflicts: places that the two sides changed differently. In a conflict, `mine` wins. */
   readonly clashes: number;
 }
 

@@ -7,12 +7,12 @@ import type { ReadyChange } from "./change.ts";
 import { forgetDrafts, hasUnsavedInput } from "./drafts.ts";
 
 export function Steps({ form: owner = "", title, notice, ready, review, children, onDone, onRefused }: {
-  /** Key of the form's drafts; none if there is nothing to type. */
+  /** The key under which the form's drafts are stored; absent if the form has no input fields. */
   readonly form?: string;
   readonly title: ComponentChildren;
   /** A notice that is shown in both steps. */
   readonly notice?: ComponentChildren;
-  /** Null while something is missing. */
+  /** The change to submit; null while the form is incomplete. */
   readonly ready: ReadyChange | null;
   /** Content of the second step: what the change will do. */
   readonly review: ComponentChildren;

@@ -13,7 +13,7 @@ import { formatCount } from "../../../lib/kit/text/quantities.ts";
 
 const listed = 12;
 
-/** @returns How many znodes a change concerns; null while that is not known. */
+/** @returns The number of znodes that a change affects; null until they have been counted. */
 function useSize(
   paths: readonly string[],
 ): { readonly znodes: number | null; readonly problem: string | null; readonly count: () => void } {

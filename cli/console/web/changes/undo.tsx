@@ -5,11 +5,11 @@ import { Path } from "../path.tsx";
 import { goTo } from "../place.ts";
 import { formatInteger } from "../text.ts";
 
-/** Offers to put back what was just deleted. */
+/** Offers to restore the znodes that were just deleted. */
 export function Undo({ paths, onDone }: { readonly paths: readonly string[]; readonly onDone: () => void }) {
   const [isBusy, setIsBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
-  // A znode below another deleted one is restored with that one.
+  // Keep only the topmost paths: restoring a znode also restores its descendants.
   const outer = paths.filter((path) => !paths.some((other) => path.startsWith(`${other}/`)));
   const putBack = async () => {
     setIsBusy(true);
