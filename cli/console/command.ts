@@ -7,7 +7,7 @@ const more = `
 It prints the address of a page and serves it until Ctrl-C. The page loads nothing from other sites. The console sends requests to
 the servers only while a page is open.
 
-It listens on 127.0.0.1 and only reads. With --write the page can create, edit and delete znodes, and kill, pause, cut off
+It listens on 127.0.0.1 and is read-only. With --write the page can create, edit and delete znodes, and kill, pause, cut off
 and start the servers of a local ensemble.
 
 Any other address needs --login or --password-file. With --login ZNODE, people sign in as a ZooKeeper user (scheme digest). Those who

@@ -164,7 +164,7 @@ export class ConsoleService {
           done: await this.#runServerAction(serverRequest.parse(await readJsonBody(request))),
         });
     }
-    throw new RequestError(404, `There is no ${route}.`);
+    throw new RequestError(404, `Unknown route: ${route}.`);
   }
 
   #openStream(): Response {
@@ -246,7 +246,7 @@ export class ConsoleService {
 
   #checkWrite(): void {
     if (this.#options.hello.mayWrite) return;
-    throw new RequestError(403, "This console only reads. Start it with --write to make changes.");
+    throw new RequestError(403, "This console is read-only. Start it with --write to make changes.");
   }
 
   /** @returns The launcher's description of the result. */

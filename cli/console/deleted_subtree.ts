@@ -75,7 +75,7 @@ export async function readDeletedSubtree(
     }
     if (znodes.length > znodesMax) {
       load.kill();
-      throw failure(`It had more than ${znodesMax} znodes. Restore it with zoon undelete.`);
+      throw failure(`The subtree had more than ${znodesMax} znodes. Restore it with zoon undelete.`);
     }
   }
   const problem = await readErrorMessages(load.stderr);

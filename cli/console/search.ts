@@ -31,7 +31,7 @@ export async function search(
   let seen = 0;
   let nextProgressMs = 0;
   const tell = (path: string, where: "name" | "data", excerpt: string) => {
-    if (found === foundMax) return time.abort(`it stopped after ${foundMax} matches`);
+    if (found === foundMax) return time.abort(`the search stopped after ${foundMax} matches`);
     found++;
     send({ kind: "found", path, in: where, excerpt });
   };

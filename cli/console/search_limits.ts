@@ -43,7 +43,7 @@ export async function walkWithinLimits(
         return {
           znodes,
           unread,
-          limit: `it stopped after visiting ${visitsMax.toLocaleString("en")} znodes`,
+          limit: `the search stopped after visiting ${visitsMax.toLocaleString("en")} znodes`,
         };
       }
     }
@@ -62,9 +62,9 @@ export class WalkTime extends AbortController implements Disposable {
 
   constructor(ms: number, outer: AbortSignal) {
     super();
-    this.#timer = setTimeout(() => this.abort(`it stopped after ${ms / 1000} s`), ms);
-    if (outer.aborted) this.abort("it was cancelled");
-    outer.addEventListener("abort", () => this.abort("it was cancelled"), { signal: this.signal });
+    this.#timer = setTimeout(() => this.abort(`the search stopped after ${ms / 1000} s`), ms);
+    if (outer.aborted) this.abort("the search was cancelled");
+    outer.addEventListener("abort", () => this.abort("the search was cancelled"), { signal: this.signal });
   }
 
   [Symbol.dispose](): void {

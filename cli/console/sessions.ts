@@ -102,7 +102,7 @@ function explainMissingClient(answers: readonly Answer[], word: string, isUnknow
   if (answers.some(({ text }) => isForbidden(text))) {
     return `add ${word} to the servers' 4lw.commands.whitelist to see its address`;
   }
-  return isUnknown ? "it has ended, or no server reports it" : "its client is not connected";
+  return isUnknown ? "the session has ended, or no server reports it" : "its client is not connected";
 }
 
 function locateSession(answers: readonly Answer[], session: string) {

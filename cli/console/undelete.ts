@@ -42,7 +42,7 @@ export async function undelete(
   const plan = await buildPlan(client, path, subtree, signal);
   const created = describePlan(plan).znodes;
   if (created !== znodes) {
-    throw failure(`It would create ${created} znodes now, not ${znodes}. Nothing was written.`);
+    throw failure(`The restore would now create ${created} znodes, not ${znodes}. Nothing was written.`);
   }
   await applyRestore(client, plan, { signal }).catch(addFullStop);
 }

@@ -94,7 +94,7 @@ async function deleteAll(
   { paths, znodes }: Extract<Write, { op: "deleteAll" }>,
   signal: AbortSignal,
 ): Promise<void> {
-  if (paths.includes("/")) throw failure("The root cannot be deleted, only what is below it.");
+  if (paths.includes("/")) throw failure("The root cannot be deleted. Delete its children instead.");
   // Sync first, so that the count includes znodes just created through another server.
   await client.sync("/");
   const now = await measureSubtrees(client, paths);
@@ -129,7 +129,7 @@ async function copy(
   { op, path: from, to }: Extract<Write, { op: "copy" | "move" }>,
   signal: AbortSignal,
 ): Promise<void> {
-  if (from === "/") throw failure("The root cannot be copied or moved, only what is below it.");
+  if (from === "/") throw failure("The root cannot be copied or moved. Select its children instead.");
   if (to === from || to.startsWith(`${from}/`)) throw failure(`${to} is inside ${from}.`);
   // Sync first, so that the copy includes znodes just created through another server.
   await client.sync("/");

@@ -63,7 +63,7 @@ export async function chooseLayout(
     const reserved = flags.temporary &&
       await reserveBlocks(3, async (port) => (await findBusyPorts(withBase(port + 1))).length === 0);
     const basePort = reserved === undefined ? await findFreeBasePort(size, randomBasePorts()) : reserved + 1;
-    if (basePort === undefined) throw failure("found no free ports");
+    if (basePort === undefined) throw failure("could not find free ports");
     return withBase(basePort);
   }
   const layout = before !== undefined && (asked === undefined || asked === before.basePort)

@@ -79,10 +79,10 @@ export function defineEnsembleCommand() {
   return line
     .description("Run a local ensemble, and kill or pause its servers.")
     .usage("[n] [options] [-- <program...>] | <command>")
-    .argument("[n]", "servers that vote (default: 3)", parseVoterCount)
+    .argument("[n]", "number of voting servers (default: 3)", parseVoterCount)
     .option(
       "--observers <k>",
-      "servers that follow without a vote (default: 0)",
+      "number of non-voting servers (default: 0)",
       wholeNumberParser(0, observersMax),
     )
     .option("--base-port <port>", "first port for clients; 0 picks free ports (default: 2181)", parseBasePort)
@@ -179,7 +179,7 @@ function parseVoterCount(text: string): number {
   try {
     return wholeNumberParser(1, votersMax)(text);
   } catch {
-    throw wrongUsage(`an ensemble has 1 to ${votersMax} servers that vote, not ${text}`);
+    throw wrongUsage(`an ensemble has 1 to ${votersMax} voting servers, not ${text}`);
   }
 }
 

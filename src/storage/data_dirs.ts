@@ -52,7 +52,7 @@ function prepareDirectory({ disk, create }: DataDirsOptions, directory: string):
     if (!disk.exists(directory)) {
       if (!create) {
         throw new DataDirectoryError(
-          `The directory ${directory} does not exist, and datadir.autocreate=false forbids creating it: create it yourself`,
+          `The directory ${directory} does not exist, and datadir.autocreate=false forbids creating it. Create it manually`,
         );
       }
       createDirectoryDurably(disk, directory);
@@ -97,9 +97,7 @@ function refuseMisplacedFiles(
   const stray = disk.list(directory).find((name) => parseZxidFromName(name, kind) !== null);
   if (stray === undefined) return;
   throw new DataDirectoryError(
-    `${
-      joinPath(directory, stray)
-    } is a ${kind} in the directory of ${key}: was ${key} or ${other} changed? ` +
+    `${joinPath(directory, stray)} is a ${kind} but is in ${key}: was ${key} or ${other} changed? ` +
       `Move the ${kind} files to ${other}, or undo the change`,
   );
 }

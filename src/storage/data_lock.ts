@@ -30,11 +30,11 @@ export const missingLockWarning =
 /** Reasons why the operating system's lock is unavailable, which leaves only the lock file. */
 export const missingLocks = {
   "no ffi": {
-    reason: "bun:ffi is not available, as under MemoryDenyWriteExecute=yes or without the JIT",
+    reason: "bun:ffi is not available, which happens with MemoryDenyWriteExecute=yes or without the JIT",
     remedy: "remove that restriction from the unit or container, and restart",
   },
   unsupported: {
-    reason: "its file system has no locks",
+    reason: "its file system does not support locks",
     remedy: "use a local file system, or make sure that no other server uses this directory",
   },
 } as const;

@@ -346,7 +346,7 @@ export class Database {
    * {@link currentEpoch} show it at once, and the old one again after an error.
    */
   saveEpochLater(name: EpochName, epoch: number, done: (error: DiskError | null) => void): void {
-    assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with intact data");
+    assert(name === "acceptedEpoch" || this.#damage === null, "an epoch must begin with intact data");
     const isCurrent = name === "currentEpoch";
     if (isCurrent && this.#epochs.acceptedState !== "saved") {
       this.saveEpochLater("acceptedEpoch", this.acceptedEpoch, () => {});
@@ -429,7 +429,7 @@ export class Database {
   /** Enters the "serving" state: until {@link endServing}, the tree contains only committed txns. */
   beginServing(): void {
     assert(this.#damage === null, "damaged data is not served");
-    assert(this.#use.name === "idle", "serving begins with loaded data that nothing else uses");
+    assert(this.#use.name === "idle", "the data must be loaded and idle when serving begins");
     const zxid = this.tree.lastProcessedZxid;
     if (counterOf(zxid) === 0) this.#history.onEpoch(epochOf(zxid), this.#lastZxid, null);
     assert(this.log.durableZxid <= zxid, "all logged txns are applied when serving begins");
@@ -451,7 +451,7 @@ export class Database {
 
   /** Loads the tree from disk again, as {@link loadLater} does. */
   reload(): void {
-    assert(this.#use.name === "idle", "the tree is loaded again only between two roles");
+    assert(this.#use.name === "idle", "the tree may be reloaded only while the server has no role");
     this.#truncAndSnap.stopSnapshots();
     this.log.releaseFiles();
     this.hasLostTxns = false;
@@ -540,7 +540,7 @@ export class Database {
 
   /** Durably replaces everything on disk with the tree that came from a leader. See `trunc_and_snap.ts`. */
   replaceByTree(leader: LeaderData, done: WorkDone): void {
-    assert(this.tree.lastProcessedZxid >= 0, "the tree has come from a leader");
+    assert(this.tree.lastProcessedZxid >= 0, "a tree must have been received from the leader");
     this.#queueTruncOrSnap((old) => this.#truncAndSnap.replace(old, leader), done);
   }
 
@@ -605,7 +605,7 @@ const noData: Recovered = {
 };
 
 function explainMissingDatabase(directory: string): string {
-  return `There is no database in ${directory}, and db.autocreate=false keeps this server from making an empty one. ` +
+  return `There is no database in ${directory}, and db.autocreate=false prevents this server from creating an empty one. ` +
     "Put the data back; or, to start a new database, create an empty file named initialize beside version-2";
 }
 

@@ -129,7 +129,7 @@ export class TruncAndSnap {
 
   /** Begins the file for a leader's tree, which has all txns up to `zxid`. */
   receive(zxid: Zxid): ReceivedSnapshot {
-    assert(this.#received === null, "one tree arrives at a time");
+    assert(this.#received === null, "only one snapshot can be received at a time");
     return this.#received = this.#options.snapshots.receive(zxid);
   }
 

@@ -60,7 +60,10 @@ async function readResponse<T>(sent: Promise<Response>): Promise<T> {
   const response = await sent;
   const body = await response.json().catch(() => ({}));
   if (!response.ok) {
-    throw new Refused(response.status, body.problem ?? `The console answered ${response.status}.`);
+    throw new Refused(
+      response.status,
+      body.problem ?? `The console responded with HTTP status ${response.status}.`,
+    );
   }
   return body;
 }

@@ -40,7 +40,7 @@ export function Deleted({ path, onPutBack }: {
       </div>
       {problem !== null && <p class="problem" role="alert">{problem}</p>}
       {reply !== null && (reply.note !== null || reply.znodes.length === 0) && (
-        <p class="quiet">{reply.note ?? "The logs of this server have no deleted znodes here."}</p>
+        <p class="quiet">{reply.note ?? "This server's logs show no deletions below this znode."}</p>
       )}
       <ul class="plain deleted">
         {reply?.znodes.map((znode) => (
@@ -50,7 +50,7 @@ export function Deleted({ path, onPutBack }: {
             </a>{" "}
             <small title={formatDateTime(znode.atMs)}>
               {formatTimeAgo(znode.atMs)}
-              {znode.below > 0 && `, with ${formatInteger(znode.below)} below`}
+              {znode.below > 0 && `, with ${formatInteger(znode.below)} more below it`}
             </small>
             {onPutBack !== null && (
               <button type="button" class="small" onClick={() => onPutBack(znode.path)}>Put back …</button>

@@ -58,7 +58,7 @@ export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: stri
   }
   const isWell = up === servers.length && !servers.some(({ sickness }) => sickness);
   const tone = isWell ? "good" : "warn";
-  if (leader.state === "standalone") return { text: `${leader.server} serves alone`, tone };
+  if (leader.state === "standalone") return { text: `${leader.server} is standalone`, tone };
   return { text: `${formatServerName(leader)} leads · ${up} of ${servers.length} serving`, tone };
 }
 
@@ -68,20 +68,20 @@ export function describeQuorum(ensemble: EnsembleView): string {
   if (quorum === null) return "";
   const { voters, needed } = quorum;
   const together = countActiveVoters(servers);
-  if (voters === 1) return "One voter decides alone. Three voters would survive the loss of one.";
+  if (voters === 1) return "There is only one voter. Three voters would survive the loss of one.";
   const rule = `A quorum needs ${needed} of ${voters} voters`;
   const spare = together - needed;
   if (spare < 0) {
     return isServed(ensemble)
       ? `${rule}. There is a quorum, but the console cannot reach all of its servers. Name them with -s.`
-      : `${rule} that reach each other. There is no quorum, so no clients are served.`;
+      : `${rule} that can reach each other. There is no quorum, so no clients are served.`;
   }
   const loss = spare === 0
     ? "no more may fail"
     : spare === 1
     ? "one more may fail"
     : `${spare} more may fail`;
-  return `${rule}. ${together} take part: ${loss}.`;
+  return `${rule}. ${together} are active: ${loss}.`;
 }
 
 /**
@@ -126,10 +126,10 @@ export function listActions({ state, isCut }: ServerView): readonly ServerAction
 }
 
 export const actionHelp: Readonly<Record<ServerAction, readonly [name: string, help: string]>> = {
-  kill: ["Kill", "End its process at once (SIGKILL). Its data stays."],
-  pause: ["Pause", "Freeze its process (SIGSTOP): connections stay, and nothing answers."],
+  kill: ["Kill", "Kill the server's process (SIGKILL). Its data is kept."],
+  pause: ["Pause", "Freeze the server's process (SIGSTOP): connections stay open, but get no replies."],
   resume: ["Resume", "Let the frozen process continue."],
-  start: ["Start", "Start it again with its data."],
-  cut: ["Cut off", "Cut its network to the other servers. Clients still reach it."],
-  heal: ["Connect", "Connect it to the other servers again."],
+  start: ["Start", "Restart the server with its existing data."],
+  cut: ["Cut off", "Isolate the server from the other servers. Clients can still reach it."],
+  heal: ["Connect", "Reconnect the server to the other servers."],
 };

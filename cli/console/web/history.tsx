@@ -112,7 +112,11 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
         By session <Session id={session} />
       </p>
       {data === null
-        ? <p class="quiet">{hasData ? "You could not read this version." : "No data to show."}</p>
+        ? (
+          <p class="quiet">
+            {hasData ? "The ACL at that time does not allow you to read this version." : "No data to show."}
+          </p>
+        )
         : texts !== null && <SideBySide texts={texts} />}
       {data !== null && onPutBack !== null && (
         <button

@@ -48,8 +48,7 @@ export function Locks() {
         );
       })}
       <p class="quiet">
-        Found in {formatCount(znodes, "znode")}{" "}
-        by the names that Curator, kazoo, Zoon and others give to theirs.
+        Found in {formatCount(znodes, "znode")} by the naming conventions of Curator, kazoo, Zoon and others.
         {limit !== null && ` The list is incomplete: ${limit}.`}
       </p>
     </div>

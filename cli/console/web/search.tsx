@@ -63,7 +63,7 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
           setStatus(`Searching … ${formatInteger(line.znodes)} znodes so far`);
         } else {
           const unread = line.unread > 0 ? ` ${formatInteger(line.unread)} could not be read.` : "";
-          const end = line.limit === null ? "" : ` Not everything was searched: ${line.limit}.`;
+          const end = line.limit === null ? "" : ` The results are incomplete: ${line.limit}.`;
           setStatus(
             `${formatInteger(all.length)} found in ${formatInteger(line.znodes)} znodes.${end}${unread}`,
           );

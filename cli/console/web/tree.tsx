@@ -329,7 +329,7 @@ function Line({ row, line, top, isSelected, marks, onToggle }: {
           tabIndex={-1}
           disabled={path === "/"}
           aria-label={`Mark ${name}`}
-          title="Mark it (space), to delete several at once"
+          title="Mark this znode (Space) to delete several at once"
           checked={marks.paths.has(path)}
           onClick={(event) => event.stopPropagation()}
           onChange={() => marks.toggle(path)}

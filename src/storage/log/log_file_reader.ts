@@ -131,7 +131,7 @@ export class LogFileReader {
       `The header is cut short after ${bytes} bytes`,
       { file: this.path, offset: bytes },
       isLast
-        ? "it holds no txn: move the file elsewhere and start again"
+        ? "the file contains no txns: move it elsewhere and restart"
         : `newer logs follow it, so txns may be missing`,
     );
   }
@@ -148,7 +148,7 @@ export class LogFileReader {
         (magic >>> 0).toString(16).padStart(8, "0")
       } instead of a txn log's magic number`,
       { file: this.path, offset: 0 },
-      other ?? `if it never was a ZooKeeper txn log, move it out of this directory`,
+      other ?? `if this file is not a ZooKeeper txn log, move it out of this directory`,
     );
   }
 
@@ -297,7 +297,7 @@ export class LogFileReader {
       case "too short":
         return `An entry of ${length} bytes is too short for a txn`;
       default:
-        return `An entry claims a length of ${length} bytes (at most ${this.#entryBytesMax})`;
+        return `An entry claims a length of ${length} bytes (the limit is ${this.#entryBytesMax})`;
     }
   }
 }

@@ -232,7 +232,7 @@ export class ServerLog implements LogEffects {
 
   onDurable(lastZxid: Zxid): void {
     this.#options.trace?.({ kind: "durable", zxid: lastZxid });
-    assert(lastZxid <= this.lastZxid, "only what was appended becomes durable");
+    assert(lastZxid <= this.lastZxid, "only appended txns can become durable");
     this.durableZxid = lastZxid;
     this.#refusedBy = null;
     // Let the next fsync start first, so that the disk works while the event loop applies these txns.
@@ -258,7 +258,7 @@ export class ServerLog implements LogEffects {
     this.#cleanUp.add(this.truncate(this.durableZxid), (error) => {
       if (error !== null) {
         this.#options.logger.error(
-          "Txns that the failed disk may have lost could not be removed from the txn log",
+          "After a disk failure, the txns that may not be durable could not be removed from the txn log",
           {
             error: error.message,
           },

@@ -44,7 +44,7 @@ export function* truncateData(
   }
   yield fsyncDirectoryCall(dirs.snapshots);
   yield* truncateAt(files, afterZxid, place, moved);
-  logger.info("Txn log truncated, as the leader ordered", { lastZxid: `0x${zxidToHex(afterZxid)}` });
+  logger.info("Txn log truncated at the leader's request", { lastZxid: `0x${zxidToHex(afterZxid)}` });
   return true;
 }
 

@@ -299,7 +299,7 @@ export class HistoryRecord {
 
   /** Runs `work` with exclusive access to the history files. */
   *#rewrite(work: DiskWork): DiskWork {
-    assert(this.#files !== "rewriting", "the files of the history have one writer at a time");
+    assert(this.#files !== "rewriting", "the history files must have only one writer at a time");
     this.#files = "rewriting";
     try {
       yield* this.#queue.drainInSteps();
@@ -331,7 +331,7 @@ export class HistoryRecord {
 
   /** Records that the server is stopping. @param loggedZxid The txn recorded in `currentEpoch`. */
   *noteStop(loggedZxid: Zxid): DiskWork {
-    assert(this.#pace.name === "closed", "the last write of the history follows all others");
+    assert(this.#pace.name === "closed", "background writes must be stopped before the final history write");
     if (this.#stored.isStopped && this.#stored === this.#written) return;
     yield* this.#overwrite(this.#stored.committed <= loggedZxid);
     yield* attempt(this.#writeBackupCopy());

@@ -94,7 +94,7 @@ function warnOfNearbyLogs(disk: DiskReader, dirs: DataDirs, logger: Logger): voi
   });
   if (found.length === 0) return;
   logger.warn(
-    "This server has no txn log, but there are logs nearby. If they are its own, its newest data is missing: stop it, and set dataLogDir to that directory",
+    "This server has no txn log, but there are logs nearby. If they belong to this server, its newest data is missing: stop the server, and set dataLogDir to that directory",
     { directory: dirs.logs, found: found.slice(0, 5).join(" ") },
   );
 }

@@ -138,7 +138,7 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
   if (trustEmptySnapshot) {
     const fields = { logs: logs.length, first: logs[0].path };
     logger.warn(
-      "Txn logs are replayed without a snapshot, as snapshot.trust.empty allows; unset it after this start",
+      "Txn logs are replayed without a snapshot because snapshot.trust.empty is set; unset it after this start",
       fields,
     );
     return;
@@ -166,7 +166,7 @@ export function findDigestProblem(tree: DataTree, { logs }: DataDirs): RecoveryE
   const { contradiction } = tree.digestAudit;
   if (contradiction === null) return null;
   const { zxid, agreedZxid } = contradiction;
-  const agreed = agreedZxid < 0 ? "" : `, and agreed until txn 0x${zxidToHex(agreedZxid)}`;
+  const agreed = agreedZxid < 0 ? "" : `, but matched up to txn 0x${zxidToHex(agreedZxid)}`;
   return new RecoveryError(
     `The data in ${logs} differs from the digest that txn 0x${
       zxidToHex(zxid)

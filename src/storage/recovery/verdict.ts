@@ -191,7 +191,7 @@ export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdi
         ? `is ${content}`
         : content === stored
         ? "is intact"
-        : "does not fit the data"
+        : "does not match the data"
     }`
   ).join(", and ");
   const isDamaged = histories.some(({ content }) => content === "damaged");
@@ -251,7 +251,7 @@ function adviseOnCopy({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings): str
   }
   const needsZooCfg = epochFiles !== null || dirs.logs !== dirs.snapshots;
   const server = needsZooCfg ? "ZOO.CFG" : quoteForShell(parentOf(dirs.snapshots));
-  return "If you have put the snapshot there to restore it, stop all servers, and run on each of them " +
+  return "If you have put the snapshot there to restore it, stop all servers, and run this on each of them: " +
     `\`zoon backup restore --move-old ${quoteForShell(snapshotEnd.path)} ${server}\``;
 }
 
@@ -292,7 +292,7 @@ function determineEpochs({ dirs, epochFiles, marker }: Findings, zxid: Zxid) {
     acceptedEpoch,
     isCurrentKnown,
     epochsText:
-      `The epoch files do not fit the data: ${dirs.snapshots}/currentEpoch ${
+      `The epoch files do not match the data: ${dirs.snapshots}/currentEpoch ${
         describeEpochFile(epochFiles?.current)
       }, ` +
       `acceptedEpoch ${describeEpochFile(epochFiles?.accepted)}, and the newest txn on disk is 0x${

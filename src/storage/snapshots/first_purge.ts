@@ -33,7 +33,7 @@ export function* computeFirstPurgeDelay(
     logger.warn(
       `Old snapshots and txn logs will be removed in ${
         Math.ceil(inMs / 60_000)
-      } minutes. To keep them set autopurge.purgeInterval=0`,
+      } minutes. To keep them, set autopurge.purgeInterval=0`,
       { files: files.length, keptSnapshots: config.keepSnapshots, first: files[0], last: files.at(-1) },
     );
     return inMs;

@@ -105,7 +105,7 @@ export class SnapshotInput extends FileWindow {
     this.ensureBuffered(sealBytes);
     const { bytes, at, view } = this;
     if (this.longAt(at) !== this.#sum.value) {
-      throw new BadSnapshotError("a checksum does not match its bytes");
+      throw new BadSnapshotError("a checksum does not match the data");
     }
     if (view.getInt32(at + 8) !== 1 || bytes[at + 12] !== slash) {
       throw new BadSnapshotError("a checksum has no end marker");

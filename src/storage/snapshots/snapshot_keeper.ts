@@ -101,7 +101,7 @@ export class SnapshotKeeper {
     const { logger, clock, metrics, tree } = this.#options;
     if (tree.lastProcessedZxid === untrustedZxid) return onEnd(null);
     if (this.#writing !== null) {
-      logger.warn("Snapshot skipped, as the one before it is still being written", {
+      logger.warn("Snapshot skipped, as the previous one is still being written", {
         zxid: `0x${zxidToHex(this.#writing.writer.zxid)}`,
       });
       return onEnd(null);
@@ -113,7 +113,7 @@ export class SnapshotKeeper {
       const { zxid, path: file } = writer;
       if (error !== null) {
         logger.error(
-          "A snapshot could not be written; the next will be tried when it is due, and no log is purged",
+          "A snapshot could not be written; the server will try again when the next one is due, and no log is purged",
           { error: error.code, file },
         );
         return onEnd(null);

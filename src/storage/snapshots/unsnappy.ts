@@ -15,7 +15,7 @@ export function* unsnappy(packed: ByteSource): Generator<Uint8Array, void> {
   while (window.has(4)) {
     const length = window.view.getInt32(window.at);
     if (length < 0 || length > blockBytesMax) {
-      throw new BadSnapshotError(`a snappy block claims ${length} bytes`);
+      throw new BadSnapshotError(`a snappy block has an invalid length of ${length} bytes`);
     }
     window.at += 4;
     if (!window.has(length)) throw new BadSnapshotError("a snappy block is cut short", true);

@@ -111,7 +111,7 @@ describe("a server that starts", () => {
       const clock = new ManualClock();
       const logger = new RecordedLogger();
       const server = await start(disk, [], "10 a", { logger, clock });
-      expect(logger.lines).toEqual([expect.stringContaining("To keep them set autopurge.purgeInterval=0")]);
+      expect(logger.lines).toEqual([expect.stringContaining("To keep them, set autopurge.purgeInterval=0")]);
       const runTo = (ms: number) => {
         while (clock.fireNext(ms));
       };

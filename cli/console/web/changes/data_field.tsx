@@ -73,7 +73,9 @@ export function DataField({ form: owner, before, onChange }: {
         ? formatCounter(bytes)
         : decodeUtf8(bytes);
       if (text === null) return setProblem("These bytes are not text.");
-      if (form === "hex" && bytes.length > hexBytesMax) return setProblem("That is too long to edit in hex.");
+      if (form === "hex" && bytes.length > hexBytesMax) {
+        return setProblem("The data is too long to edit in hex.");
+      }
       setProblem("");
       const next = { ...draft, form, text };
       if (typed === null) setStart(next);

@@ -91,7 +91,7 @@ export function CopyForm({ change: { op, path }, onDone, onRefused }: FormProps<
           <p class="quiet">
             {op === "copy"
               ? "Ephemeral znodes are left out."
-              : "Programs that watch the old path see it deleted. Ephemeral znodes cannot be moved."}
+              : "Clients that watch the old path will see a deletion. Ephemeral znodes cannot be moved."}
           </p>
         </>
       }

@@ -39,7 +39,7 @@ export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<
               <p>
                 They get the data and the ACLs that they had before they were deleted. Ephemeral znodes do not
                 come back.
-                {plan.kept > 0 && ` ${formatInteger(plan.kept)} exist again, and are not changed.`}
+                {plan.kept > 0 && ` ${formatInteger(plan.kept)} already exist and will not be changed.`}
               </p>
             </>
           )}

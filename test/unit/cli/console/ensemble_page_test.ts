@@ -63,8 +63,8 @@ test("the quorum is explained for each state", () => {
       servers: states.map((state, i) => server(i + 1, state)),
       quorum: { voters: states.length, needed: Math.floor(states.length / 2) + 1 },
     });
-  expect(text(["leader", "follower", "follower"])).toEndWith("3 take part: one more may fail.");
-  expect(text(["leader", "down", "follower"])).toEndWith("2 take part: no more may fail.");
+  expect(text(["leader", "follower", "follower"])).toEndWith("3 are active: one more may fail.");
+  expect(text(["leader", "down", "follower"])).toEndWith("2 are active: no more may fail.");
   expect(text(["looking", "down", "down"])).toEndWith("There is no quorum, so no clients are served.");
   const summary = (...servers: ServerView[]) => summarizeEnsemble({ ...nothingKnown, servers });
   expect(summary(server(1, "leader"), server(2, "down"))).toEqual({
@@ -83,7 +83,7 @@ test("a quorum that serves is not denied because the page does not see all of it
   } as const;
   // Apache's list of members seldom has the ports for clients, so that a server may not be found in it.
   const listed = ["leader", "follower", "follower"].map((state, i) => server(i + 1, state, { part: null }));
-  expect(describeQuorum({ ...ensemble, servers: listed })).toEndWith("3 take part: one more may fail.");
+  expect(describeQuorum({ ...ensemble, servers: listed })).toEndWith("3 are active: one more may fail.");
   const alone = { ...ensemble, servers: [server(1, "follower")] };
   expect(describeQuorum(alone)).toContain("There is a quorum, but");
   expect(summarizeEnsemble(alone)).toEqual({ text: "Leader unknown · 1 of 1 serving", tone: "warn" });

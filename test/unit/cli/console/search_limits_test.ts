@@ -49,7 +49,7 @@ describe("a walk within limits", () => {
   test("looks below crowded znodes last", async () => {
     const { seen, end } = await walkAll(crowdedTree(), { visitsMax: 100 });
     expect(seen).toContain("/deep/er/est");
-    expect(end.limit).toBe("it stopped after visiting 100 znodes");
+    expect(end.limit).toBe("the search stopped after visiting 100 znodes");
   });
 
   test("asks no child of a crowded znode that has no grandchildren", async () => {
