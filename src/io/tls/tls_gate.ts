@@ -122,6 +122,12 @@ export class TlsGate {
         done();
         return BunSocket.open(raw, address, port, accept).onRawData(bytes);
       }
+      const onEnd = () =>
+        refuse(
+          peers === undefined
+            ? "the connection closed during the handshake"
+            : "the other server ended the handshake: its log says why",
+        );
       const early: Uint8Array[] = [];
       let earlyBytes = 0;
       tls = upgradeToTls(raw, {
@@ -132,15 +138,11 @@ export class TlsGate {
           early.push(text);
           earlyBytes += text.length;
           if (earlyBytes > earlyBytesMax) refuse("it sent too much before its certificate was checked");
-        }, () =>
-          refuse(
-            peers === undefined
-              ? "the connection closed during the handshake"
-              : "the other server ended the handshake: its log says why",
-          )),
+        }, onEnd),
         socket: {
           ...socketHandlers,
-          handshake: (socket: RawSocket, _success: boolean, error: Error | null) => {
+          handshake: (socket: RawSocket, _success: boolean, error: NodeJS.ErrnoException | null) => {
+            if (error?.code === "ECONNRESET") return onEnd();
             const certificate = readPeerCertificate(socket);
             isQuiet &&= certificate === undefined;
             const judge = (problem: string | undefined) => {

@@ -28,6 +28,8 @@ const lookEveryMs = 1000;
 const revokedLookMs = 2000;
 /** Maximum number of revoked certificates that one log line names. */
 const namesMax = 10;
+/** Matches the errors for a peer without a certificate: the first if none is required, else the second. */
+const missingCertificatePattern = /issuer|PEER_DID_NOT_RETURN_A_CERTIFICATE/;
 
 /** TLS options of Bun's sockets. */
 interface TlsOptions {
@@ -126,7 +128,7 @@ export class TlsIdentity {
    * Decides after the handshake whether the peer of an accepted connection may stay.
    *
    * @param other The peer's name in the returned reason, such as `the client`.
-   * @param error The error of TLS about its certificate.
+   * @param error The error of the handshake, or of the check of the certificate.
    * @returns Why the peer is refused; undefined if it is accepted.
    */
   findPeerProblem(
@@ -134,13 +136,12 @@ export class TlsIdentity {
     certificate: Uint8Array | undefined,
     error: Error | null,
   ): string | undefined {
-    const { clientAuth } = this.#config;
-    if (error === null || clientAuth === "none") return undefined;
+    if (error === null) return undefined;
     if (certificate !== undefined) return describeInvalidCertificate(certificate, error);
-    if (clientAuth === "want" && error.message.includes("issuer")) return undefined;
-    return clientAuth === "need"
+    if (!missingCertificatePattern.test(error.message)) return describeTlsError(error);
+    return this.#config.clientAuth === "need"
       ? `${other} has no certificate, or none that this server accepts`
-      : describeTlsError(error);
+      : undefined;
   }
 
   /**

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { connect as connectTls } from "node:tls";
+import { connect as connectTls, type ConnectionOptions } from "node:tls";
 import { X509Certificate } from "node:crypto";
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,6 +18,7 @@ import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { readSubject } from "../../../src/tls/certificate.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { slowTest } from "../../kit/quick_run.ts";
+import { until } from "../../kit/wait.ts";
 
 const storeOf = (name: string) => new URL(`../tls/stores/${name}`, import.meta.url).pathname;
 const pem = (name: string) => readFileSync(storeOf(name), "utf8");
@@ -118,6 +119,18 @@ describe("a port with TLS", () => {
     const { port, served } = await serveEcho(configOf({ clientAuth: "none", trustStore: undefined }));
     expect(await exchange(port, "hello", client)).toBe("hello");
     expect(served).toEqual([undefined]);
+  });
+
+  test.each(["need", "want", "none"] as const)("with %s logs why a handshake failed", async (clientAuth) => {
+    const readReason = async (options: ConnectionOptions) => {
+      const { port, served, refused } = await serveEcho(configOf({ clientAuth, versions: ["TLSv1.3"] }));
+      connectTls({ port, host: "127.0.0.1", ...client, ...options }).on("error", () => {});
+      await until("the end of the handshake", () => refused.length + served.length > 0);
+      return refused[0]?.reason;
+    };
+    // This client does not trust the server's certificate, and disconnects.
+    expect(await readReason({})).toBe("the connection closed during the handshake");
+    expect(await readReason({ maxVersion: "TLSv1.2" })).toBe("the two sides have no TLS version in common");
   });
 
   test("refuses a client that does not speak TLS, unless both are allowed", async () => {
