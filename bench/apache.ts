@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:apache`: Zoon compared with Apache ZooKeeper on this machine, under each kind of load. */
 import type { Result } from "../cli/bench/result.ts";
-import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
@@ -64,8 +64,8 @@ const about =
   `Compares dist/zoon with Apache ZooKeeper ${apacheVersion}, which it installs if it is missing. ` +
   "Takes about 20 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
 const options = benchCommand("bench:apache", about, ["three", "one", "starts", "memory", "failover"])
-  .option("--rounds <n>", "rounds of each load; an even number", wholeNumberParser(2, 1000), 4)
-  .option("--kills <n>", "leaders that are killed on each side", wholeNumberParser(1, 1000), 5).parse()
+  .option("--rounds <n>", "rounds of each load; an even number", createWholeNumberParser(2, 1000), 4)
+  .option("--kills <n>", "leaders that are killed on each side", createWholeNumberParser(1, 1000), 5).parse()
   .opts();
 
 await runBench("bench:apache", options, async (rig) => {

@@ -3,7 +3,7 @@
  * `npm run bench:failover`: how long no write succeeds after the leader is killed or falls silent, compared
  * with Apache.
  */
-import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { alternate, fillTree, startBench } from "./load.ts";
 import type { Rig } from "./rig.ts";
@@ -57,8 +57,8 @@ if (import.meta.main) {
     "Kills the leader of three under writes, or stops it by SIGSTOP. Zoon and Apache ZooKeeper take turns, with " +
     "the timing of Apache's sample zoo.cfg.";
   const options = benchCommand("bench:failover", about, ["zoon"])
-    .option("--kills <n>", "faults on each side", wholeNumberParser(1, 1000), 20)
-    .option("--znodes <n>", "znodes of 100 bytes in each ensemble", wholeNumberParser(0, 1e7), 0)
+    .option("--kills <n>", "faults on each side", createWholeNumberParser(1, 1000), 20)
+    .option("--znodes <n>", "znodes of 100 bytes in each ensemble", createWholeNumberParser(0, 1e7), 0)
     .option("--silent", "the leader falls silent, and is not killed").parse().opts();
   await runBench("bench:failover", options, async (rig) => {
     const sides = bothSides.filter(([side]) => rig.wants(side));

@@ -3,7 +3,7 @@
 import { cpSync, rmSync } from "node:fs";
 import { readCpuMs } from "../cli/bench/machine.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { connect } from "../mod.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -144,7 +144,7 @@ function snapshotTimes(server: Server): number[] {
 if (import.meta.main) {
   const about = "Fills dist/zoon and Apache ZooKeeper with a million znodes. Measures starts and snapshots.";
   const options = benchCommand("bench:large", about)
-    .option("--rounds <n>", "starts of each kind, and snapshots", wholeNumberParser(1, 1000), 3).parse()
+    .option("--rounds <n>", "starts of each kind, and snapshots", createWholeNumberParser(1, 1000), 3).parse()
     .opts();
   await runBench("bench:large", options, async (rig) => {
     ensureApache(apacheVersion);

@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:locks`: locks and elections of zoon/recipes compared with Curator's. */
 import { resolve } from "node:path";
-import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { javaProgram } from "../test/interop/client_programs.ts";
 import { ensureCurator59 } from "../test/interop/recipe_clients.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -24,7 +24,7 @@ const about =
 const options = benchCommand("bench:locks", about).option(
   "--rounds <n>",
   "rounds of each",
-  wholeNumberParser(1, 1000),
+  createWholeNumberParser(1, 1000),
   5,
 )
   .parse().opts();

@@ -4,7 +4,7 @@
  * The baseline stays 0.6.0: small losses against each previous release would add up unseen.
  */
 import { existsSync } from "node:fs";
-import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { buildRelease } from "../packaging/executable/earlier_release.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
@@ -33,18 +33,23 @@ const options = benchCommand("bench:released", about, ["starts", "loads", "large
   .option(
     "--rounds <n>",
     "rounds of the large tree; each load gets three times as many",
-    wholeNumberParser(1, 1000),
+    createWholeNumberParser(1, 1000),
     3,
   )
   .option(
     "--runs <n>",
     "how often the rounds are run, each time with new processes",
-    wholeNumberParser(1, 1000),
+    createWholeNumberParser(1, 1000),
     1,
   )
-  .option("--servers <n>", "servers under load; more than one are an ensemble", wholeNumberParser(1, 9), 1)
-  .option("--starts <n>", "starts of each program", wholeNumberParser(1, 1000), 15)
-  .option("--kills <n>", "leaders that are killed on each side", wholeNumberParser(1, 1000), 8).parse()
+  .option(
+    "--servers <n>",
+    "servers under load; more than one are an ensemble",
+    createWholeNumberParser(1, 9),
+    1,
+  )
+  .option("--starts <n>", "starts of each program", createWholeNumberParser(1, 1000), 15)
+  .option("--kills <n>", "leaders that are killed on each side", createWholeNumberParser(1, 1000), 8).parse()
   .opts();
 
 await runBench("bench:released", options, async (rig) => {

@@ -3,7 +3,7 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { CertificateFiles } from "../cli/lib/server_files/certificate_files.ts";
 import { freePort } from "../local_ensemble/free_port.ts";
 import { connect } from "../mod.ts";
@@ -20,7 +20,7 @@ const { minutes, only, ...options } = new Command("bun bench/soak.ts")
     "Runs three servers with TLS, and prints up to 12 samples of one of them as JSON. Needs Linux.",
   )
   .option("--binary <file>", "Zoon's executable", binary)
-  .option("--minutes <n>", "length of the run", wholeNumberParser(1, 100_000), 120)
+  .option("--minutes <n>", "length of the run", createWholeNumberParser(1, 100_000), 120)
   .addOption(new Option("--only <load>", "one load alone, at full speed").choices(loads))
   .parse().opts();
 

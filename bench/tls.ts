@@ -2,7 +2,7 @@
 /** `npm run bench:tls`: what mutual TLS costs, compared with Apache ZooKeeper with the same certificates. */
 import { join } from "node:path";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { wholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
 import { CertificateFiles } from "../cli/lib/server_files/certificate_files.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -23,7 +23,7 @@ const about =
 const options = benchCommand("bench:tls", about).option(
   "--rounds <n>",
   "rounds of each load",
-  wholeNumberParser(1, 1000),
+  createWholeNumberParser(1, 1000),
   7,
 ).parse().opts();
 

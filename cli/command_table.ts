@@ -114,7 +114,7 @@ const names = [...Object.values(shown), hidden].flatMap(Object.keys);
  * @param first The first argument of `zoon`.
  * @returns True if it is in the place of a command, but no command has that name.
  */
-export function isUnknown(first = "help"): boolean {
+export function isUnknownCommand(first = "help"): boolean {
   return first !== "help" && !first.startsWith("-") && !names.includes(first);
 }
 

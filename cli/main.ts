@@ -1,6 +1,6 @@
 #!/usr/bin/env bun
 import { addPriority } from "../src/io/process/journal.ts";
-import { changingCommands, isUnknown, loadCommands } from "./command_table.ts";
+import { changingCommands, isUnknownCommand, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./lib/kit/errors.ts";
 import { continueIfOutputFails, hasOutputFailed, printedWarnings, writeErr } from "./lib/kit/output.ts";
 import { failIfUnfinished } from "./lib/kit/process/unfinished.ts";
@@ -14,7 +14,7 @@ process.on("warning", ({ name, message }) => {
 });
 
 /** @returns The arguments, prefixed with the equivalent command if zoon was run as a ZooKeeper script. */
-async function readWords(calledAs: string, given: readonly string[]): Promise<string[]> {
+async function resolveArguments(calledAs: string, given: readonly string[]): Promise<string[]> {
   if (given[0] === scriptFlag && given.length > 1) return translateScriptCall(given[1], given.slice(2));
   if (!sourcesEnvFiles(calledAs)) return translateScriptCall(calledAs, given);
   return translateScriptCall(
@@ -25,15 +25,15 @@ async function readWords(calledAs: string, given: readonly string[]): Promise<st
 
 /** Rewrites `help PAGE` to the guide command. @returns Any other arguments unchanged. */
 async function routeHelp(words: string[]): Promise<string[]> {
-  if (words[0] !== "help" || !isUnknown(words[1])) return words;
-  return (await import("./setup/guide/command.ts")).toGuideCall(words.slice(1)) ?? words;
+  if (words[0] !== "help" || !isUnknownCommand(words[1])) return words;
+  return (await import("./setup/guide/command.ts")).toGuideArguments(words.slice(1)) ?? words;
 }
 
 async function main(): Promise<void> {
-  const words = await routeHelp(await readWords(process.argv0, process.argv.slice(2)));
+  const words = await routeHelp(await resolveArguments(process.argv0, process.argv.slice(2)));
   if (changingCommands.has(words[0])) continueIfOutputFails();
   const { groups, hidden } = await loadCommands(words[0]);
-  const advice = isUnknown(words[0])
+  const advice = isUnknownCommand(words[0])
     ? (await import("./first_guesses.ts")).adviseOnUnknownCommand(words)
     : null;
   if (advice !== null) {

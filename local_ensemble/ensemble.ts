@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { connect, type ZooKeeper } from "../mod.ts";
 import { actAsBun } from "../src/io/bun_runtime.ts";
 import { SystemClock } from "../src/io/system_clock.ts";
-import { findZoonExecutables, zoonCommand } from "../src/io/zoon_program.ts";
+import { findZoonExecutables, resolveZoonCommand } from "../src/io/zoon_program.ts";
 import { fsyncDelayMs } from "./fsync_delay.ts";
 import type {
   KeptServerPlace,
@@ -122,7 +122,10 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
   }
   const own = Object.keys(config).find((key) => ownKeys.test(key));
   if (own !== undefined) throw new RangeError(`"${own}" is set by startEnsemble() itself`);
-  const command = await zoonCommand((message) => process.stderr.write(`${message}\n`), findZoonExecutables());
+  const command = await resolveZoonCommand(
+    (message) => process.stderr.write(`${message}\n`),
+    findZoonExecutables(),
+  );
   const supervisor = new SupervisorProcess(command[0]);
   try {
     const text = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, String(value)]));

@@ -22,7 +22,7 @@ export async function freePort(): Promise<number> {
   const perBlock = blockSize - 1;
   for (let attempt = 0; attempt < blocksMax * perBlock; attempt++) {
     const next = portsGiven++ % (blocksMax * perBlock);
-    const block = await (blocks[Math.floor(next / perBlock)] ??= takeBlock());
+    const block = await (blocks[Math.floor(next / perBlock)] ??= reserveNextBlock());
     const port = block + 1 + next % perBlock;
     if (await isPortFree(port)) return port;
   }
@@ -61,7 +61,7 @@ export async function reserveBlocks(
   return undefined;
 }
 
-async function takeBlock(): Promise<number> {
+async function reserveNextBlock(): Promise<number> {
   const port = await reserveBlocks(1);
   if (port !== undefined) return port;
   const lastPort = firstPort + blocksInAll * blockSize - 1;

@@ -79,7 +79,9 @@ async function waitUntilReady(server: LocalServer): Promise<void> {
   throw new Error([`server ${server.id} did not start:`, ...lastLines].join("\n"));
 }
 
-async function executeOrder({ action, server: id, delayMs = 0 }: SupervisorOrder): Promise<SupervisorAnswer> {
+async function performAction(
+  { action, server: id, delayMs = 0 }: SupervisorOrder,
+): Promise<SupervisorAnswer> {
   if (action === "leader") return { leader: (await ensemble.leader(listReachableServers()))?.id ?? null };
   const server = ensemble.member(id);
   switch (action) {
@@ -150,7 +152,7 @@ const input = createInterface({ input: process.stdin });
 input.on("line", (line) => {
   const number = count++;
   const message = JSON.parse(line);
-  const done = number === 0 ? start(message) : executeOrder(message);
+  const done = number === 0 ? start(message) : performAction(message);
   done.then(
     (content) => answer(number, content),
     (error: unknown) => answer(number, { problem: error instanceof Error ? error.message : String(error) }),

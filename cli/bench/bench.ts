@@ -48,7 +48,7 @@ export class Bench {
   readonly target: Target;
   /** What each server reported about itself before the first load. */
   facts: ServerFacts[] = [];
-  /** All trees not yet deleted. `#treesByShape` has the reusable ones, keyed by {@link describeShape}. */
+  /** All trees not yet deleted. `#treesByShape` has the reusable ones, keyed by {@link buildTreeKey}. */
   readonly #trees = new Set<BenchTree>();
   readonly #treesByShape = new Map<string, BenchTree>();
   readonly #written = new Written();
@@ -122,17 +122,17 @@ export class Bench {
   /** Creates the znodes of a load, unless an earlier load's znodes can be reused. @throws {CliError} */
   async prepare(load: LoadPlan): Promise<BenchTree> {
     const { hosts, servers } = this.target;
-    const known = this.#treesByShape.get(describeShape(load));
+    const known = this.#treesByShape.get(buildTreeKey(load));
     if (known !== undefined) return known;
     const tree = new BenchTree(hosts, load, this.#written);
     this.#live.beginStep("preparing");
     try {
       await tree.create();
       this.#trees.add(tree);
-      if (this.#trees.size === 1) this.#otherTrees = await mentionOtherTrees(tree);
+      if (this.#trees.size === 1) this.#otherTrees = await warnAboutOtherRuns(tree);
       const showPart = (part: number) => this.#live.beginStep(`preparing ${Math.floor(100 * part)} %`);
       await tree.fill(this.#interruption.signal, showPart);
-      this.#treesByShape.set(describeShape(load), tree);
+      this.#treesByShape.set(buildTreeKey(load), tree);
       if (this.facts.length === 0) this.facts = await Promise.all(servers.map(fetchServerFacts));
       this.#pids = await findLocalProcesses(servers.filter((_, at) => this.facts[at].problem === undefined));
     } catch (error) {
@@ -147,7 +147,7 @@ export class Bench {
 
   /** Makes the next load of this kind create new znodes. */
   retireTree(load: LoadPlan): void {
-    this.#treesByShape.delete(describeShape(load));
+    this.#treesByShape.delete(buildTreeKey(load));
   }
 
   /** Deletes the znodes, unless the servers are temporary. @returns An error for each tree that is left. */
@@ -162,11 +162,11 @@ export class Bench {
 }
 
 /** @returns A key that is the same for loads that can share their znodes. */
-function describeShape({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): string {
+function buildTreeKey({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): string {
   return [keyCount, valueBytesMin, valueBytesMax].join();
 }
 
-async function mentionOtherTrees(tree: BenchTree): Promise<string[]> {
+async function warnAboutOtherRuns(tree: BenchTree): Promise<string[]> {
   const others = (await tree.listSiblings()).filter(({ path }) => !BenchTree.ownPaths.has(path));
   for (const { path, createdMs } of others) {
     const age = formatDuration(Math.max(0, Date.now() - createdMs));

@@ -7,7 +7,7 @@ import {
   isDifferent,
   mayBeCatchingUp,
 } from "./estimates.ts";
-import { nameRequests } from "./goal.ts";
+import { pluralizeOperations } from "./goal.ts";
 import { causesFsyncs } from "./load/operations.ts";
 import { appendVerb } from "./report/names.ts";
 import { formatRatio } from "./report/numbers.ts";
@@ -198,7 +198,7 @@ function comparePair(
   });
   if (estimates.length === 0) return null;
   const shown = chooseHeadlineEstimate(selectDecisiveEstimates(estimates));
-  const requests = nameRequests(shown.operation === "all" ? names : [shown.operation]);
+  const requests = pluralizeOperations(shown.operation === "all" ? names : [shown.operation]);
   const describe = isDifferent(shown) ? describeDifference : describeTie;
   const text = describe(shown, sides.map(({ name }) => name), requests);
   const slower = toSlowdown(shown.ratio, shown.figure);
@@ -279,7 +279,7 @@ function readSeries(result: SavedResult, figure: Method["figure"], operation = "
 }
 
 /** @returns The lower and upper bound of B's slowdown. */
-function boundSlowdown({ low, high, figure }: FigureEstimate): number[] {
+function computeSlowdownBounds({ low, high, figure }: FigureEstimate): number[] {
   return (isDurationFigure(figure) ? [low, high] : [high, low]).map((ratio) => toSlowdown(ratio, figure));
 }
 
@@ -320,10 +320,10 @@ function toSlowdown(ratio: number, figure: Method["figure"]): number {
 /** @returns Whether B is slower than A by more than `share`; null if the interval is too wide to tell. */
 export function isSlowerBy({ estimates }: Verdict, share: number): boolean | null {
   const judged = selectDecisiveEstimates(estimates);
-  if (judged.some((each) => boundSlowdown(each)[0] > share)) return true;
+  if (judged.some((each) => computeSlowdownBounds(each)[0] > share)) return true;
   // A rare operation has a wide confidence interval, which alone must not prevent a PASS.
   const slowdowns = [
-    boundSlowdown(judged[0])[1],
+    computeSlowdownBounds(judged[0])[1],
     ...judged.map(({ ratio, figure }) => toSlowdown(ratio, figure)),
   ];
   return slowdowns.some((slowdown) => slowdown > share) ? null : false;

@@ -280,8 +280,8 @@ export class Faults {
     const events = this.#events.map((event) => {
       const nextMs = this.#events.find(({ atMs }) => atMs > event.atMs + togetherMs)?.atMs ?? Infinity;
       const span = [onMachine(event.atMs), onMachine(nextMs)] as const;
-      const writeSilence = outcome.longestWriteSilence(...span);
-      const silenceMs = Math.round(outcome.longestSilence(...span).ms);
+      const writeSilence = outcome.measureLongestWriteSilence(...span);
+      const silenceMs = Math.round(outcome.measureLongestSilence(...span).ms);
       const longestWaitMs = Math.round(outcome.longestWaitMs(event.atMs, nextMs));
       return {
         ...event,

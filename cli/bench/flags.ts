@@ -4,7 +4,7 @@
  */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
-import { createMillisecondsParser, parseDurationFlag, wholeNumberParser } from "../lib/kit/flags.ts";
+import { createMillisecondsParser, createWholeNumberParser, parseDurationFlag } from "../lib/kit/flags.ts";
 import { votersMax } from "../lib/servers/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
 
@@ -20,7 +20,7 @@ export const rateMax = 10_000_000;
 export const checkRates = { s: 1_100, m: 11_000, l: 55_000 };
 
 /** Parses a size or range in bytes: `100`, `4k` or `0-4k`. k, KB and KiB all mean 1024. */
-export function range(text: string): SizeRange {
+export function parseSizeRange(text: string): SizeRange {
   const [min, max = min] = text.split("-", 2).map(parseValueSize);
   if (min < 0 || max < min || max > sizeMax || text.split("-").length > 2) {
     throw new InvalidArgumentError(`Expected a size such as 100, 4k or 0-4k, and at most ${sizeMax} bytes.`);
@@ -35,7 +35,7 @@ function parseValueSize(text: string): number {
 }
 
 /** @returns A parser of whole numbers from 1 to `max`, such as `500`, `2.5k` or `1m`; k means 1000. */
-export function count(max: number): (text: string) => number {
+export function createCountParser(max: number): (text: string) => number {
   return (text) => {
     const [, digits, unit] = /^([0-9]{1,15}(?:\.[0-9]{1,3})?)([km]?)$/i.exec(text) ?? [];
     const value = Number(`${digits}e${{ k: 3, m: 6 }[unit?.toLowerCase()] ?? 0}`);
@@ -50,7 +50,7 @@ export function count(max: number): (text: string) => number {
 export type List<T> = readonly T[] & { readonly typed?: readonly string[] };
 
 /** @returns A parser of one value or a comma-separated list. */
-export function list<T>(read: (text: string) => T): (text: string) => List<T> {
+export function createListParser<T>(read: (text: string) => T): (text: string) => List<T> {
   return (text) => {
     const typed = text.split(",").map((each) => each.trim());
     if (typed.length > 1 && typed.some((each) => /^0\d/.test(each))) {
@@ -62,43 +62,43 @@ export function list<T>(read: (text: string) => T): (text: string) => List<T> {
   };
 }
 
-export function serverCount(text: string): number {
-  if (/^\d*$/.test(text)) return wholeNumberParser(1, votersMax)(text);
+export function parseServerCount(text: string): number {
+  if (/^\d*$/.test(text)) return createWholeNumberParser(1, votersMax)(text);
   throw new InvalidArgumentError("Expected the number of servers to start. Name running servers with -s.");
 }
 
 /**
  * Parses a delay such as `0` or `2ms`. It must be whole milliseconds, the resolution of the servers' timers.
  */
-export function fsyncDelay(text: string): number {
+export function parseFsyncDelay(text: string): number {
   if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("Expected a whole number of milliseconds.");
   return /^0(m?s)?$/.test(text) ? 0 : createMillisecondsParser(fsyncDelayMs.max)(text);
 }
 
 /** Parses a zoo.cfg key and the values to compare, such as `forceSync=yes,no`. */
-export function vary(text: string, earlier?: unknown): { key: string; values: readonly string[] } {
+export function parseVaryFlag(text: string, earlier?: unknown): { key: string; values: readonly string[] } {
   if (earlier !== undefined) {
     throw new InvalidArgumentError("A run can vary only one key. Use --set for the others.");
   }
   const [, key, values] = /^ *([\w.]+) *=(.*,.*)$/.exec(text) ?? [];
-  if (key !== undefined) return { key, values: list(String)(values) };
+  if (key !== undefined) return { key, values: createListParser(String)(values) };
   throw new InvalidArgumentError("Expected a zoo.cfg key and two or more values, such as forceSync=yes,no.");
 }
 
-export function mix(text: string): readonly MixPart[] {
+export function parseMixFlag(text: string): readonly MixPart[] {
   const parsed = parseMix(text);
   if (typeof parsed === "string") throw new InvalidArgumentError(parsed);
   return parsed;
 }
 
-export function part(text: string): number {
+export function parseFraction(text: string): number {
   const value = /^[0-9]*\.?[0-9]+$/.test(text) ? Number(text) : -1;
   if (value < 0 || value > 1) throw new InvalidArgumentError("Expected a number from 0 to 1.");
   return value;
 }
 
 /** Parses a percentage into a fraction: `10%` is 0.1. */
-export function percent(text: string): number {
+export function parsePercentFlag(text: string): number {
   const [, digits] = /^([0-9]{1,2}(?:\.[0-9]+)?) ?%$/.exec(text) ?? [];
   if (digits === undefined) throw new InvalidArgumentError("Expected a percentage below 100, such as 10%.");
   return Number(digits) / 100;
@@ -122,7 +122,7 @@ const unitsMs: Readonly<Record<string, number>> = { us: 0.001, µs: 0.001, ms: 1
 /**
  * Parses `p99<5ms` or `set:p99.9<=20ms,max<1s`, and appends it to the conditions of earlier `--goal` flags.
  */
-export function goal(text: string, earlier: readonly Condition[] = []): readonly Condition[] {
+export function parseGoalFlag(text: string, earlier: readonly Condition[] = []): readonly Condition[] {
   const pattern =
     /^(?:([a-z-]+):)?(?:p(\d\d?(?:\.\d{1,4})?|999)|(max|mean|deviation))<(=?)(\d*\.?\d+)(us|µs|ms|s)$/;
   const conditions = text.replaceAll(" ", "").split(",").map((each): Condition => {
@@ -158,7 +158,7 @@ export interface Fault {
  * Reads `pause:leader@3s`, `kill:2@3s+1s`, `slow=300ms:1@3s` or `run:COMMAND@3s`, and adds it to the faults
  * of earlier flags.
  */
-export function fault(text: string, earlier: readonly Fault[] = []): readonly Fault[] {
+export function parseFaultFlag(text: string, earlier: readonly Fault[] = []): readonly Fault[] {
   const [, what, subject, at, length] =
     /^(kill|stop|pause|cut|slow(?:=[^:]+)?):(leader|follower|observer|\d+)@([^@+]+)(?:\+(.+))?$/.exec(text) ??
       /^(run):(\s*\S.*)@([^@+]+)$/s.exec(text) ?? [];

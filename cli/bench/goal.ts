@@ -35,7 +35,7 @@ export function appliesToOperation({ subject }: Condition, operation: OperationN
  * @param faults Those of each round. A fault is expected to break connections: the requests that are lost
  *   with them count with their wait, but not as failures. Sessions must survive.
  */
-export function judge(
+export function judgeAgainstGoal(
   outcome: Outcome,
   { conditions, rateMin = keptShare }: Goal,
   faults: readonly { readonly phases: readonly PhaseFigures[] }[] = [],
@@ -97,12 +97,12 @@ function judgeLatency(outcome: Outcome, condition: Condition) {
     ? "not known"
     : `${isWithin(Number(brief)) === passed ? brief : roundToThousandths(ms)} ms`;
   const limit = `and must be ${mayEqual ? "at most" : "below"} ${roundToThousandths(limitMs)} ms`;
-  const of = subject === "all" ? "" : ` of ${nameRequests([subject])}`;
+  const of = subject === "all" ? "" : ` of ${pluralizeOperations([subject])}`;
   return { passed, text: `The ${name}${of} is ${value}, ${limit}` };
 }
 
 /** @returns `sets`, `exists requests` for an operation without a plural, or `requests` for several. */
-export function nameRequests([operation, ...others]: readonly string[]): string {
+export function pluralizeOperations([operation, ...others]: readonly string[]): string {
   if (others.length > 0) return "requests";
   if (isLock(operation)) return "hand-overs";
   return `${operation}${/^(exists|children|create-ephemeral|watch)$/.test(operation) ? " request" : ""}s`;
@@ -138,7 +138,7 @@ export interface Found {
  *
  * @param probe Runs a rate. Undefined ends the search.
  */
-export async function findRate(
+export async function findHighestRate(
   probe: (rate: number) => Promise<{ readonly passed: boolean; readonly reached: number } | undefined>,
 ): Promise<Found> {
   let low = 0;

@@ -1,23 +1,23 @@
 /** The flags of `zoon bench`. `flags.ts` reads their values. */
 import { Option } from "@commander-js/extra-typings";
-import { collect, parseDurationFlag, wholeNumberParser } from "../lib/kit/flags.ts";
+import { collect, createWholeNumberParser, parseDurationFlag } from "../lib/kit/flags.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
 import { basePortMax, observersMax } from "../lib/servers/ensemble_limits.ts";
 import { CommandWithHints } from "./first_guesses.ts";
 import {
-  count,
-  fault,
-  fsyncDelay,
-  goal,
-  list,
-  mix,
-  part,
-  percent,
-  range,
+  createCountParser,
+  createListParser,
+  parseFaultFlag,
+  parseFraction,
+  parseFsyncDelay,
+  parseGoalFlag,
+  parseMixFlag,
+  parsePercentFlag,
+  parseServerCount,
+  parseSizeRange,
+  parseVaryFlag,
   rateMax,
-  serverCount,
-  vary,
 } from "./flags.ts";
 import { connectionsMax, keyCountMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
@@ -26,7 +26,7 @@ export const serverOption = () =>
   new Option("-s, --server <hosts>", "servers to benchmark: host:port,host:port…/chroot");
 export const serversOption = () =>
   new Option("--servers <n>", "start a temporary ensemble of this size, and benchmark it").argParser(
-    list(serverCount),
+    createListParser(parseServerCount),
   ).conflicts("server");
 export const jsonOption = () => new Option("--json", "print one JSON object").conflicts(["csv", "markdown"]);
 export const markdownOption = () => new Option("--markdown", "print the report in Markdown").conflicts("csv");
@@ -37,7 +37,7 @@ export const slowerOption = () =>
     "--fail-if-slower <percent>",
     "exit with 1 if a variant is this much slower than the first, such as 10%; with 3 if the result is inconclusive",
   )
-    .argParser(percent);
+    .argParser(parsePercentFlag);
 
 export type BenchFlags = Readonly<ReturnType<ReturnType<typeof defineFlags>["opts"]>>;
 
@@ -51,7 +51,7 @@ export function defineFlags() {
     .option(
       "--goal <limits>",
       "find the highest rate that meets these limits, such as 'p99<5ms'; with --rate, only check them",
-      goal,
+      parseGoalFlag,
     )
     .option(
       "--against <hosts>",
@@ -60,13 +60,13 @@ export function defineFlags() {
     .option(
       "--rounds <n>",
       "runs of each load (default: 1; to compare values, up to 10 within --duration; with --against, 3 to 30)",
-      wholeNumberParser(1, 1000),
+      createWholeNumberParser(1, 1000),
     )
     .addOption(slowerOption())
     .option(
       "--fault <fault>",
       "kill, stop, pause, cut or slow a server, as in pause:leader@3s+2s, or 'run:COMMAND@3s'; may be repeated",
-      fault,
+      parseFaultFlag,
     )
     .option("--kill-leader", "kill the leader halfway through the run")
     .optionsGroup("Local servers (a list such as 3,5 compares its values):")
@@ -74,15 +74,19 @@ export function defineFlags() {
     .option(
       "--observers <n>",
       "add non-voting servers (default: 0)",
-      list(wholeNumberParser(0, observersMax)),
+      createListParser(createWholeNumberParser(0, observersMax)),
     )
-    .option("--fsync-delay <time>", "add this delay to each fsync, such as 2ms", list(fsyncDelay))
+    .option(
+      "--fsync-delay <time>",
+      "add this delay to each fsync, such as 2ms",
+      createListParser(parseFsyncDelay),
+    )
     .option("--set <key=value>", "set a zoo.cfg key; may be repeated", collect)
-    .option("--vary <key=values>", "compare values of a zoo.cfg key, such as forceSync=yes,no", vary)
+    .option("--vary <key=values>", "compare values of a zoo.cfg key, such as forceSync=yes,no", parseVaryFlag)
     .option(
       "--base-port <port>",
       "first client port (default: free ports)",
-      wholeNumberParser(0, basePortMax),
+      createWholeNumberParser(0, basePortMax),
     )
     .option(
       "--data-dir <dir>",
@@ -93,32 +97,44 @@ export function defineFlags() {
       new Option(
         "--mix <parts>",
         `weights of operations (default: get=10,set=1): ${operationNames.join(", ")}`,
-      ).argParser(mix)
+      ).argParser(parseMixFlag)
         .conflicts("readRatio"),
     )
-    .option("--read-ratio <part>", "only get and set, with this share of gets, from 0 to 1", part)
-    .option("--value-size <bytes>", "size of the data, fixed or a range (default: 100)", list(range))
-    .option("--keys <n>", "znodes to read and set (default: 1000)", list(count(keyCountMax)))
+    .option("--read-ratio <part>", "only get and set, with this share of gets, from 0 to 1", parseFraction)
+    .option(
+      "--value-size <bytes>",
+      "size of the data, fixed or a range (default: 100)",
+      createListParser(parseSizeRange),
+    )
+    .option(
+      "--keys <n>",
+      "znodes to read and set (default: 1000)",
+      createListParser(createCountParser(keyCountMax)),
+    )
     .addOption(
       new Option("--distribution <name>", "how znodes are chosen (default: uniform)").choices(
         ["uniform", "zipf"] as const,
       ),
     )
-    .option("--depth <n>", "levels of directories above these znodes (default: 1)", wholeNumberParser(1, 50))
+    .option(
+      "--depth <n>",
+      "levels of directories above these znodes (default: 1)",
+      createWholeNumberParser(1, 50),
+    )
     .option(
       "--connections <n>",
       "sessions, spread over the servers (default: 50)",
-      list(count(connectionsMax)),
+      createListParser(createCountParser(connectionsMax)),
     )
     .option(
       "--in-flight <n>",
       "requests in flight per connection (default: 1; with --goal as needed)",
-      list(count(10_000)),
+      createListParser(createCountParser(10_000)),
     )
     .option(
       "--rate <n>",
       "requests per second on a fixed schedule (default: closed loop)",
-      list(count(rateMax)),
+      createListParser(createCountParser(rateMax)),
     )
     .option(
       "--duration <time>",
@@ -126,18 +142,23 @@ export function defineFlags() {
       parseDurationFlag,
     )
     .addOption(
-      new Option("--ops <n>", "measure this number of requests instead").argParser(count(1e12)).conflicts(
-        "duration",
-      ),
+      new Option("--ops <n>", "measure this number of requests instead").argParser(createCountParser(1e12))
+        .conflicts(
+          "duration",
+        ),
     )
     .option(
       "--warmup <time>",
       "how long to run the load before measuring (default: 1s; 500ms in a search)",
       parseDurationFlag,
     )
-    .option("--workers <n>", "processes that generate the load (default: 1)", wholeNumberParser(1, 64))
+    .option("--workers <n>", "processes that generate the load (default: 1)", createWholeNumberParser(1, 64))
     .option("--session-timeout <time>", "session timeout to request (default: 10s)", parseDurationFlag)
-    .option("--seed <n>", "seed of the random choices (default: random)", wholeNumberParser(0, 2 ** 32 - 1))
+    .option(
+      "--seed <n>",
+      "seed of the random choices (default: random)",
+      createWholeNumberParser(0, 2 ** 32 - 1),
+    )
     .optionsGroup("Output:")
     .addOption(jsonOption())
     .option("--csv", "print a line for each operation")

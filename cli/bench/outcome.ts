@@ -131,7 +131,7 @@ export class Outcome {
    * @returns The longest time in which a request waited, and no connection had a success. The limits are
    *   those of {@link findLongestSilence}.
    */
-  longestSilence(fromMs?: number, toMs?: number): Silence {
+  measureLongestSilence(fromMs?: number, toMs?: number): Silence {
     const all = this.ends.map(({ silences }) => silences);
     // In a closed loop some request is always waiting.
     const waits = this.load.rate === null ? all : this.ends.map(({ waits }) => waits);
@@ -139,13 +139,13 @@ export class Outcome {
   }
 
   /** The longest time without a successful write; null if the mix has no writes. */
-  longestWriteSilence(fromMs?: number, toMs?: number): Silence | null {
+  measureLongestWriteSilence(fromMs?: number, toMs?: number): Silence | null {
     const all = this.ends.flatMap(({ writeSilences }) => writeSilences === null ? [] : [writeSilences]);
     if (all.length === 0) return null;
     const waits = this.ends.map(({ writeWaits }) => writeWaits);
     if (this.load.rate === null) {
       // While a closed loop is stalled, its next writes wait behind the reads in flight.
-      const standstill = this.longestSilence(fromMs, toMs);
+      const standstill = this.measureLongestSilence(fromMs, toMs);
       waits.push([standstill.fromMs, standstill.fromMs + standstill.ms]);
     }
     return findLongestSilence(all, waits, fromMs, toMs);

@@ -3,7 +3,7 @@ import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { BenchFlags } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
-import { type Fault, fault, type List } from "./flags.ts";
+import { type Fault, type List, parseFaultFlag } from "./flags.ts";
 import { appliesToOperation, chooseInFlight, type Goal } from "./goal.ts";
 import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
@@ -90,7 +90,9 @@ export function readQuestion(flags: BenchFlags): Question {
       ...ensemble && { ensemble },
     };
   });
-  const faults = flags.killLeader ? fault(`kill:leader@${Math.ceil(durationMs / 2)}ms`) : flags.fault ?? [];
+  const faults = flags.killLeader
+    ? parseFaultFlag(`kill:leader@${Math.ceil(durationMs / 2)}ms`)
+    : flags.fault ?? [];
   for (const load of loads) checkLoad(load, flags);
   const variants = against === undefined
     ? loads.map((load, at) => ({ load, label: labels[at] }))
@@ -106,13 +108,13 @@ export function readQuestion(flags: BenchFlags): Question {
     slowerMax: flags.failIfSlower,
     rounds: chooseRounds(flags, variants, figure),
     remarks: lists.flatMap(({ flag, labels }) =>
-      remarkOnCommas(vary ? `${vary.key}=` : `--${flag} `, labels)
+      warnIfThousandsSeparator(vary ? `${vary.key}=` : `--${flag} `, labels)
     ),
   };
 }
 
 /** Warns if a list looks like one number, such as 4,500. @param prefix The text before the values. */
-function remarkOnCommas(prefix: string, labels: readonly string[]): string[] {
+function warnIfThousandsSeparator(prefix: string, labels: readonly string[]): string[] {
   if (!/^[1-9]\d{0,2}(,\d{3})+(ms)?$/.test(labels.join())) return [];
   const list = `${prefix}${labels.join()} is a list of ${joinWords(labels)}`;
   return [`${list}. For one value, write ${labels.join("")}.`];

@@ -45,7 +45,7 @@ export type Result = ReturnType<typeof buildResult> & RoundFigures;
 export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const all = outcome.mergeTallies();
   const generatorCpu = outcome.findMax(({ cpuShare }) => cpuShare);
-  const writeSilence = outcome.longestWriteSilence();
+  const writeSilence = outcome.measureLongestWriteSilence();
   const counts = all.latenciesUs.countValuesBetween([0, ...edges.slice(0, -1)]);
   const figures = {
     measuredMs: roundToThousandths(outcome.measuredMs),
@@ -73,7 +73,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
           outcome.sum((end) => end.watchEvents) / Math.max(1, all.done),
         ),
       },
-    longestSilenceMs: roundToThousandths(outcome.longestSilence().ms),
+    longestSilenceMs: roundToThousandths(outcome.measureLongestSilence().ms),
     longestWriteSilenceMs: writeSilence === null ? null : roundToThousandths(writeSilence.ms),
     /**
      * Distinguishes these latencies from those of earlier releases, which under `--rate` included the bench's
@@ -145,7 +145,7 @@ function findProblem(outcome: Outcome, all: Tally): string | null {
 function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   const remarks: string[] = [];
   const { rate, inFlight } = outcome.load;
-  const { fromMs, ms } = outcome.longestSilence();
+  const { fromMs, ms } = outcome.measureLongestSilence();
   // Do not report an outage if a stall of the load generator itself explains it.
   if (ms >= computeOutageThresholdMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
     const from = formatSeconds(Math.max(0, fromMs - outcome.ends[0].beganMs));

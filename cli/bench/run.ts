@@ -17,7 +17,7 @@ import type { BenchFlags } from "./options.ts";
 import { chooseNextStep } from "./comparison.ts";
 import { type Decision, exitCodes } from "./decision.ts";
 import { Faults, type LocalEnsemble } from "./faults.ts";
-import { chooseInFlight, findRate, judge } from "./goal.ts";
+import { chooseInFlight, findHighestRate, judgeAgainstGoal } from "./goal.ts";
 import { Interruption } from "./interruption.ts";
 import type { EnsemblePlan, LoadPlan } from "./load/plan.ts";
 import { planRound, type Question, readQuestion, type Variant } from "./question.ts";
@@ -36,7 +36,7 @@ import { findSearchMaxMs, RunClock } from "./time_left.ts";
 /** A preset of `zoon bench`, with its own variants, rounds and output formats. */
 export interface Preset {
   readonly question: Question;
-  formats(report: Report, presentation: Presentation): Parameters<typeof writeReport>[2];
+  buildFormats(report: Report, presentation: Presentation): Parameters<typeof writeReport>[2];
 }
 
 /**
@@ -61,7 +61,7 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
     if (hasRounds || (errors.length === 0 && entries.length === question.variants.length)) {
       const { report, sides } = buildReport(entries, question, { stopped, hasFailover: flags.killLeader });
       const presentation = present(sides, question, report);
-      const formats = preset?.formats(report, presentation) ?? { json: report, csv: formatCsv(report) };
+      const formats = preset?.buildFormats(report, presentation) ?? { json: report, csv: formatCsv(report) };
       writeReport(flags, presentation, formats);
       decision = presentation.decision;
     }
@@ -246,7 +246,7 @@ class Run {
     const endMs = performance.now() + findSearchMaxMs(load);
     const steps: Measurement[] = [];
     let stepMs = 0;
-    const found = await findRate(async (rate) => {
+    const found = await findHighestRate(async (rate) => {
       const beganMs = performance.now();
       if (beganMs + stepMs > endMs) return undefined;
       const inFlight = flags.inFlight ? load.inFlight : chooseInFlight(goal, rate, load.connections);
@@ -257,7 +257,7 @@ class Run {
       if (step !== undefined) steps.push(step);
       if (step === undefined || bench.stopped) return undefined;
       stepMs = performance.now() - beganMs;
-      const { passed } = judge(step.outcome, goal);
+      const { passed } = judgeAgainstGoal(step.outcome, goal);
       const { opsPerSecond, p50Ms, p99Ms } = step.result.all;
       const [p50, p99] = [p50Ms, p99Ms].map((ms) => formatMilliseconds(ms).padStart(5));
       const figures = `${formatInteger(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms`;

@@ -1,6 +1,6 @@
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { BenchFlags } from "./options.ts";
-import { checkRates, goal } from "./flags.ts";
+import { checkRates, parseGoalFlag } from "./flags.ts";
 import { readQuestion } from "./question.ts";
 import { describeLength } from "./report/presentation.ts";
 import { runBench } from "./run.ts";
@@ -26,7 +26,7 @@ export function runCheck(
   if ((flags.servers?.length ?? 0) > 1) throw wrongUsage("check takes one value of --servers, not a list");
   const profile = { ...common, rate: checkRates[flags.load] };
   const { connections, keys, valueBytes, rate, rateMin } = profile;
-  const conditions = goal(
+  const conditions = parseGoalFlag(
     `read:p99<=${profile.readP99MaxMs}ms,write:p99<=${profile.writeP99MaxMs}ms,` +
       `max<=${profile.slowestMaxMs}ms,deviation<=${profile.deviationMaxMs}ms`,
   );
@@ -35,7 +35,7 @@ export function runCheck(
   const load = { connections: [connections], keys: [keys], valueSize, rate: [rate], inFlight: [1000] };
   return runBench(flags, {
     question: { ...readQuestion({ ...flags, ...load }), goal: { conditions, rateMin } },
-    formats(report, presentation) {
+    buildFormats(report, presentation) {
       const [{ hosts }] = report.clusters;
       const result = report.results.at(0);
       const head = `${hosts}: get=10,set=1; ${rate}/s over ${connections} connections; ${

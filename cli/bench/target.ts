@@ -1,7 +1,7 @@
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { deduplicateServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
 import { examineServer } from "../lib/servers/server_evidence.ts";
-import { ratesBetween } from "../lib/servers/server_rates.ts";
+import { computeServerRates } from "../lib/servers/server_rates.ts";
 import { medianOf, roundToThousandths } from "./statistics.ts";
 
 /** The ensemble under test. */
@@ -66,7 +66,7 @@ export async function watchFsyncs(servers: readonly ServerAddress[]) {
   const ask = () => Promise.all(servers.map((server) => examineServer(server, timeoutMs, ["mntr"])));
   const before = await ask();
   return async (): Promise<number | undefined> => {
-    const means = (await ask()).flatMap((now, at) => ratesBetween(before[at], now, 0).fsyncMs ?? []);
+    const means = (await ask()).flatMap((now, at) => computeServerRates(before[at], now, 0).fsyncMs ?? []);
     return means.length === 0 ? undefined : roundToThousandths(medianOf(means));
   };
 }

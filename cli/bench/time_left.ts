@@ -53,7 +53,7 @@ export class RunClock {
   }
 
   endTurn(): void {
-    this.#extrasMs.push(this.#now() - this.#turnBeganMs - this.#planMs(this.#turn));
+    this.#extrasMs.push(this.#now() - this.#turnBeganMs - this.#computePlannedMs(this.#turn));
     this.#turnBeganMs = this.#now();
     this.#requests = 0;
   }
@@ -70,7 +70,7 @@ export class RunClock {
       for (let turn = this.#turn + 1; turn < roundCount * variants.length; turn++) ms += turnMs(turn);
       return this.#turn < roundCount * variants.length ? ms : 0;
     };
-    const turnMs = (turn: number) => this.#planMs(turn) + (isSearch ? 0 : extraMs);
+    const turnMs = (turn: number) => this.#computePlannedMs(turn) + (isSearch ? 0 : extraMs);
     const least = sumTurns(this.roundsMin, turnMs);
     if (isSearch) return { least, most: sumTurns(this.roundsMin, () => findSearchMaxMs(load)) };
     if (!rounds.mayGrow) return { least, most: least };
@@ -85,7 +85,7 @@ export class RunClock {
   }
 
   /** @returns The planned duration of a turn; for a rate search, of one step. */
-  #planMs(turn: number): number {
+  #computePlannedMs(turn: number): number {
     const { variants, rounds } = this.#question;
     const round = Math.floor(turn / variants.length) + 1;
     const load = planRound(orderForRound(variants, round)[turn % variants.length].load, rounds, round);

@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
 import { createClientCommand, serversHelp } from "../lib/kit/connect/client_flags.ts";
-import { collect, wholeNumberParser } from "../lib/kit/flags.ts";
+import { collect, createWholeNumberParser } from "../lib/kit/flags.ts";
 import { runningDataDirHelp } from "../lib/servers/node_actions.ts";
 
 const more = `
@@ -26,7 +26,7 @@ Examples:
 export function defineConsoleCommand() {
   return createClientCommand("console")
     .description("Show znodes, servers and locks in the browser.")
-    .option("--port <port>", "port of the page; 0 for a free one", wholeNumberParser(0, 65535), 0)
+    .option("--port <port>", "port of the page; 0 for a free one", createWholeNumberParser(0, 65535), 0)
     .option("--host <address>", "address to listen on", "127.0.0.1")
     .option("--host-name <name>", "another host name that browsers may use; may be repeated", collect)
     .option("--https <file>", "serve the page over HTTPS, with the key and certificate in this file")
@@ -46,7 +46,7 @@ export function defineConsoleCommand() {
     .action(async (flags) => {
       const { printDeleted: path, logDir: logs, snapshotDir: snapshots = logs } = flags;
       if (path !== undefined && logs !== undefined && snapshots !== undefined) {
-        const { printDeleted } = await import("./deleted_subtree.ts");
+        const { printDeletedSubtree: printDeleted } = await import("./deleted_subtree.ts");
         return printDeleted(path, { logs, snapshots });
       }
       const { runConsole } = await import("./run.ts");

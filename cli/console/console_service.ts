@@ -23,7 +23,7 @@ import { planUndelete } from "./undelete.ts";
 import { measureSubtrees, write, writeRequest, znodePath } from "./write_requests.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
-import { type LogPlace, readDeleted, readHistory, type ServerFiles } from "./znode_history.ts";
+import { listDeletedZnodes, type LogPlace, readHistory, type ServerFiles } from "./znode_history.ts";
 
 const path = znodePath;
 const sessionId = z.string().regex(/^0x[\da-f]{1,16}$/);
@@ -119,7 +119,7 @@ export class ConsoleService {
         );
       case "GET /api/deleted":
         return jsonResponse(
-          await readDeleted(
+          await listDeletedZnodes(
             session.getOrOpen().client,
             await this.#locateLogs(),
             path.parse(query.get("path")),

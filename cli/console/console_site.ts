@@ -74,7 +74,7 @@ export class ConsoleSite {
     this.#probe = new ClientProbe(() => this.#probeSession.getOrOpen().client.sync("/"), onEnsemble);
     this.#streams = new PageStreams((count) => {
       if (count > 0) this.#start();
-      this.#endWhenIdle();
+      this.#scheduleIdleClose();
     });
     this.#service = new ConsoleService({
       target,
@@ -107,12 +107,12 @@ export class ConsoleSite {
   /** Opens the session while the browser loads the page. */
   openSessionEarly(): void {
     this.#session.getOrOpen();
-    this.#endWhenIdle();
+    this.#scheduleIdleClose();
   }
 
   async answer(request: Request): Promise<Response> {
     const response = await this.#service.answer(request);
-    this.#endWhenIdle();
+    this.#scheduleIdleClose();
     return response;
   }
 
@@ -137,7 +137,7 @@ export class ConsoleSite {
   }
 
   /** Closes the session after {@link idleMs} unless a page is open. */
-  #endWhenIdle(): void {
+  #scheduleIdleClose(): void {
     clearTimeout(this.#idleTimer);
     if (this.#streams.count > 0) return;
     this.#idleTimer = setTimeout(() => {

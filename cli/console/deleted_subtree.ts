@@ -34,7 +34,7 @@ const line = z.object({
  * @param path As the server has it, without a chroot.
  * @throws {CliError} It was not found. The message says why.
  */
-export function printDeleted(path: string, { logs, snapshots }: ServerFiles): void {
+export function printDeletedSubtree(path: string, { logs, snapshots }: ServerFiles): void {
   const dirs = { logs: findStorage(logs).dirs.logs, snapshots: findStorage(snapshots).dirs.snapshots };
   const found = loadBeforeDeletion({ disk: nodeDisk, dirs }, path);
   if (found === null) throw failure(`The logs have no deletion of ${path}`);

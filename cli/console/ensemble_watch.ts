@@ -11,7 +11,7 @@ import {
   type ServerEvidence,
 } from "../lib/servers/server_evidence.ts";
 import { findDiskError } from "../lib/servers/server_findings.ts";
-import { countLagTxns, ratesBetween } from "../lib/servers/server_rates.ts";
+import { computeServerRates, countLagTxns } from "../lib/servers/server_rates.ts";
 import { parseEpoch } from "../lib/servers/server_report.ts";
 import { explainSickness, findServerProblem, stateOf } from "../lib/servers/server_status.ts";
 import { formatWaitReason } from "../lib/servers/waiting.ts";
@@ -119,7 +119,7 @@ export class EnsembleWatch {
     this.#round++;
     for (const server of this.#servers) this.#startPolling(server);
     const ensembleDir = this.#ensembleDir;
-    if (ensembleDir !== null) void this.#repeat(() => this.#askLauncher(ensembleDir));
+    if (ensembleDir !== null) void this.#repeatWhileRunning(() => this.#fetchLauncherStatus(ensembleDir));
   }
 
   stop(): void {
@@ -164,10 +164,10 @@ export class EnsembleWatch {
   }
 
   #startPolling(server: Watched): void {
-    void this.#repeat(() => this.#poll(server), () => server.isRemoved);
+    void this.#repeatWhileRunning(() => this.#poll(server), () => server.isRemoved);
   }
 
-  async #repeat(work: () => Promise<void>, isOver = () => false): Promise<void> {
+  async #repeatWhileRunning(work: () => Promise<void>, isOver = () => false): Promise<void> {
     const round = this.#round;
     while (this.#isRunning && round === this.#round && !isOver()) {
       await work();
@@ -191,7 +191,7 @@ export class EnsembleWatch {
     const all = this.#servers.map(({ answered }) => answered);
     const sickness = now.sickness ? { cause: now.sickness.cause, text: explainSickness(now.sickness) } : null;
     if (report === undefined) {
-      if (this.#ensembleDir !== null) await this.#askLauncher(this.#ensembleDir);
+      if (this.#ensembleDir !== null) await this.#fetchLauncherStatus(this.#ensembleDir);
       const state = this.#readLauncherState(name) ?? stateOf(now);
       server.last = undefined;
       return this.#recordView(
@@ -205,7 +205,7 @@ export class EnsembleWatch {
     const isDiskDue = atMs - server.diskAskedMs >= diskMs;
     const dirs = isDiskDue ? await examineServer(address, answerMaxMs, ["dirs"], this.#ask) : undefined;
     if (isDiskDue) server.diskAskedMs = atMs;
-    const rates = ratesBetween(server.last?.evidence, now, (atMs - (server.last?.atMs ?? NaN)) / 1000);
+    const rates = computeServerRates(server.last?.evidence, now, (atMs - (server.last?.atMs ?? NaN)) / 1000);
     server.last = { atMs, evidence: now };
     const number = (name: string) => figures?.has(name) ? Number(figures.get(name)) : null;
     const diskError = findDiskError(now);
@@ -272,7 +272,7 @@ export class EnsembleWatch {
     this.#onChange();
   }
 
-  async #askLauncher(ensembleDir: string): Promise<void> {
+  async #fetchLauncherStatus(ensembleDir: string): Promise<void> {
     const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
     const nodes = reply?.kind === "status" ? reply.nodes : [];
     this.#nodes = new Map(nodes.map((node) => [node.client, node]));

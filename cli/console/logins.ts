@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
 import { failure } from "../lib/kit/errors.ts";
 import type { ConsoleSite } from "./console_site.ts";
-import { letsEverybodyRead } from "./past_rights.ts";
+import { isReadableByEveryone } from "./past_rights.ts";
 import type { Login } from "./guard.ts";
 
 const loginsMax = 50;
@@ -113,7 +113,8 @@ export async function mayLogIn(client: ZooKeeper, path: string): Promise<boolean
   // Sync first, since the connected server may not have seen a recent ACL change yet.
   await client.sync(path);
   try {
-    return await mayRead(client, path) && !await letsEverybodyRead(client, (await client.getAcl(path)).acl);
+    return await mayRead(client, path) &&
+      !await isReadableByEveryone(client, (await client.getAcl(path)).acl);
   } catch (error) {
     if (error instanceof NoNodeError) return false;
     throw error;

@@ -14,11 +14,11 @@ export function routeFourLetterWordsToSocket(own: ServerAddress, path: string): 
   const name = formatServer(own);
   return (server, word, timeoutMs, ...more) =>
     formatServer(server) === name
-      ? askSocket(path, word)
+      ? sendWordToSocket(path, word)
       : sendFourLetterWord(server, word, timeoutMs, ...more);
 }
 
-function askSocket(path: string, word: string): Promise<WordAnswer> {
+function sendWordToSocket(path: string, word: string): Promise<WordAnswer> {
   return new Promise((done) => {
     const chunks: Uint8Array[] = [];
     const socket = connect(path, () => socket.write(`${word}\n`));

@@ -1,5 +1,5 @@
 import { type Acl, type ClientOptions, Perms, ZkError, type ZooKeeper } from "../../mod.ts";
-import { digestId } from "../../src/auth/digest_auth.ts";
+import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../src/auth/ip_auth.ts";
 import { digestBytes } from "../../src/base/digest_algorithms.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
@@ -16,17 +16,20 @@ export async function readPastRights(client: ZooKeeper, { auth = [] }: ClientOpt
   // For a digest id the server reports only the user name, but ACLs also contain the hash.
   const digests = auth.filter(({ scheme }) => scheme === "digest").flatMap(({ auth: login }) => {
     const text = typeof login === "string" ? login : new TextDecoder().decode(login);
-    return algorithms.map((algorithm) => ({ scheme: "digest", id: digestId(systemHasher, algorithm, text) }));
+    return algorithms.map((algorithm) => ({
+      scheme: "digest",
+      id: computeDigestId(systemHasher, algorithm, text),
+    }));
   });
   const others = (await fetchIdentities(client)).filter(({ scheme }) => scheme !== "digest");
   if (others.some(({ scheme }) => scheme === "super")) return () => true;
   const ids = [...digests, ...others];
-  return (acl) => letsRead(acl, ids);
+  return (acl) => aclAllowsRead(acl, ids);
 }
 
 /** @returns True if the ACL lets a client read without a login, from the address of this session. */
-export async function letsEverybodyRead(client: ZooKeeper, acl: readonly Acl[]): Promise<boolean> {
-  return letsRead(acl, (await fetchIdentities(client)).filter(({ scheme }) => scheme === "ip"));
+export async function isReadableByEveryone(client: ZooKeeper, acl: readonly Acl[]): Promise<boolean> {
+  return aclAllowsRead(acl, (await fetchIdentities(client)).filter(({ scheme }) => scheme === "ip"));
 }
 
 /** A user's name as it appears in ACLs. */
@@ -35,7 +38,7 @@ interface Id {
   readonly id: string;
 }
 
-function letsRead(acl: readonly Acl[], ids: readonly Id[]): boolean {
+function aclAllowsRead(acl: readonly Acl[], ids: readonly Id[]): boolean {
   const isMeant = (entry: Acl) =>
     entry.scheme === "world" && entry.id === "anyone" ||
     ids.some(({ scheme, id }) =>

@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { rmdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ZkError } from "../../mod.ts";
-import { hostAndPort } from "../../src/base/host.ts";
+import { formatHostAndPort } from "../../src/base/host.ts";
 import { buildClientOptions } from "../lib/kit/connect/client_session.ts";
 import { readServerKey } from "../lib/kit/connect/client_tls.ts";
 import { ExitCode, failure } from "../lib/kit/errors.ts";
@@ -67,7 +67,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
     const needsLogin = password !== null || flags.login !== undefined;
     if (file !== null && needsLogin && isForBrowser) return file;
     if (refusal !== null) return await askForLogin(request, refusal.message);
-    const site = await sites.of(request);
+    const site = await sites.findSiteForRequest(request);
     if (site === null) {
       return await askForLogin(
         request,
@@ -88,7 +88,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
 
   const access = flags.write === true ? "may write" : "reads only";
   const scheme = tls === undefined ? "http" : "https";
-  writeOut(`${scheme}://${hostAndPort(flags.host, server.port ?? flags.port)}/  ${access}  ${hosts}\n`);
+  writeOut(`${scheme}://${formatHostAndPort(flags.host, server.port ?? flags.port)}/  ${access}  ${hosts}\n`);
   await new Promise<void>((done) => onStopRequest(flags.socket !== undefined, () => done()));
   await Promise.all([server.stop(true), sites.close()]);
   // Remove the sockets and their directory, in case the server that started this console was killed.
@@ -141,7 +141,7 @@ function listen(
   try {
     return Bun.serve({ ...options, hostname: host, port, tls });
   } catch (error) {
-    throw failure(`cannot listen on ${hostAndPort(host, port)}: ${explainListenError(error, port)}`);
+    throw failure(`cannot listen on ${formatHostAndPort(host, port)}: ${explainListenError(error, port)}`);
   }
 }
 

@@ -19,8 +19,8 @@ export async function readSession(
   session: string,
 ): Promise<SessionView> {
   const [connections, dumps] = await Promise.all([
-    askAllServers(servers, ask, "cons"),
-    askAllServers(servers, ask, "dump"),
+    sendWordToAllServers(servers, ask, "cons"),
+    sendWordToAllServers(servers, ask, "dump"),
   ]);
   const place = locateSession(connections, session);
   const lives = dumps.map(({ text }) => parseSessionDump(text, session, Date.now()));
@@ -49,9 +49,9 @@ export async function readWatchers(
   own: string,
 ): Promise<WatchersReply> {
   const [data, children, connections] = await Promise.all([
-    askAllServers(servers, ask, "wchp"),
-    askAllServers(zoonServers, ask, "wchl"),
-    askAllServers(servers, ask, "cons"),
+    sendWordToAllServers(servers, ask, "wchp"),
+    sendWordToAllServers(zoonServers, ask, "wchl"),
+    sendWordToAllServers(servers, ask, "cons"),
   ]);
   const found = new Map<string, Watcher>();
   for (const [answers, part] of [[data, "data"], [children, "children"]] as const) {
@@ -83,7 +83,7 @@ function describeRefusedWords(answers: Readonly<Record<string, readonly Answer[]
     : `Some servers do not report this: add ${words.join(", ")} to their 4lw.commands.whitelist.`;
 }
 
-async function askAllServers(
+async function sendWordToAllServers(
   servers: readonly ServerAddress[],
   ask: typeof sendFourLetterWord,
   word: string,

@@ -13,7 +13,7 @@ const loginMaxMs = 5_000;
 /** Finds the site for a request. */
 export interface Sites {
   /** @returns Null if the login is wrong or missing. */
-  of(request: Request): Promise<ConsoleSite | null>;
+  findSiteForRequest(request: Request): Promise<ConsoleSite | null>;
   close(): Promise<void>;
 }
 
@@ -21,7 +21,7 @@ export interface Sites {
 export async function openSites({ login: path }: ConsoleFlags, options: SiteOptions): Promise<Sites> {
   if (path === undefined) {
     const site = new ConsoleSite(options);
-    return { of: () => Promise.resolve(site), close: () => site.close() };
+    return { findSiteForRequest: () => Promise.resolve(site), close: () => site.close() };
   }
   const { hosts } = options;
   // Using the console's certificate would grant its permissions to everybody who logs in.
@@ -60,7 +60,7 @@ export async function openSites({ login: path }: ConsoleFlags, options: SiteOpti
     // ZooKeeper's permissions do not cover control of a local ensemble's processes.
     new ConsoleSite({ ...options, client: clientOf(user, password), user, ensembleDir: null }));
   return {
-    async of(request) {
+    async findSiteForRequest(request) {
       const login = parseBasicAuth(request.headers);
       return login === null ? null : await logins.findSite(login);
     },

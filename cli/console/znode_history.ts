@@ -32,7 +32,7 @@ export interface LogPlace {
 
 /** @throws {ZkError} If the znode's current ACL forbids reading. */
 export async function readHistory(client: ZooKeeper, place: LogPlace, path: string): Promise<HistoryReply> {
-  const isThere = await checkRead(client, path);
+  const isThere = await checkReadPermission(client, path);
   const changes: { readonly entry: HistoryEntry; readonly isReadable: boolean | undefined }[] = [];
   let count = 0;
   /** Undefined until the logs contain an ACL: they may begin after the znode was created. */
@@ -65,7 +65,7 @@ function toHistoryEntry({ time, session, kind, version, data }: LoggedChange): H
 }
 
 /** @returns False if the znode does not exist any more. */
-async function checkRead(client: ZooKeeper, path: string): Promise<boolean> {
+async function checkReadPermission(client: ZooKeeper, path: string): Promise<boolean> {
   // Sync first, since the connected server may not have seen a recent ACL change yet.
   await client.sync(path);
   try {
@@ -83,8 +83,12 @@ async function checkRead(client: ZooKeeper, path: string): Promise<boolean> {
  *
  * @throws {ZkError} The path may not be read.
  */
-export async function readDeleted(client: ZooKeeper, place: LogPlace, path: string): Promise<DeletedReply> {
-  await checkRead(client, path);
+export async function listDeletedZnodes(
+  client: ZooKeeper,
+  place: LogPlace,
+  path: string,
+): Promise<DeletedReply> {
+  await checkReadPermission(client, path);
   const deleted = new Map<string, DeletedZnode>();
   const ephemeral = new Set<string>();
   const names = new NameRights(path, place.mayRead);

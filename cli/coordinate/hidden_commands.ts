@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { wholeNumberParser } from "../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../lib/kit/flags.ts";
 
 /**
  * `zoon foreground`: becomes a command that has the terminal. Hidden from users; see
@@ -26,7 +26,7 @@ export function defineForegroundCommand() {
 export function defineKillCommand() {
   return new Command("kill-command")
     .description("Kill a command started by another zoon process, and all its descendants.")
-    .argument("<pid>", "first process of the command", wholeNumberParser(2, 0x7fff_ffff))
+    .argument("<pid>", "first process of the command", createWholeNumberParser(2, 0x7fff_ffff))
     .action(async (pid) => {
       const { ProcessGroups } = await import("../lib/kit/process/process_groups.ts");
       const groups = new ProcessGroups(pid);

@@ -5,12 +5,12 @@ import type { Paint } from "../lib/kit/text/style.ts";
 import { wrapCode, wrapText } from "../lib/kit/text/wrap_text.ts";
 import {
   connectionString,
+  countLayoutVoters,
   describeEnsembleSize,
   hasDefaultPorts,
   type Layout,
-  votersOf,
 } from "../lib/servers/layout.ts";
-import { tlsFlags } from "./ensemble_certificates.ts";
+import { formatTlsFlags } from "./ensemble_certificates.ts";
 
 export interface Banner {
   /** The command that starts this program from any directory. */
@@ -32,10 +32,10 @@ export function formatBanner(
     ? ["", ""]
     : [` -s ${hosts[0]}`, ` --data-dir ${quoteForShell(resolve(dataDir))}`];
   // With fewer servers, the survivors could not elect a new leader.
-  const canFailOver = votersOf(layout) >= 3;
+  const canFailOver = countLayoutVoters(layout) >= 3;
   const commands = [
     `shell${server} create /hello world`,
-    isSecure && `shell${server} ${tlsFlags(resolve(dataDir))} whoami`,
+    isSecure && `shell${server} ${formatTlsFlags(resolve(dataDir))} whoami`,
     canFailOver && `ensemble kill ${leader}${directory}`,
     directory === "" ? "status" : `ensemble status${directory}`,
     canFailOver && `ensemble start ${leader}${directory}`,

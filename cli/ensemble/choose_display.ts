@@ -1,12 +1,12 @@
 import { getProgramName, getProgramNameForAnyDirectory } from "../lib/kit/self.ts";
-import { chooseStyler, isCursorTerminal } from "../lib/kit/text/style.ts";
-import { tlsFlags } from "./ensemble_certificates.ts";
+import { chooseStyler, supportsCursorMovement } from "../lib/kit/text/style.ts";
+import { formatTlsFlags } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, type Layout, votersOf } from "../lib/servers/layout.ts";
+import { connectionString, countLayoutVoters, type Layout } from "../lib/servers/layout.ts";
 import { LiveDisplay } from "./live_display.ts";
 import { formatExampleCommands } from "./next_steps.ts";
-import { jsonDisplay, plainDisplay } from "./line_displays.ts";
+import { createJsonDisplay, createPlainDisplay } from "./line_displays.ts";
 
 /** @returns Lines of JSON with `--json`, a live table on a terminal, else lines of text. */
 export function chooseDisplay(
@@ -19,17 +19,17 @@ export function chooseDisplay(
   },
   write: (text: string) => void,
 ): Display {
-  if (flags.json === true) return jsonDisplay(write);
+  if (flags.json === true) return createJsonDisplay(write);
   const steps = {
     zoon: getProgramName(),
     hosts: connectionString(layout),
     dataDir,
-    voters: votersOf(layout),
+    voters: countLayoutVoters(layout),
     consoleUrl,
-    tlsFlags: isSecure ? tlsFlags(dataDir) : undefined,
+    tlsFlags: isSecure ? formatTlsFlags(dataDir) : undefined,
   };
-  if (!isCursorTerminal()) {
-    return plainDisplay(write, (leader) => formatExampleCommands({ ...steps, leader }));
+  if (!supportsCursorMovement()) {
+    return createPlainDisplay(write, (leader) => formatExampleCommands({ ...steps, leader }));
   }
   const terminal = {
     write,

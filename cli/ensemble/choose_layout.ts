@@ -4,10 +4,10 @@ import { failure } from "../lib/kit/errors.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import {
+  countLayoutVoters,
   describeEnsembleSize,
   type Layout,
   planLayout,
-  votersOf,
   withBasePort,
 } from "../lib/servers/layout.ts";
 import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
@@ -15,8 +15,8 @@ import {
   describeBusyPorts,
   findBusyPorts,
   findFreeBasePort,
-  nextBasePorts,
   randomBasePorts,
+  suggestBasePorts,
 } from "./ports.ts";
 
 const defaultVoters = 3;
@@ -29,7 +29,7 @@ export function describeSizeMismatch(
   observers: number | undefined,
   dataDir: string,
 ): string[] {
-  const has = votersOf(layout);
+  const has = countLayoutVoters(layout);
   const alike = (voters ?? has) === has &&
     (observers ?? layout.nodes.length - has) === layout.nodes.length - has;
   if (alike) return [];
@@ -53,7 +53,7 @@ export async function chooseLayout(
 ): Promise<Layout> {
   const size = before === undefined
     ? chooseNewSize(voters, flags.observers)
-    : { voters: votersOf(before), observers: before.nodes.length - votersOf(before) };
+    : { voters: countLayoutVoters(before), observers: before.nodes.length - countLayoutVoters(before) };
   const withBase = (basePort: number) =>
     before === undefined ? planLayout({ ...size, basePort }) : withBasePort(before, basePort);
   // With --base-port 0 an existing ensemble keeps its ports.
@@ -71,7 +71,7 @@ export async function chooseLayout(
     : withBase(asked ?? defaultBasePort);
   const busy = await findBusyPorts(layout);
   if (busy.length === 0) return layout;
-  const other = await findFreeBasePort(size, nextBasePorts(layout.basePort));
+  const other = await findFreeBasePort(size, suggestBasePorts(layout.basePort));
   // When `ChildEnsemble` started this process, the user never typed `zoon ensemble`, so do not suggest it.
   const command = flags.exitWithStdin
     ? ""

@@ -2,7 +2,7 @@ import { Command, Option } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { failure, wrongUsage } from "../lib/kit/errors.ts";
-import { collect, createMillisecondsParser, wholeNumberParser } from "../lib/kit/flags.ts";
+import { collect, createMillisecondsParser, createWholeNumberParser } from "../lib/kit/flags.ts";
 import { readServersVariable } from "../lib/kit/connect/named_servers.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { getProgramName } from "../lib/kit/self.ts";
@@ -83,7 +83,7 @@ export function defineEnsembleCommand() {
     .option(
       "--observers <k>",
       "number of non-voting servers (default: 0)",
-      wholeNumberParser(0, observersMax),
+      createWholeNumberParser(0, observersMax),
     )
     .option("--base-port <port>", "first port for clients; 0 picks free ports (default: 2181)", parseBasePort)
     .option("--data-dir <dir>", `directory of the ensemble (default: ${defaultDataDir})`)
@@ -177,12 +177,12 @@ async function findEnsemble(): Promise<string> {
 
 function parseVoterCount(text: string): number {
   try {
-    return wholeNumberParser(1, votersMax)(text);
+    return createWholeNumberParser(1, votersMax)(text);
   } catch {
     throw wrongUsage(`an ensemble has 1 to ${votersMax} voting servers, not ${text}`);
   }
 }
 
 function parseBasePort(text: string): number {
-  return text === "0" ? 0 : wholeNumberParser(1, basePortMax)(text);
+  return text === "0" ? 0 : createWholeNumberParser(1, basePortMax)(text);
 }

@@ -24,7 +24,7 @@ export async function ensureCertificates(directory: string): Promise<void> {
 }
 
 /** The client ports accept both TLS and plain connections, and the servers use TLS with each other. */
-export function tlsSettings(directory: string): Setting[] {
+export function buildTlsSettings(directory: string): Setting[] {
   const pathOf = (name: string) => resolve(directory, certificatesName, name);
   return [
     ["client.portUnification", "true"],
@@ -53,7 +53,7 @@ export function readCertificateSettings(directory: string, config: string): Sett
 }
 
 /** @returns The flags with which commands connect to the ensemble by TLS. */
-export function tlsFlags(directory: string): string {
+export function formatTlsFlags(directory: string): string {
   const pathOf = (name: string) => quoteForShell(join(directory, certificatesName, name));
   return `--ca ${pathOf("ca.pem")} --cert ${pathOf("client.pem")}`;
 }

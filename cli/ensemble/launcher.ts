@@ -74,7 +74,7 @@ export class Launcher {
 
   start(): void {
     const { display, layout, dataDir } = this.#options;
-    display.tell({ event: "ensemble", layout, dataDir });
+    display.reportEvent({ event: "ensemble", layout, dataDir });
     for (const node of this.#ensemble.members) this.#start(node);
     setTimeout(() => this.#reportNoLeader(), noLeaderNoticeMs).unref();
   }
@@ -214,7 +214,7 @@ export class Launcher {
 
   #onChange(node: NodeView, before: NodeView): void {
     const { display } = this.#options;
-    if (node.state !== before.state) display.tell({ event: "node", node });
+    if (node.state !== before.state) display.reportEvent({ event: "node", node });
     if (node.state === "leader") void this.#reportElection(node.id, parseEpoch(node.zxid!));
     display.show?.(this.#monitor.views);
     for (const check of this.#waiting) if (check()) this.#waiting.delete(check);
@@ -226,14 +226,14 @@ export class Launcher {
     this.#explainedEpoch = epoch;
     const election = readElection(parseMntrFigures(await this.#ensemble.member(leader).word("mntr")));
     if (election === undefined || this.#stopping !== undefined) return;
-    this.#options.display.tell({ event: "election", epoch, ...election });
+    this.#options.display.reportEvent({ event: "election", epoch, ...election });
   }
 
   #reportIfReady(): void {
     const views = this.#monitor.views;
     // If all nodes are down and no command stopped them, they all failed.
     if (!this.#ordered && views.every(({ state }) => state === "down")) {
-      this.#options.display.tell({
+      this.#options.display.reportEvent({
         event: "notice",
         message: "all nodes exited during startup",
       });
@@ -252,7 +252,7 @@ export class Launcher {
     const all = views.every(({ state }) => isServing(state) || state === "down" || state === "paused");
     if (!all && performance.now() - this.#leaderSeenAt < stragglersMs) return;
     this.#ready = true;
-    this.#options.display.tell({
+    this.#options.display.reportEvent({
       event: "ready",
       connectionString: connectionString(this.#options.layout),
       leader,
@@ -265,15 +265,15 @@ export class Launcher {
     if (this.#ready || this.#stopping !== undefined) return;
     const states = this.#monitor.views.map(({ id, state }) => `node ${id} ${state}`).join(", ");
     const message = `no leader yet: ${states}. Their logs are ${this.#options.dataDir}/<node>/zoon.log`;
-    this.#options.display.tell({ event: "notice", message });
+    this.#options.display.reportEvent({ event: "notice", message });
   }
 
   async #stopAll(reason: string): Promise<void> {
     const { display } = this.#options;
-    display.tell({ event: "stopping", reason });
+    display.reportEvent({ event: "stopping", reason });
     await this.#ensemble.stop(stopMaxMs);
     this.#monitor.end();
-    display.tell({ event: "stopped" });
+    display.reportEvent({ event: "stopped" });
     this.#done.resolve("stopped");
   }
 

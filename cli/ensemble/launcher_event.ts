@@ -26,7 +26,7 @@ export type LauncherEvent =
 
 /** Presents the launcher's events and the nodes' states to the user. */
 export interface Display {
-  tell(event: LauncherEvent): void;
+  reportEvent(event: LauncherEvent): void;
   /** Receives the current state of all nodes. Called whenever it changes. */
   show?(nodes: readonly NodeView[]): void;
 }

@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { readPid } from "../lib/kit/running_ensemble.ts";
 import { nodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { Layout } from "../lib/servers/layout.ts";
-import { runsNode } from "./process_table.ts";
+import { isNodeProcess } from "./process_table.ts";
 
 /** How long to wait for an orphaned node to exit, in ms: first on its own, then after a signal. */
 const leaveMs = 2_000;
@@ -15,14 +15,14 @@ const checkMs = 20;
  *
  * @returns A message for each node that was still running.
  */
-export async function endLeftovers(directory: string, layout: Layout): Promise<string[]> {
+export async function stopOrphanedNodes(directory: string, layout: Layout): Promise<string[]> {
   const ended = await Promise.all(layout.nodes.map(async ({ id }) => {
     const { config, pidFile } = nodePaths(directory, id);
     const pid = readPid(pidFile);
     if (pid === undefined) return [];
-    const isThere = () => runsNode(pid, config);
+    const isThere = () => isNodeProcess(pid, config);
     const there = isThere();
-    if (there) await endProcess(pid, isThere);
+    if (there) await terminateProcess(pid, isThere);
     rmSync(pidFile, { force: true });
     return there
       ? [`node ${id} was still running from an earlier start (process ${pid}) and was stopped`]
@@ -31,13 +31,13 @@ export async function endLeftovers(directory: string, layout: Layout): Promise<s
   return ended.flat();
 }
 
-async function endProcess(pid: number, isThere: () => boolean): Promise<void> {
+async function terminateProcess(pid: number, isThere: () => boolean): Promise<void> {
   signal(pid, "SIGCONT");
-  if (await endsWithin(isThere, leaveMs)) return;
+  if (await waitForExit(isThere, leaveMs)) return;
   signal(pid, "SIGTERM");
-  if (await endsWithin(isThere, stopMs)) return;
+  if (await waitForExit(isThere, stopMs)) return;
   signal(pid, "SIGKILL");
-  await endsWithin(isThere, stopMs);
+  await waitForExit(isThere, stopMs);
 }
 
 function signal(pid: number, name: NodeJS.Signals): void {
@@ -48,7 +48,7 @@ function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-async function endsWithin(isThere: () => boolean, withinMs: number): Promise<boolean> {
+async function waitForExit(isThere: () => boolean, withinMs: number): Promise<boolean> {
   for (let waited = 0; waited < withinMs; waited += checkMs) {
     if (!isThere()) return true;
     await Bun.sleep(checkMs);

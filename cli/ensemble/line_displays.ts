@@ -5,16 +5,17 @@ import type { Display, LauncherEvent } from "./launcher_event.ts";
 type Write = (text: string) => void;
 
 /** Prints each event as one line of JSON. */
-export function jsonDisplay(write: Write): Display {
+export function createJsonDisplay(write: Write): Display {
   return {
-    tell: (event) => write(`${JSON.stringify({ time: new Date().toISOString(), ...eventToJson(event) })}\n`),
+    reportEvent: (event) =>
+      write(`${JSON.stringify({ time: new Date().toISOString(), ...eventToJson(event) })}\n`),
   };
 }
 
 /** Prints each event as text, for pipes and files. */
-export function plainDisplay(write: Write, hints: Hints): Display {
+export function createPlainDisplay(write: Write, hints: Hints): Display {
   return {
-    tell: (event) =>
+    reportEvent: (event) =>
       write(formatEventLines(event, { wallMs: Date.now(), hints }).map((line) => `${line}\n`).join("")),
   };
 }

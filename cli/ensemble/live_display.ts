@@ -38,7 +38,7 @@ export class LiveDisplay implements Display {
     this.#wallMs = wallMs;
   }
 
-  tell(event: LauncherEvent): void {
+  reportEvent(event: LauncherEvent): void {
     const options = { paint: this.#paint, width: this.#terminal.columns - 1 };
     if (event.event === "ready") {
       this.#isReady = true;
@@ -54,7 +54,7 @@ export class LiveDisplay implements Display {
 
   show(nodes: readonly NodeView[]): void {
     this.#nodes = nodes;
-    const lines = this.#tableLines();
+    const lines = this.#formatTableLines();
     const same = lines.length === this.#drawn.length && lines.every((line, at) => line === this.#drawn[at]);
     if (!same) this.#redraw([]);
   }
@@ -69,7 +69,7 @@ export class LiveDisplay implements Display {
     const { columns } = this.#terminal;
     // If the terminal has become narrower, it has wrapped the lines.
     const rows = this.#drawnWidths.reduce((sum, width) => sum + Math.max(1, Math.ceil(width / columns)), 0);
-    const table = this.#tableLines();
+    const table = this.#formatTableLines();
     const up = rows === 0 ? "" : `\x1b[${rows}A`;
     const text = [...above, ...table].map((line) => `${line}\x1b[K\n`).join("");
     this.#terminal.write(`${up}\r${text}\x1b[J`);
@@ -77,7 +77,7 @@ export class LiveDisplay implements Display {
     this.#drawnWidths = table.map((line) => Bun.stringWidth(line));
   }
 
-  #tableLines(): readonly string[] {
+  #formatTableLines(): readonly string[] {
     if (this.#nodes.length === 0) return [];
     const { columns, rows } = this.#terminal;
     // The last column stays free, as some terminals wrap a line that fills it.

@@ -21,7 +21,7 @@ export interface MonitorHost {
   ask(node: Node): Promise<ServerFinding>;
   rssBytes(pid: number): number | null;
   /** Calls `fire` after `delayMs`. @returns A function that cancels the timer. */
-  later(delayMs: number, fire: () => void): () => void;
+  setTimer(delayMs: number, fire: () => void): () => void;
 }
 
 /** The real clock, network and processes. */
@@ -29,7 +29,7 @@ const systemMonitorHost: MonitorHost = {
   now: () => performance.now(),
   ask: ({ host, port }) => askServer({ host, port }, answerTimeoutMs),
   rssBytes: readRssBytes,
-  later(delayMs, fire) {
+  setTimer(delayMs, fire) {
     const timer = setTimeout(fire, delayMs);
     return () => clearTimeout(timer);
   },
@@ -124,7 +124,7 @@ export class Monitor {
 
   /** Polls all running nodes. Resolves once each has answered or timed out. */
   async refresh(): Promise<void> {
-    await Promise.all(this.#nodes.map((node) => this.#ask(node)));
+    await Promise.all(this.#nodes.map((node) => this.#poll(node)));
   }
 
   /** Stops polling. */
@@ -145,27 +145,27 @@ export class Monitor {
     let next = now + quietMs;
     for (const node of this.#nodes) {
       if (!shouldPoll(node) || node.asking !== undefined) continue;
-      if (node.askAgainAt <= now) void this.#ask(node).then(() => this.#pollDueNodes());
+      if (node.askAgainAt <= now) void this.#poll(node).then(() => this.#pollDueNodes());
       else next = Math.min(next, node.askAgainAt);
     }
-    this.#cancelTimer = this.#host.later(next - now, () => this.#pollDueNodes());
+    this.#cancelTimer = this.#host.setTimer(next - now, () => this.#pollDueNodes());
   }
 
   /** Polls a node, or waits for the poll in progress. */
-  #ask(node: Watched): Promise<void> {
+  #poll(node: Watched): Promise<void> {
     if (!shouldPoll(node)) return Promise.resolve();
-    return node.asking ??= this.#askNow(node).finally(() => node.asking = undefined);
+    return node.asking ??= this.#pollNow(node).finally(() => node.asking = undefined);
   }
 
-  async #askNow(node: Watched): Promise<void> {
+  async #pollNow(node: Watched): Promise<void> {
     const { pid } = node.server;
     const finding = await this.#host.ask(node.server);
     const isCurrent = pid !== undefined && node.server.pid === pid && !node.server.isPaused;
-    if (isCurrent && !this.#ended) this.#applyFinding(node, pid, finding);
+    if (isCurrent && !this.#ended) this.#applyPollResult(node, pid, finding);
     node.askAgainAt = this.#host.now() + (this.#canPollSlowly() ? quietMs : busyMs);
   }
 
-  #applyFinding(node: Watched, pid: number, finding: ServerFinding): void {
+  #applyPollResult(node: Watched, pid: number, finding: ServerFinding): void {
     const before = node.view.state;
     const found = toNodeState(finding);
     // A node that has answered before is reported as silent, not as starting.

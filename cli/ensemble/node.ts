@@ -40,7 +40,7 @@ export class Node extends LocalServer {
       hasInput: true,
       isDetached: true,
       onEnd: (how, sent) => {
-        this.#endGuard();
+        this.#killGuardProcess();
         rmSync(paths.pidFile, { force: true });
         events.onEnd(this.#explainExit(how, sent));
       },
@@ -82,7 +82,7 @@ export class Node extends LocalServer {
   }
 
   override resume(): void {
-    this.#endGuard();
+    this.#killGuardProcess();
     super.resume();
   }
 
@@ -92,7 +92,7 @@ export class Node extends LocalServer {
     this.#isCut = isCut;
   }
 
-  #endGuard(): void {
+  #killGuardProcess(): void {
     this.#guard?.kill("SIGKILL");
     this.#guard = undefined;
   }

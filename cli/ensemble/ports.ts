@@ -51,7 +51,7 @@ export function* randomBasePorts(): Iterable<number> {
 }
 
 /** Yields 20 base ports in steps of 1000 above `basePort`, then random ones. */
-export function* nextBasePorts(basePort: number): Iterable<number> {
+export function* suggestBasePorts(basePort: number): Iterable<number> {
   for (let step = 1; step <= 20; step++) yield basePort + 1000 * step;
   yield* randomBasePorts();
 }

@@ -12,15 +12,15 @@ import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
  */
 function readCommandLine(pid: number): string {
   if (existsSync("/proc/self/cmdline")) return readSystemFile(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
-  return askPs(pid, "command").replace("\n", " ");
+  return readPsColumn(pid, "command").replace("\n", " ");
 }
 
-function askPs(pid: number, column: string): string {
+function readPsColumn(pid: number, column: string): string {
   return spawnSync("ps", ["-ww", "-o", `${column}=`, "-p", String(pid)], { encoding: "utf8" }).stdout ?? "";
 }
 
 /** @returns True if process `pid` is a server that uses this zoo.cfg. This guards against reused pids. */
-export function runsNode(pid: number, config: string): boolean {
+export function isNodeProcess(pid: number, config: string): boolean {
   return readCommandLine(pid).includes(` server ${config} `);
 }
 
@@ -35,7 +35,7 @@ export function readRssBytes(pid: number): number | null {
   if (process.platform === "win32") return readWorkingSet(pid);
   const kilobytes = process.platform === "linux"
     ? /^VmRSS:\s+([0-9]+) kB$/m.exec(readSystemFile(`/proc/${pid}/status`))?.[1]
-    : askPsForRss(pid);
+    : readCachedRssFromPs(pid);
   return Number(kilobytes) * 1024 || null;
 }
 
@@ -43,9 +43,9 @@ export function readRssBytes(pid: number): number | null {
 const rssKeptMs = 3_000;
 const keptRss = new Map<number, string>();
 
-function askPsForRss(pid: number): string {
+function readCachedRssFromPs(pid: number): string {
   if (!keptRss.has(pid)) {
-    keptRss.set(pid, askPs(pid, "rss"));
+    keptRss.set(pid, readPsColumn(pid, "rss"));
     setTimeout(() => keptRss.delete(pid), rssKeptMs).unref();
   }
   return keptRss.get(pid)!;

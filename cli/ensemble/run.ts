@@ -2,14 +2,14 @@ import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
 import { rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { DiskError } from "../../src/base/disk.ts";
-import { fileWriter, LineWriter } from "../../src/io/log_sink.ts";
+import { createFileWriter, LineWriter } from "../../src/io/log_sink.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { processIdentity } from "../../src/io/process/process_identity.ts";
 import { type DataLock, lockDataDir } from "../../src/storage/data_lock.ts";
 import { DataDirectoryError } from "../../src/storage/errors.ts";
 import { openBuiltInConsole } from "../lib/kit/built_in_console.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../lib/kit/errors.ts";
-import { hasOutputFailed, noteLostOutput } from "../lib/kit/output.ts";
+import { hasOutputFailed, reportStdoutFailure } from "../lib/kit/output.ts";
 import { getOwnCommand, getProgramName } from "../lib/kit/self.ts";
 import { announceDefaultEnsemble } from "../lib/kit/default_ensemble.ts";
 import { defaultDataDir, formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
@@ -28,11 +28,11 @@ import {
   writeEnsemble,
   writeMissingFiles,
 } from "../lib/servers/ensemble_directory.ts";
-import { ensureCertificates, readCertificateSettings, tlsSettings } from "./ensemble_certificates.ts";
+import { buildTlsSettings, ensureCertificates, readCertificateSettings } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import { Launcher } from "./launcher.ts";
-import { consolePortOf, hasDefaultPorts, type Layout } from "../lib/servers/layout.ts";
-import { endLeftovers } from "./leftovers.ts";
+import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/servers/layout.ts";
+import { stopOrphanedNodes } from "./leftovers.ts";
 import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts";
 
 /**
@@ -51,7 +51,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     ? []
     : readCertificateSettings(dataDir, nodePaths(dataDir, before.nodes[0].id).config);
   const isSecure = flags.tls === true || used.length > 0;
-  const settings = [...(flags.tls === true ? tlsSettings(dataDir) : used), ...parseSettings(flags)];
+  const settings = [...(flags.tls === true ? buildTlsSettings(dataDir) : used), ...parseSettings(flags)];
   const ignored = findIgnoredSettings(settings);
   // Fail on ignored settings: the servers only log a warning, and nobody reads a temporary ensemble's logs.
   if (flags.temporary && ignored.length > 0) throw wrongUsage(ignored.join("\n"));
@@ -61,7 +61,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   const lock = await lockEnsemble(dataDir);
   let layout: Layout;
   try {
-    if (found !== undefined) notices.push(...await endLeftovers(dataDir, found));
+    if (found !== undefined) notices.push(...await stopOrphanedNodes(dataDir, found));
     layout = await chooseLayout(before, voters, flags, dataDir);
     // Check everything before deleting anything.
     notices.push(...checkSettings(dataDir, layout, settings, before));
@@ -76,12 +76,12 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   }
 
   // The servers keep running if the output is lost: programs may be using them.
-  const output = new LineWriter(fileWriter(1), noteLostOutput);
+  const output = new LineWriter(createFileWriter(1), reportStdoutFailure);
   process.on("exit", () => output.writeWaitingNow());
   const consoleUrl = flags.json === true ? undefined : await openConsole(
     dataDir,
-    consolePortOf(layout),
-    (reason) => display.tell({ event: "notice", message: `the console has ended: ${reason}` }),
+    computeConsolePort(layout),
+    (reason) => display.reportEvent({ event: "notice", message: `the console has ended: ${reason}` }),
   );
   const display = chooseDisplay(
     flags,
@@ -114,18 +114,21 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
       void launcher.stop("the command has ended");
     });
   }
-  for (const message of notices) display.tell({ event: "notice", message });
+  for (const message of notices) display.reportEvent({ event: "notice", message });
   launcher.start();
 
   const control = await serveControl(launcherSocketPath(dataDir), (request) => launcher.handle(request))
     .catch((error: Error) => {
       const message = `commands from other terminals will not work: ${error.message}`;
-      display.tell({ event: "notice", message });
+      display.reportEvent({ event: "notice", message });
       return undefined;
     });
   if (hasDefaultPorts(layout)) {
     announceDefaultEnsemble(dataDir, ({ message }) => {
-      display.tell({ event: "notice", message: `commands in other directories need --data-dir: ${message}` });
+      display.reportEvent({
+        event: "notice",
+        message: `commands in other directories need --data-dir: ${message}`,
+      });
     });
   }
   const end = await launcher.done;

@@ -5,7 +5,7 @@ import { writeErr } from "../lib/kit/output.ts";
 import {
   ChildCommand,
   type CommandSignal,
-  exitCodeOf,
+  getSignalExitCode,
   isTerminationSignal,
   SignalListener,
 } from "../lib/kit/process/child_command.ts";
@@ -43,7 +43,7 @@ export async function runWithEnsemble(
       onEvent: flags.json && ((line) => writeErr(`${line}\n`)),
     });
     await ensemble.ready(stop.signal);
-    if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
+    if (stop.signal.aborted) return getSignalExitCode(stop.signal.reason);
     addZoonToPath();
     using started = command = new ChildCommand(words, ensemble.env);
     const exitCode = await started.ended;

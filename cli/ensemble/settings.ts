@@ -1,5 +1,5 @@
 import { ConfigError } from "../../src/config/config_error.ts";
-import { explainIgnored } from "../../src/config/key_report.ts";
+import { explainIgnoredLine } from "../../src/config/key_report.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readFile } from "../lib/kit/files/read_file.ts";
@@ -36,7 +36,7 @@ function readSetting(text: string): Setting {
 /** @returns A message for each setting with a wrong key or value that the servers would ignore. */
 export function findIgnoredSettings(settings: readonly Setting[]): string[] {
   return settings.flatMap(([key, value]) => {
-    const reason = explainIgnored(key, value);
+    const reason = explainIgnoredLine(key, value);
     return reason === undefined ? [] : `${key}=${value} would be ignored: ${reason}`;
   });
 }

@@ -1,5 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { collect, wholeNumberParser } from "../lib/kit/flags.ts";
+import { collect, createWholeNumberParser } from "../lib/kit/flags.ts";
 
 const more = `
 Without ZOO_CFG it runs standalone on 127.0.0.1:2181 with its data in ./zoon-data. Flags override
@@ -42,7 +42,7 @@ export function defineServerCommand() {
     .option(
       "--console <port>",
       "serve a page that shows this server and its znodes, on 127.0.0.1",
-      wholeNumberParser(0, 65535),
+      createWholeNumberParser(0, 65535),
     )
     .option("--console-write", "allow the --console page to change znodes")
     .addOption(

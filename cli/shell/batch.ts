@@ -4,7 +4,7 @@ import { signalToExitCode } from "../lib/kit/process/interruption.ts";
 import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { Output } from "./output.ts";
-import { currentScreen } from "./screen.ts";
+import { getStdoutScreen } from "./screen.ts";
 import type { RunnerSession } from "./shell_command.ts";
 import type { ShellHost, ShellState } from "./shell_state.ts";
 
@@ -19,7 +19,7 @@ export interface BatchHost extends ShellHost {
 }
 
 export function createBatchHost(source: ShellHost["source"], json: boolean): BatchHost {
-  return { source, json, output: new Output(), screen: currentScreen(), showsProgress: isatty(2) };
+  return { source, json, output: new Output(), screen: getStdoutScreen(), showsProgress: isatty(2) };
 }
 
 /**

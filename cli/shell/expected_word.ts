@@ -1,7 +1,7 @@
 /** Finds what Tab may complete next in a shell command, both at the prompt and after `zoon shell`. */
 import { type Expected, offerWords } from "../lib/kit/expected_word.ts";
 import { findCommand } from "./find_command.ts";
-import { findFlag, flagNames, operandAt } from "./parse_call.ts";
+import { findFlag, listFlagNames, operandAt } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
 
 /**
@@ -25,7 +25,7 @@ export function findExpectedWord(
     }
     if (flag === null && !/^-\D/.test(before[at])) operands++;
   }
-  if (isFlag) return flagNames(command).map((word) => ({ word, about: findFlag(command, word)!.about }));
+  if (isFlag) return listFlagNames(command).map((word) => ({ word, about: findFlag(command, word)!.about }));
   const { kind = [], name = "" } = operandAt(command, operands) ?? {};
   if (kind === "command") return names;
   if (kind === "path" || kind === "place") return "path";

@@ -40,7 +40,7 @@ export function findCommand(commands: readonly ShellCommand[], name: string): Sh
 }
 
 /** @returns The line without secrets. A command with a secret is cut to its name and auth scheme. */
-export function withoutSecret(commands: readonly ShellCommand[], line: string): string {
+export function redactSecret(commands: readonly ShellCommand[], line: string): string {
   const words = splitLine(line).words.map(({ text }) => text);
   const at = words[1] === "=" ? 2 : 0;
   const [name = "", first, ...rest] = words.slice(at);

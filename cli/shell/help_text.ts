@@ -1,13 +1,17 @@
 import type { FlagSpec, ShellCommand } from "./shell_command.ts";
-import { acceptedFlags, usageLine } from "./parse_call.ts";
-import { helpWidth, wrapIndented, wrapText } from "../lib/kit/text/wrap_text.ts";
+import { formatUsageLine, getAcceptedFlags } from "./parse_call.ts";
+import { getHelpWidth, wrapIndented, wrapText } from "../lib/kit/text/wrap_text.ts";
 
 /** The help of one command: usage, flags, rules, examples. */
 export function formatCommandHelp(command: ShellCommand): string {
-  const columns = helpWidth();
-  const lines = [...wrapIndented(usageLine(command), columns), "", ...wrapText(`${command.about}.`, columns)];
+  const columns = getHelpWidth();
+  const lines = [
+    ...wrapIndented(formatUsageLine(command), columns),
+    "",
+    ...wrapText(`${command.about}.`, columns),
+  ];
   if (command.aliases !== undefined) lines.push(`Also: ${command.aliases.join(", ")}.`);
-  const flags = Object.entries(acceptedFlags(command))
+  const flags = Object.entries(getAcceptedFlags(command))
     .map(([long, spec]) => ({ names: formatFlag(long, spec), about: spec.about }));
   const width = Math.max(...flags.map(({ names }) => names.length)) + 2;
   if (flags.length > 0) {

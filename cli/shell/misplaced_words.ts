@@ -1,7 +1,7 @@
 /** Finds words in a single command that probably do not mean what the user intended. */
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import { formatTimeout, isTooShort } from "../lib/kit/text/timeouts.ts";
+import { formatTimeout, isImplausibleTimeout } from "../lib/kit/text/timeouts.ts";
 import { findFlag, parseCall } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import type { ShellOptions } from "./shell_options.ts";
@@ -33,7 +33,7 @@ export const notWaitsTimeout =
 
 /** @returns The timeout that the user probably meant, with a unit. */
 function suggestTimeout(ms: number): string {
-  return isTooShort(ms) ? `${ms}s` : formatTimeout(ms).replace(" ", "");
+  return isImplausibleTimeout(ms) ? `${ms}s` : formatTimeout(ms).replace(" ", "");
 }
 
 /**

@@ -61,7 +61,9 @@ export class Output implements ShellOutput {
 
   keepUp(): Promise<void> | void {
     const written = this.flush();
-    if (this.#backlog > backlogMax || (this.#backlog > 0 && !this.#isPipeAt(this.#out))) return written;
+    if (this.#backlog > backlogMax || (this.#backlog > 0 && !this.#isPipeDescriptor(this.#out))) {
+      return written;
+    }
   }
 
   /** Resolves when all output has been written. Never rejects. */
@@ -101,10 +103,12 @@ export class Output implements ShellOutput {
     this.#directBytesLeft -= bytes.length;
     let rest = bytes;
     try {
-      if (this.#directBytesLeft < 0 && this.#isPipeAt(descriptor)) return this.#writeLater(descriptor, rest);
+      if (this.#directBytesLeft < 0 && this.#isPipeDescriptor(descriptor)) {
+        return this.#writeLater(descriptor, rest);
+      }
       while (rest.length > 0) rest = rest.subarray(writeSync(descriptor, rest));
     } catch (error) {
-      if (isFull(error)) return this.#writeLater(descriptor, rest);
+      if (isPipeFullError(error)) return this.#writeLater(descriptor, rest);
       this.#onError(descriptor, error);
     }
   }
@@ -114,7 +118,7 @@ export class Output implements ShellOutput {
       try {
         rest = rest.subarray(await writeOffThread(descriptor, rest));
       } catch (error) {
-        if (!isFull(error)) return this.#onError(descriptor, error);
+        if (!isPipeFullError(error)) return this.#onError(descriptor, error);
         await Bun.sleep(fullPipeMs);
       }
     }
@@ -127,7 +131,7 @@ export class Output implements ShellOutput {
     if (!isClosedPipe(error)) this.problem = describeStdoutError(error);
   }
 
-  #isPipeAt(descriptor: number): boolean {
+  #isPipeDescriptor(descriptor: number): boolean {
     if (!this.#isPipe.has(descriptor)) {
       const stats = fstatSync(descriptor);
       this.#isPipe.set(descriptor, stats.isFIFO() || stats.isSocket());
@@ -137,7 +141,7 @@ export class Output implements ShellOutput {
 }
 
 /** True if the pipe is full, and another process has made it non-blocking. */
-function isFull(error: unknown): boolean {
+function isPipeFullError(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === "EAGAIN";
 }
 

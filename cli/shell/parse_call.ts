@@ -83,19 +83,19 @@ export function withFileData({ flags, operands, json, pending }: Call, bytes: Ui
 }
 
 /** @returns Every name of the command's flags, as typed: `-s`, `--stat`. */
-export function flagNames(command: ShellCommand): string[] {
-  return Object.entries(acceptedFlags(command))
+export function listFlagNames(command: ShellCommand): string[] {
+  return Object.entries(getAcceptedFlags(command))
     .flatMap(([long, { short }]) => short === undefined ? [`--${long}`] : [`-${short}`, `--${long}`]);
 }
 
 /** @returns All flags that a command takes. */
-export function acceptedFlags(command: ShellCommand): FlagTable {
+export function getAcceptedFlags(command: ShellCommand): FlagTable {
   return command.literal === true ? {} : { ...command.flags, ...commonFlags };
 }
 
 /** @returns The flag that a word such as `-m` or `--mode` names; null if there is none. */
 export function findFlag(command: ShellCommand, word: string): FlagSpec | null {
-  const flags = acceptedFlags(command);
+  const flags = getAcceptedFlags(command);
   const name = findFlagName(flags, word);
   return name === null ? null : flags[name];
 }
@@ -109,7 +109,7 @@ export function operandAt(
 }
 
 /** @returns The usage line, which Apache's shell prints if arguments are missing. */
-export function usageLine(command: ShellCommand): string {
+export function formatUsageLine(command: ShellCommand): string {
   return `${command.name} ${formatUsage(command)}`.trimEnd();
 }
 
@@ -209,7 +209,7 @@ interface FlagUse {
 }
 
 function readFlagWord(command: ShellCommand, { text }: Word): FlagUse[] {
-  const flags = acceptedFlags(command);
+  const flags = getAcceptedFlags(command);
   const equals = text.indexOf("=");
   const typed = equals < 0 ? text : text.slice(0, equals);
   // `ls -?` prints help in Apache's shell.
@@ -283,7 +283,7 @@ function placeOperands(
   }
   const next = command.operands[operands.length];
   if (next?.here === true && place !== null) operands.push(new Word(place));
-  else if (next !== undefined && next.optional !== true) throw wrongUsage(usageLine(command));
+  else if (next !== undefined && next.optional !== true) throw wrongUsage(formatUsageLine(command));
   const excess = operands.find((_, at) => operandAt(command, at) === undefined);
   if (excess === undefined) return operands;
   const parts = guessDataWords(command, words, operands, flags);
@@ -380,7 +380,7 @@ function helpWithOperandsError({ name, operands }: ShellCommand, words: readonly
 }
 
 function throwUnknownFlag(command: ShellCommand, text: string): never {
-  const near = text.length > 2 ? findClosestWord(text, flagNames(command)) : null;
+  const near = text.length > 2 ? findClosestWord(text, listFlagNames(command)) : null;
   let advice = near === null ? "" : `; did you mean ${near}?`;
   if (shellFlags.test(text)) {
     advice = `; flags of the shell come first: zoon shell ${text.split("=")[0]} … ${command.name} …`;
@@ -391,5 +391,5 @@ function throwUnknownFlag(command: ShellCommand, text: string): never {
 }
 
 function usageError(command: ShellCommand, problem: string): CliError {
-  return wrongUsage(`${problem}\n${usageLine(command)}`);
+  return wrongUsage(`${problem}\n${formatUsageLine(command)}`);
 }

@@ -25,7 +25,7 @@ import {
   formatWatchEvent,
   watchEventToJson,
 } from "./watch_text.ts";
-import { checkDataSize, isLarge } from "../lib/kit/connect/large_requests.ts";
+import { checkDataSize, needsRaisedMaxBuffer } from "../lib/kit/connect/large_requests.ts";
 
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;
@@ -156,7 +156,7 @@ export class ShellState implements Shell {
     if (command.writes === true && call.flags.parents !== true) this.parentsAhead?.forget();
     const writesSent = this.#writesSent;
     try {
-      if (command.writes === true && isLarge(call.data?.length)) {
+      if (command.writes === true && needsRaisedMaxBuffer(call.data?.length)) {
         await checkDataSize(this.session.ready ?? this.client, call.text(0), call.data?.length);
       }
       return await command.run!(call, this);

@@ -3,14 +3,14 @@
 import { spawn } from "node:child_process";
 import process from "node:process";
 import { onParentEnd } from "../../src/io/process/parent_process.ts";
-import { zoonCommand } from "../../src/io/zoon_program.ts";
+import { resolveZoonCommand } from "../../src/io/zoon_program.ts";
 
 const stop = (error: unknown): never => {
   console.error(`zoon: ${error instanceof Error ? error.message : error}`);
   process.exit(1);
 };
 
-zoonCommand((message) => console.error(message)).then(([executable, ...words]) => {
+resolveZoonCommand((message) => console.error(message)).then(([executable, ...words]) => {
   const isNpx = process.env.npm_command === "exec";
   const child = spawn(executable, [...words, ...process.argv.slice(2)], {
     stdio: "inherit",

@@ -44,7 +44,7 @@ const lowestWordCode = encodeWord(fourLetterWords[0]);
  * @param readOnlyMode True with `readonlymode.enabled`: clients then send `isro` to find a better server.
  * @returns The enabled words, always including `srvr` (FourLetterCommands.isEnabled).
  */
-export function enabledFourLetterWords(whitelist: string, readOnlyMode: boolean): Set<string> {
+export function parseFourLetterWhitelist(whitelist: string, readOnlyMode: boolean): Set<string> {
   const listed = splitCommaList(whitelist);
   const enabled = new Set<string>(listed.includes("*") ? fourLetterWords : listed);
   if (readOnlyMode) enabled.add("isro");
@@ -52,9 +52,9 @@ export function enabledFourLetterWords(whitelist: string, readOnlyMode: boolean)
   return enabled;
 }
 
-/** @returns The whole reply to a four-letter word as one string; see {@link fourLetterReply}. */
-export function answerFourLetter(...parts: Parameters<typeof fourLetterReply>): string {
-  const reply = fourLetterReply(...parts);
+/** @returns The whole reply to a four-letter word as one string; see {@link makeFourLetterReply}. */
+export function answerFourLetter(...parts: Parameters<typeof makeFourLetterReply>): string {
+  const reply = makeFourLetterReply(...parts);
   return typeof reply === "string" ? reply : [...reply].join("");
 }
 
@@ -66,7 +66,7 @@ export function answerFourLetter(...parts: Parameters<typeof fourLetterReply>): 
  *   state may change between two pieces.
  * @see Apache's NIOServerCnxn.checkFourLetterWord, CommandExecutor
  */
-export function fourLetterReply(
+export function makeFourLetterReply(
   word: FourLetterWord,
   view: StatusView,
   settings: FourLetterSettings,

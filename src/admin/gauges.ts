@@ -1,7 +1,7 @@
 import { KeyedCounter } from "../metrics/counter.ts";
 import { formatJavaDouble } from "./java_text.ts";
 import type { QuotaStatus, StatusView } from "./status_view.ts";
-import { nodeCount } from "./words/stat.ts";
+import { countNodesLikeApache } from "./words/stat.ts";
 
 /** A metric's Apache name and its current value. `mntr` prefixes the name with `zk_`; Prometheus does not. */
 export type Gauge = readonly [name: string, value: number | string];
@@ -29,7 +29,7 @@ export function readGauges(view: StatusView): Gauge[] {
     ["num_alive_connections", view.connectionCount],
     ["outstanding_requests", view.outstandingRequests],
     ["uptime", Math.floor(view.uptimeMs)],
-    ["znode_count", nodeCount(view)],
+    ["znode_count", countNodesLikeApache(view)],
     ["watch_count", view.watchCount],
     ["ephemerals_count", view.ephemeralCount],
     ["approximate_data_size", view.approximateDataBytes],

@@ -12,7 +12,7 @@ const remedies: Readonly<Record<SicknessStatus["cause"], string>> = {
 
 export const sicknessCauses = Object.keys(remedies) as readonly SicknessStatus["cause"][];
 
-export function sicknessRemedy({ cause }: Pick<SicknessStatus, "cause">): string {
+export function getSicknessRemedy({ cause }: Pick<SicknessStatus, "cause">): string {
   return remedies[cause];
 }
 
@@ -51,7 +51,7 @@ export function makeSicknessFields(sickness: SicknessStatus | undefined): Record
     sick_cause: sickness.cause,
     sick_reason: sickness.reason,
     sick_behind: Number(sickness.isBehind),
-    sick_next: sicknessRemedy(sickness),
+    sick_next: getSicknessRemedy(sickness),
   };
 }
 

@@ -15,6 +15,6 @@ export const zookeeperVersion = "3.9.7";
  *
  * @param builtAt Build date, such as `2026-11-21 01:17 UTC`.
  */
-export function fullVersion(builtAt: string): string {
+export function formatFullVersion(builtAt: string): string {
   return `${zookeeperVersion}-zoon-${zoonVersion}, built on ${builtAt}`;
 }

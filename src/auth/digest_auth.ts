@@ -29,7 +29,7 @@ export class DigestAuth extends AuthProvider {
 
   authenticate(credential: Uint8Array): readonly AuthId[] {
     const text = new TextDecoder().decode(credential);
-    const id = digestId(this.#hasher, this.#settings.algorithm, text);
+    const id = computeDigestId(this.#hasher, this.#settings.algorithm, text);
     const own = { scheme: this.scheme, id };
     return id === this.#settings.superDigest ? [{ scheme: "super", id: "" }, own] : [own];
   }
@@ -44,7 +44,7 @@ export class DigestAuth extends AuthProvider {
 }
 
 /** @returns The id for `user:password`. The first colon ends the user's name. */
-export function digestId(hasher: Hasher, algorithm: string, userAndPassword: string): string {
+export function computeDigestId(hasher: Hasher, algorithm: string, userAndPassword: string): string {
   const [user] = userAndPassword.split(":", 1);
   return `${user}:${encodeBase64(hasher.digest(algorithm, new TextEncoder().encode(userAndPassword)))}`;
 }

@@ -69,7 +69,7 @@ export function catchDiskError(calls: () => void): DiskError | null {
 }
 
 /** @returns The result of `calls`; undefined if it fails with `code` (default: any code). */
-export function unlessDiskError<T>(calls: () => T, code?: DiskErrorCode): T | undefined {
+export function ignoreDiskError<T>(calls: () => T, code?: DiskErrorCode): T | undefined {
   try {
     return calls();
   } catch (error) {

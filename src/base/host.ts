@@ -4,7 +4,7 @@ export function bracketIpv6(host: string): string {
 }
 
 /** @returns `host:port`, with brackets around an IPv6 address. */
-export function hostAndPort(host: string, port: number): string {
+export function formatHostAndPort(host: string, port: number): string {
   return `${bracketIpv6(host)}:${port}`;
 }
 

@@ -9,7 +9,7 @@
  * its lookup. A name has at most one lookup at a time, because each one blocks a thread.
  */
 import type { Clock, Timer } from "./clock.ts";
-import { hostAndPort, isNumeric } from "./host.ts";
+import { formatHostAndPort, isNumeric } from "./host.ts";
 
 /** @returns At least one numeric address. @throws {Error} With the `code` of getaddrinfo. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
@@ -58,7 +58,7 @@ export class HostNames {
 
   /** Looks a name up in the background. */
   refresh(host: string): void {
-    this.#lookUp(host);
+    this.#startLookup(host);
   }
 
   /** @returns The addresses from the last lookup that succeeded. */
@@ -81,7 +81,7 @@ export class HostNames {
    * @throws The error of the lookup, if none are known.
    */
   async resolve(host: string): Promise<readonly string[]> {
-    const name = this.#lookUp(host);
+    const name = this.#startLookup(host);
     await this.#waitForLookup(name, Infinity);
     if (name.addresses.length === 0) throw name.error;
     return name.addresses;
@@ -89,7 +89,7 @@ export class HostNames {
 
   /** Like {@link resolve}, but never rejects. Returns no addresses for a name that was removed from DNS. */
   async resolveOrEmpty(host: string): Promise<readonly string[]> {
-    const name = this.#lookUp(host);
+    const name = this.#startLookup(host);
     await this.#waitForLookup(name, Infinity);
     return name.error?.code === noAddress ? [] : name.addresses;
   }
@@ -115,7 +115,7 @@ export class HostNames {
   ): Promise<Connection> {
     const dueMs = this.#clock.monotonicMs() + timeoutMs;
     const leftMs = () => Math.max(dueMs - this.#clock.monotonicMs(), 0);
-    const name = this.#lookUp(host);
+    const name = this.#startLookup(host);
     const tried = new Set<string>();
     const untried = () => name.addresses.filter((address) => !tried.has(address));
     const failures: Error[] = [];
@@ -138,7 +138,7 @@ export class HostNames {
       );
     }
     const problem = this.findProblem(host) ?? `no answer within ${Math.round(timeoutMs)} ms`;
-    throw new Error(`Cannot connect to ${hostAndPort(host, port)}: the DNS lookup failed: ${problem}`);
+    throw new Error(`Cannot connect to ${formatHostAndPort(host, port)}: the DNS lookup failed: ${problem}`);
   }
 
   async #connectUnlessMoved<Connection>(
@@ -167,7 +167,7 @@ export class HostNames {
   }
 
   /** Begins a lookup, unless one is pending. */
-  #lookUp(host: string): Name {
+  #startLookup(host: string): Name {
     const names = this.#names;
     const name = names.get(host) ?? { addresses: [], error: null, tookMs: 0, pending: null };
     if (isNumeric(host)) return { ...name, addresses: [host] };

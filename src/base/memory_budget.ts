@@ -34,7 +34,7 @@ export function computeReserveBytes(treeBytesMax: number): number {
 }
 
 /** @returns How the memory is divided: the share of each consumer, in bytes. */
-export function memoryShares(memoryBytes: number) {
+export function computeMemoryShares(memoryBytes: number) {
   const scale = Math.max(memoryBytes / memoryBytesMin, 1);
   const proportional = (mebibytes: number) => Math.floor(mebibytes * mebibyte * scale);
   // Queues only absorb delays, so they scale with the square root of memory: 4x the memory gives 2x the
@@ -74,7 +74,7 @@ interface BudgetConfig {
  * @returns The bounds that keep each use within its share, and what happens above each.
  */
 export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: BudgetConfig) {
-  const shares = memoryShares(memoryBytes);
+  const shares = computeMemoryShares(memoryBytes);
   const treeBytesMax = (config?.tree.bytesMax ?? shares.tree) || Infinity;
   // A queue must hold at least a few maximum-size requests, so a large `jute.maxbuffer` overrides the budget.
   const fewFrames = Math.min(4 * (config?.limits.frameBytesMax ?? limits.frameBytesMax), 256 * mebibyte);

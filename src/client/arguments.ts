@@ -6,7 +6,7 @@
  * Each function returns what is wrong and what to write instead, or null.
  */
 import { findClosestWord } from "../base/nearest.ts";
-import { pathProblem } from "../protocol/path.ts";
+import { findPathProblem } from "../protocol/path.ts";
 
 /**
  * The names of an interface's options. Any other option is refused if it is a known mistake, else ignored
@@ -221,7 +221,7 @@ export function findPathTypeProblem(path: unknown): string | null {
 }
 
 export function findPathArgumentProblem(path: unknown): string | null {
-  return findPathTypeProblem(path) ?? pathProblem(path as string);
+  return findPathTypeProblem(path) ?? findPathProblem(path as string);
 }
 
 export function findDataProblem(data: unknown): string | null {

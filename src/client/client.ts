@@ -31,7 +31,7 @@ import {
 } from "./create_request.ts";
 import { environmentKey } from "./environment.ts";
 import {
-  badArguments,
+  makeBadArgumentsError,
   MarshallingError,
   NoWatcherError,
   UnimplementedError,
@@ -85,7 +85,7 @@ export class Client extends ClientSession implements ZooKeeper {
 
   #deleteWithOptions(path: string, options: types.DeleteOptions): Promise<void> {
     const problem = findPathArgumentProblem(path) ?? findOptionValueProblem(options, { recursive: isFlag });
-    if (problem !== null) return Promise.reject(badArguments("delete", path, problem));
+    if (problem !== null) return Promise.reject(makeBadArgumentsError("delete", path, problem));
     return options.recursive === true ? deleteRecursively(this, path) : this.delete(path);
   }
 
@@ -198,7 +198,7 @@ export class Client extends ClientSession implements ZooKeeper {
 
   multi(...operations: readonly unknown[]): Transaction {
     const remedy = "multi() takes no arguments: write multi().create(path, data).commit()";
-    if (operations.length > 0) throw badArguments("multi", null, remedy);
+    if (operations.length > 0) throw makeBadArgumentsError("multi", null, remedy);
     return new MultiTransaction((steps) => this.#commit(steps));
   }
 
@@ -225,7 +225,7 @@ export class Client extends ClientSession implements ZooKeeper {
 
   async watch(path: string, options?: { readonly recursive?: boolean }): Promise<WatchStream> {
     const problem = findOptionValueProblem(options, { recursive: isFlag });
-    if (problem !== null) throw badArguments("watch", null, problem);
+    if (problem !== null) throw makeBadArgumentsError("watch", null, problem);
     const mode = options?.recursive === true ? "persistentRecursive" : "persistent";
     const stream: EventStream = new EventStream(path, () => this.#dropWatch(path, mode, stream.listener));
     await this.addWatch(path, mode, stream.listener);

@@ -5,7 +5,7 @@ import { findConnectOptionsProblem, findCredentialsProblem, isFunction, isNumber
 import { formatServer, parseConnectionString } from "./connection_string.ts";
 import { type Problem, toArgumentError } from "./create_request.ts";
 import { type ClientEnvironment, closingKey, environmentKey, openedKey } from "./environment.ts";
-import { badArguments, ConnectionLossError, createZkError, type ZkError } from "./errors.ts";
+import { ConnectionLossError, createZkError, makeBadArgumentsError, type ZkError } from "./errors.ts";
 import { EventDelivery } from "./event_delivery.ts";
 import { PendingRequest, type RequestKind } from "./pending_request.ts";
 import { chooseEndCode, SessionLink } from "./session_link.ts";
@@ -36,7 +36,7 @@ export class ClientSession {
    */
   constructor(environment: ClientEnvironment, connectionString: string, options: types.ClientOptions = {}) {
     const wrongOption = findConnectOptionsProblem(options);
-    if (wrongOption !== null) throw badArguments("connect", null, wrongOption);
+    if (wrongOption !== null) throw makeBadArgumentsError("connect", null, wrongOption);
     const { servers, chroot } = parseConnectionString(connectionString);
     this.chroot = chroot;
     this.#delivery = new EventDelivery(chroot, environment.clock);
@@ -44,7 +44,7 @@ export class ClientSession {
     this.#link = new SessionLink(environment, servers, options, this.#delivery, onStateChange);
     for (const { scheme, auth } of options.auth ?? []) {
       const problem = findCredentialsProblem(scheme, auth);
-      if (problem !== null) throw badArguments("connect", null, problem);
+      if (problem !== null) throw makeBadArgumentsError("connect", null, problem);
       this.#link.authenticate({ scheme, auth: encodeAuth(auth), settle: null });
     }
     this.#link.start();
@@ -107,7 +107,7 @@ export class ClientSession {
 
   onState(listener: (change: types.StateChange) => void): () => void {
     const problem = isFunction(listener, "a listener");
-    if (problem !== null) throw badArguments("onState", null, problem);
+    if (problem !== null) throw makeBadArgumentsError("onState", null, problem);
     return this.#delivery.onState(listener);
   }
 
@@ -209,11 +209,11 @@ export class ClientSession {
       case "expired":
       case "authFailed":
       case "closed":
-        return this.#onDeath(change);
+        return this.#onTerminated(change);
     }
   }
 
-  #onDeath({ state, reason }: types.StateChange): void {
+  #onTerminated({ state, reason }: types.StateChange): void {
     this.#deathReason = reason;
     this.#delivery.notifyWatches(watchKinds, state);
     this.watches.clear();

@@ -1,7 +1,7 @@
-import { hostAndPort } from "../base/host.ts";
+import { formatHostAndPort } from "../base/host.ts";
 import { type Random, randomBelow } from "../base/random.ts";
-import { pathProblem } from "../protocol/path.ts";
-import { badArguments, type BadArgumentsError } from "./errors.ts";
+import { findPathProblem } from "../protocol/path.ts";
+import { type BadArgumentsError, makeBadArgumentsError } from "./errors.ts";
 
 /** Where a server listens for clients. */
 export interface ServerAddress {
@@ -44,7 +44,7 @@ export function parseConnectionString(text: string): ConnectionTarget {
   }
   const [, list, path = "/"] = /^([^/]*)(\/.*)?$/s.exec(text.slice(scheme?.length))!;
   if (!isSrv) refuseRepeatedChroot(text);
-  const problem = pathProblem(path);
+  const problem = findPathProblem(path);
   if (problem !== null) throw refuse(text, `the chroot is not a valid path: ${problem}`);
   const chroot = path === "/" ? "" : path;
   if (isSrv) return { servers: [parseSrvName(text, list.trim())], chroot };
@@ -120,12 +120,16 @@ function parseServer(text: string, part: string): ServerAddress {
 }
 
 function refuse(text: string, reason: string): BadArgumentsError {
-  return badArguments("connect", null, `cannot use the connection string ${JSON.stringify(text)}: ${reason}`);
+  return makeBadArgumentsError(
+    "connect",
+    null,
+    `cannot use the connection string ${JSON.stringify(text)}: ${reason}`,
+  );
 }
 
 /** @returns `host:port`, with brackets around an IPv6 address. */
 export function formatServer({ host, port, isSrv }: ServerAddress): string {
-  return isSrv ? srvScheme + host : hostAndPort(host, port);
+  return isSrv ? srvScheme + host : formatHostAndPort(host, port);
 }
 
 /**

@@ -3,7 +3,7 @@ import { type Acl, encodeAcl, openAcl } from "../protocol/acl.ts";
 import { CreateFlag, ttlMsMax } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
-import { pathProblem } from "../protocol/path.ts";
+import { findPathProblem } from "../protocol/path.ts";
 import {
   createOptionNames,
   describeValue,
@@ -12,7 +12,7 @@ import {
   findOptionsProblem,
   findPathTypeProblem,
 } from "./arguments.ts";
-import { badArguments, InvalidAclError, type ZkError } from "./errors.ts";
+import { InvalidAclError, makeBadArgumentsError, type ZkError } from "./errors.ts";
 import type { CreateMode, CreateOptions, DataInput } from "./types.ts";
 
 const noOptions: CreateOptions = {};
@@ -25,7 +25,7 @@ const createModes = ["persistent", "ephemeral", "container"] satisfies CreateMod
 export type Problem = string | ZkError | null;
 
 export function toArgumentError(op: string, path: string | null, problem: Problem): ZkError | null {
-  return typeof problem === "string" ? badArguments(op, path, problem) : problem;
+  return typeof problem === "string" ? makeBadArgumentsError(op, path, problem) : problem;
 }
 
 /** @returns The error if a new ACL is malformed or empty; else null. The server validates schemes and ids. */
@@ -49,7 +49,7 @@ export function findCreateProblem(
   if (typeof sequential !== "boolean") return "sequential must be true or false";
   if (typeof parents !== "boolean") return "parents must be true or false";
   // The server appends digits to a sequential path, so "/a/" is valid here.
-  const problem = pathProblem(sequential ? `${path}1` : path);
+  const problem = findPathProblem(sequential ? `${path}1` : path);
   if (problem !== null) return problem;
   // JavaScript has no types to catch a misspelt mode, and a persistent znode in place of an ephemeral one
   // would stay.

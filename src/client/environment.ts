@@ -3,7 +3,7 @@ import type { Hasher } from "../base/hash.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import type { Random } from "../base/random.ts";
 import type { ServerAddress } from "./connection_string.ts";
-import { badArguments } from "./errors.ts";
+import { makeBadArgumentsError } from "./errors.ts";
 import type { TlsOptions } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
@@ -90,5 +90,9 @@ export function onClosing(zk: ZooKeeper, listener: () => void): () => void {
 export function environmentOf(zk: ZooKeeper): Pick<ClientEnvironment, "clock" | "random" | "warn"> {
   const environment = (zk as { readonly [environmentKey]?: ClientEnvironment })[environmentKey];
   if (environment !== undefined) return environment;
-  throw badArguments(null, null, "this object has no clock: it was not made by connect() or openClient()");
+  throw makeBadArgumentsError(
+    null,
+    null,
+    "this object has no clock: it was not made by connect() or openClient()",
+  );
 }

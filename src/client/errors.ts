@@ -280,7 +280,11 @@ const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string
 ]);
 
 /** @param reason Says which argument is wrong, and why. */
-export function badArguments(op: string | null, path: string | null, reason: string): BadArgumentsError {
+export function makeBadArgumentsError(
+  op: string | null,
+  path: string | null,
+  reason: string,
+): BadArgumentsError {
   return new BadArgumentsError(ErrorCode.badArguments, { op, path, reason });
 }
 

@@ -3,7 +3,7 @@ import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
 import { GssapiClient, GssError } from "../protocol/sasl/gssapi.ts";
 import type { SaslMechanism } from "./types.ts";
 import { isFunction } from "./arguments.ts";
-import { badArguments } from "./errors.ts";
+import { makeBadArgumentsError } from "./errors.ts";
 
 /**
  * One side of a Kerberos exchange, as `initializeClient()` of the npm package `kerberos` makes it. All texts
@@ -34,7 +34,7 @@ export function kerberosLogin(
   begin: (host: string) => KerberosClient | Promise<KerberosClient>,
 ): SaslMechanism {
   const problem = isFunction(begin, "begin");
-  if (problem !== null) throw badArguments("kerberosLogin", null, problem);
+  if (problem !== null) throw makeBadArgumentsError("kerberosLogin", null, problem);
   return async (host) => {
     const client = await begin(host);
     const call = async (work: Promise<string | null>) => {

@@ -60,7 +60,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
     if (this.#socket !== null) this.blocked = this.#socket.write(bytes) > 0;
   }
 
-  askForSession(request: ConnectRequest): void {
+  writeConnectRequest(request: ConnectRequest): void {
     this.#hasAskedForNewSession = request.sessionId === noSession;
     this.#writeFrame((writer) => encodeConnectRequest(writer, request));
   }

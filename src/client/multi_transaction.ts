@@ -10,7 +10,7 @@ import {
   findCreateProblem,
   toArgumentError,
 } from "./create_request.ts";
-import { badArguments, type ZkError } from "./errors.ts";
+import { makeBadArgumentsError, type ZkError } from "./errors.ts";
 import type { TransactionStep } from "./request_kinds.ts";
 import type { CreateOptions, DataInput, TransactionResult } from "./types.ts";
 import type { Transaction } from "./zookeeper.ts";
@@ -63,7 +63,9 @@ export class MultiTransaction implements Transaction {
 
 /** @returns What is wrong with an operation, or null. */
 export function findStepError({ op, path, version, data, options }: Step): ZkError | null {
-  if (options?.parents === true) return badArguments(op, path, "a transaction cannot create missing parents");
+  if (options?.parents === true) {
+    return makeBadArgumentsError(op, path, "a transaction cannot create missing parents");
+  }
   const problem = op === "create"
     ? findCreateProblem(path, data, options)
     : findPathArgumentProblem(path) ?? findVersionProblem(version) ?? findDataProblem(data);

@@ -159,7 +159,7 @@ function decodeNodeAcl(reader: JuteReader): NodeAcl {
 }
 
 function decodeChildren(reader: JuteReader): NodeChildren {
-  return { children: decodeNamesAtOnce(reader, statBytes) ?? readStrings(reader), stat: decodeStat(reader) };
+  return { children: decodeAsciiNames(reader, statBytes) ?? readStrings(reader), stat: decodeStat(reader) };
 }
 
 function decodeRaw(reader: JuteReader, { zxid }: { readonly zxid: number }): RawReply {
@@ -186,7 +186,7 @@ function readString(reader: JuteReader): string {
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
- * Longest list that {@link decodeNamesAtOnce} reads, in bytes. Each name may keep the text of the whole list
+ * Longest list that {@link decodeAsciiNames} reads, in bytes. Each name may keep the text of the whole list
  * in memory.
  */
 const namesBytesMax = 16_384;
@@ -198,7 +198,7 @@ const namesBytesMax = 16_384;
  * @param rest Number of bytes after the list.
  * @returns Null for a list that is too long or has other characters than ASCII. Nothing was read then.
  */
-function decodeNamesAtOnce(reader: JuteReader, rest: number): string[] | null {
+function decodeAsciiNames(reader: JuteReader, rest: number): string[] | null {
   const start = reader.position;
   const length = reader.remaining - rest;
   if (length < 4 || length > namesBytesMax) return null;

@@ -17,7 +17,7 @@ import { ErrorCode, errorName } from "../protocol/error_code.ts";
 import { OpCode, Xid } from "../protocol/op_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { ContactTimes } from "./contact_times.ts";
-import { badArguments, ThrottledOpError, type ZkError } from "./errors.ts";
+import { makeBadArgumentsError, ThrottledOpError, type ZkError } from "./errors.ts";
 import { PendingRequest } from "./pending_request.ts";
 import { read } from "./request_kinds.ts";
 import type { SessionMachine } from "./session_machine.ts";
@@ -47,7 +47,7 @@ const keepBytes = 1024 * 1024;
 const xidMax = 0x7fffffff;
 
 /** @returns The next xid. It wraps around to 1, as negative xids are reserved for pings, events and auth. */
-export function xidAfter(xid: number): number {
+export function computeNextXid(xid: number): number {
   return xid >= xidMax ? 1 : xid + 1;
 }
 
@@ -121,7 +121,7 @@ export class RequestPipe {
     // The previous request was not submitted: its encoder threw.
     if (this.#frameAt !== -1) out.rewind(this.#frameAt);
     this.#frameAt = out.length;
-    this.#xid = xidAfter(this.#xid);
+    this.#xid = computeNextXid(this.#xid);
     out.int(0);
     out.int(this.#xid);
     out.int(opCode);
@@ -276,7 +276,7 @@ export class RequestPipe {
   }
 
   /** Fails the requests that have waited for too long. */
-  giveUpWaiting(nowMs: number): void {
+  failExpiredRequests(nowMs: number): void {
     while (this.waitingEndMs <= nowMs) {
       const { request, frame } = this.#waiting.shift()!;
       this.#waitingBytes -= frame.length;
@@ -352,5 +352,5 @@ const headerBytes = 16;
 function makeTooLargeError(request: PendingRequest, bytes: number, bytesMax: number): ZkError {
   const reason = `the request is ${bytes} bytes, and servers drop connections that send more than ` +
     `${bytesMax} (jute.maxbuffer, or requestBytesMax in this client); it was not sent`;
-  return badArguments(request.kind.op, request.path, reason);
+  return makeBadArgumentsError(request.kind.op, request.path, reason);
 }

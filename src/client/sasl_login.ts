@@ -10,7 +10,7 @@ import { OpCode } from "../protocol/op_code.ts";
 import { clientRealm, DigestClient } from "../protocol/sasl/digest_md5.ts";
 import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import { badArguments } from "./errors.ts";
+import { makeBadArgumentsError } from "./errors.ts";
 import type { SaslMechanism, SaslOptions } from "./types.ts";
 
 /**
@@ -24,10 +24,10 @@ export function chooseMechanism(
   if (sasl === undefined || typeof sasl === "function") return sasl;
   const { username, password } = sasl;
   if (typeof username !== "string" || username === "" || typeof password !== "string") {
-    throw badArguments("connect", null, "sasl needs a username and a password");
+    throw makeBadArgumentsError("connect", null, "sasl needs a username and a password");
   }
   if (hasher === undefined) {
-    throw badArguments("connect", null, "sasl needs a hasher in the client's environment");
+    throw makeBadArgumentsError("connect", null, "sasl needs a hasher in the client's environment");
   }
   return () => new DigestClient(hasher, random, clientRealm, username, password);
 }

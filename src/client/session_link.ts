@@ -13,7 +13,7 @@ import { AddressChoice } from "./address_choice.ts";
 import { formatServer, type ServerAddress, shuffled } from "./connection_string.ts";
 import { describeDialError, isUnreachable } from "./dial_problem.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import { badArguments, clientClosedCode, createZkError } from "./errors.ts";
+import { clientClosedCode, createZkError, makeBadArgumentsError } from "./errors.ts";
 import type { EventDelivery } from "./event_delivery.ts";
 import { FreezeCheck } from "./freeze_check.ts";
 import { LinkConnection } from "./link_connection.ts";
@@ -83,7 +83,7 @@ export class SessionLink implements SessionEffects {
   ) {
     const sessionTimeoutMs = options.sessionTimeoutMs ?? defaultSessionTimeoutMs;
     if (!(sessionTimeoutMs >= 1 && sessionTimeoutMs <= 0x7fffffff)) {
-      throw badArguments(
+      throw makeBadArgumentsError(
         "connect",
         null,
         `a session timeout must be 1 to 2147483647 ms, not ${sessionTimeoutMs}`,
@@ -209,7 +209,7 @@ export class SessionLink implements SessionEffects {
   }
 
   sendConnectRequest(request: ConnectRequest, attempt: Attempt): void {
-    this.#connections.get(attempt)?.askForSession(request);
+    this.#connections.get(attempt)?.writeConnectRequest(request);
   }
 
   logIn(attempt: Attempt): void {
@@ -433,7 +433,7 @@ export class SessionLink implements SessionEffects {
   readonly #onTime = (): void => {
     this.drive((machine, nowMs) => {
       machine.onTime(nowMs);
-      this.pipe.giveUpWaiting(nowMs);
+      this.pipe.failExpiredRequests(nowMs);
     });
   };
 }

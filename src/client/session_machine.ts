@@ -253,7 +253,7 @@ export class SessionMachine {
       case "searching":
         return Math.min(this.#attemptAtMs, this.#expiryMs(), ...this.#attempts.map(({ endMs }) => endMs));
       case "established":
-        return Math.min(this.#pingMs(), this.#readDeadlineMs(), this.#probeAtMs);
+        return Math.min(this.#nextPingAtMs(), this.#readDeadlineMs(), this.#probeAtMs);
       case "closing":
         return this.#closeEndMs;
       case "dead":
@@ -268,7 +268,7 @@ export class SessionMachine {
   onTime(nowMs: number): void {
     if (this.#phase === "searching") this.#onTimeSearching(nowMs);
     else if (this.#phase === "established") this.#onTimeEstablished(nowMs);
-    else if (this.#phase === "closing" && nowMs >= this.#closeEndMs) this.#die("closed", null);
+    else if (this.#phase === "closing" && nowMs >= this.#closeEndMs) this.#terminate("closed", null);
   }
 
   /** The SRV records now list these servers. The list is shuffled and not empty. */
@@ -281,7 +281,7 @@ export class SessionMachine {
 
   /** The SRV records could not be found. The last known servers stay in use. */
   onLookupFailed(records: ServerAddress, problem: string): void {
-    if (this.#phase === "searching") this.#noteFailure({ server: records, address: null }, `: ${problem}`);
+    if (this.#phase === "searching") this.#recordFailure({ server: records, address: null }, `: ${problem}`);
   }
 
   /** The server's name resolved to `count` addresses, and `address` is being dialled. */
@@ -316,7 +316,7 @@ export class SessionMachine {
     const asked = this.#seenReadWrite ? this.#sessionId : noSession;
     const refused = response.timeoutMs <= 0 || response.sessionId === noSession;
     if (asked !== noSession && (refused || response.sessionId !== asked)) {
-      return this.#die(
+      return this.#terminate(
         "expired",
         `session ${sessionIdToHex(asked)} has expired, according to ${formatCandidate(attempt)}`,
       );
@@ -370,7 +370,7 @@ export class SessionMachine {
       );
     }
     this.#attempts = [];
-    this.#die("closed", null);
+    this.#terminate("closed", null);
   }
 
   /** Records that bytes were received from the server. */
@@ -407,17 +407,17 @@ export class SessionMachine {
 
   /** The server refused credentials; it ends the connection by itself. */
   onAuthFailed(reason: string): void {
-    if (this.#phase !== "dead") this.#die("authFailed", reason);
+    if (this.#phase !== "dead") this.#terminate("authFailed", reason);
   }
 
   /** The server has ended the session as asked. */
   onCloseAnswered(): void {
-    if (this.#phase === "closing") this.#die("closed", null);
+    if (this.#phase === "closing") this.#terminate("closed", null);
   }
 
   /** Closes the session. If the client is disconnected, the session is left to expire. */
   close(nowMs: number): void {
-    if (this.#phase === "searching") return this.#die("closed", null);
+    if (this.#phase === "searching") return this.#terminate("closed", null);
     if (this.#phase !== "established") return;
     this.#phase = "closing";
     this.#closeEndMs = nowMs + closeTimeoutMs;
@@ -442,7 +442,7 @@ export class SessionMachine {
       this.#onConnectionLost(`nothing heard from ${formatCandidate(this.#last!)} for ${silenceMs} ms`, nowMs);
       return;
     }
-    if (nowMs >= this.#pingMs()) {
+    if (nowMs >= this.#nextPingAtMs()) {
       this.#sentAtMs = nowMs;
       this.#effects.sendPing();
     }
@@ -482,10 +482,10 @@ export class SessionMachine {
   #attemptFailed(attempt: Attempt, problem: string, nowMs: number): void {
     this.#attempts = this.#attempts.filter((each) => each !== attempt);
     this.#attemptAtMs = nowMs + this.#servers.delayMs();
-    this.#noteFailure(attempt, problem);
+    this.#recordFailure(attempt, problem);
   }
 
-  #noteFailure(failed: Candidate, problem: string): void {
+  #recordFailure(failed: Candidate, problem: string): void {
     const reason = `${formatCandidate(failed)}${problem}`;
     this.#servers.onFailed(failed, reason);
     this.#effects.attemptFailed({ server: formatServer(failed.server), address: failed.address, reason });
@@ -501,7 +501,7 @@ export class SessionMachine {
     this.#effects.lost(reason);
   }
 
-  #pingMs(): number {
+  #nextPingAtMs(): number {
     return this.#sentAtMs + Math.min(this.#timeoutMs / 3, pingIntervalMsMax);
   }
 
@@ -515,14 +515,14 @@ export class SessionMachine {
 
   #expireLocally(nowMs: number): void {
     const silenceMs = Math.round(nowMs - this.#heardAtMs);
-    this.#die(
+    this.#terminate(
       "expired",
       `session ${sessionIdToHex(this.#sessionId)} has expired: no server has answered for ${silenceMs} ms, ` +
         `its timeout is ${this.#timeoutMs} ms; ${this.failures}`,
     );
   }
 
-  #die(state: "expired" | "authFailed" | "closed", reason: string | null): void {
+  #terminate(state: "expired" | "authFailed" | "closed", reason: string | null): void {
     this.#phase = "dead";
     for (const attempt of this.#attempts) this.#effects.hangUp(attempt);
     this.#attempts = [];

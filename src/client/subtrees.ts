@@ -1,6 +1,6 @@
 /** Operations that take several requests: a create with missing parents, and a recursive delete. */
 import { childPath, parentPath } from "../protocol/path.ts";
-import { badArguments, ifExists, ifMissing, NoNodeError, NotEmptyError } from "./errors.ts";
+import { ifExists, ifMissing, makeBadArgumentsError, NoNodeError, NotEmptyError } from "./errors.ts";
 import type { Created } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
@@ -34,7 +34,9 @@ export async function createWithParents(
 
 /** Deletes a znode and its descendants. If other clients add znodes meanwhile, it lists them again. */
 export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<void> {
-  if (root === "/" && zk.chroot === "") throw badArguments("delete", root, "the root cannot be deleted");
+  if (root === "/" && zk.chroot === "") {
+    throw makeBadArgumentsError("delete", root, "the root cannot be deleted");
+  }
   for (let tries = 1;; tries++) {
     try {
       if (tries === 1) return await zk.delete(root);

@@ -43,14 +43,14 @@ function parseRules(text: string): PrincipalRule[] | undefined {
       rules.push(isDefault as "DEFAULT");
       continue;
     }
-    if (!isExpression(matches) || !isExpression(from)) return undefined;
+    if (!isValidRegExp(matches) || !isValidRegExp(from)) return undefined;
     const replaces = from === undefined ? undefined : { from, to, all: all !== undefined };
     rules.push({ parts: Number(parts), format, matches, replaces });
   }
   return rules.length === 0 ? undefined : rules;
 }
 
-function isExpression(text: string | undefined): boolean {
+function isValidRegExp(text: string | undefined): boolean {
   try {
     return text === undefined || new RegExp(text) instanceof RegExp;
   } catch {

@@ -1,4 +1,4 @@
-import { type ClientAddress, comparableHost, type Membership } from "../quorum/membership.ts";
+import { type ClientAddress, type Membership, normalizeHost } from "../quorum/membership.ts";
 import { type ConfigInput, refuse } from "./config_input.ts";
 import { findOwnMember } from "./ensemble_config.ts";
 
@@ -38,7 +38,7 @@ export function resolveClientAddress(
 function areDifferentHosts(left: string, right: string): boolean {
   if (isAnyAddress(left) || isAnyAddress(right)) return false;
   const [one, other] = [left, right].map((host) =>
-    /^localhost$/i.test(host) ? "127.0.0.1" : comparableHost(host)
+    /^localhost$/i.test(host) ? "127.0.0.1" : normalizeHost(host)
   );
   return one !== other && isAddress(one) && isAddress(other);
 }

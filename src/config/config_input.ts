@@ -74,7 +74,11 @@ export function makeWarning(message: string, fields: LogFields = {}): ConfigNoti
 }
 
 /** Adds one warning that lists all keys that are set but have no effect. */
-export function noteUnused(input: ConfigInput, isUnused: (key: KnownKey) => boolean, message: string): void {
+export function warnAboutUnusedKeys(
+  input: ConfigInput,
+  isUnused: (key: KnownKey) => boolean,
+  message: string,
+): void {
   const unused = [...input.whereOf.keys()].filter(isUnused);
   if (unused.length > 0) input.notices.push(makeWarning(message, { keys: unused.join(", ") }));
 }

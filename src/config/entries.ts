@@ -27,7 +27,7 @@ export function isReadByApache({ key, isJavaFlag, isHiddenFromApache, override }
 }
 
 /** @returns One entry for each key: a later one replaces an earlier one. */
-export function lastOfEachKey(entries: readonly ConfigEntry[]): ConfigEntry[] {
+export function keepLastEntryPerKey(entries: readonly ConfigEntry[]): ConfigEntry[] {
   const byKey = new Map<string, ConfigEntry>();
   for (const entry of entries) {
     const key = findKnownKey(entry.key) ?? entry.key;

@@ -46,7 +46,7 @@ export function makeMissingSectionError(input: ConfigInput, key: KnownKey, secti
  *
  * @throws {ConfigError}
  */
-export function refuseUnderFips(input: ConfigInput): void {
+export function refusePasswordsInFipsMode(input: ConfigInput): void {
   if (input.values["fips-mode"] !== true) return;
   const rule =
     "forbids SASL password logins, which use MD5: remove this key or the passwords, or use certificates";

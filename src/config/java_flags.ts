@@ -108,7 +108,7 @@ class FlagReader implements JavaFlags {
   }
 
   #readScript(script: ShellScript, names: readonly string[], isHiddenFromApache: boolean): void {
-    for (const piece of script.unread) this.#reportFlags(piece);
+    for (const piece of script.unread) this.#reportUnknownExpansion(piece);
     // Apache's start script opens this port.
     const jmxPort = script.valueOf("JMXPORT") ?? [];
     if (resolveText(jmxPort) !== "") {
@@ -183,10 +183,10 @@ class FlagReader implements JavaFlags {
     const [, key] = /^-D([^=]+)=/.exec(head) ?? [];
     if (key !== undefined) this.#reportFlag(key, value, uncertain);
     else if (/^(?:@|-D|-$)/.test(head)) {
-      this.#reportFlags({ ...uncertain, text: name, uncertainty: "unknown" });
+      this.#reportUnknownExpansion({ ...uncertain, text: name, uncertainty: "unknown" });
     }
     for (const piece of word.filter(isExpression)) {
-      if (head === "" || piece.text.includes("-D")) this.#reportFlags(piece);
+      if (head === "" || piece.text.includes("-D")) this.#reportUnknownExpansion(piece);
     }
   }
 
@@ -201,7 +201,7 @@ class FlagReader implements JavaFlags {
   }
 
   /** Reports an expression that could expand to any flags. */
-  #reportFlags({ text, where, uncertainty }: Piece): void {
+  #reportUnknownExpansion({ text, where, uncertainty }: Piece): void {
     if (uncertainty === "missing" && !isAboutSecurity(text)) return this.#warn(text, where);
     // Do not print the value: it may be a password.
     const rule =

@@ -53,7 +53,7 @@ export function isKnown(key: string): boolean {
 }
 
 /** @returns Why a server would ignore this line as a mistake; undefined if it would not. */
-export function explainIgnored(key: string, value: string): string | undefined {
+export function explainIgnoredLine(key: string, value: string): string | undefined {
   const known = findKnownKey(key);
   if (known !== undefined) return rows[known].isIgnored?.(value) ? `${key} must be yes or no` : undefined;
   if (isKnown(key)) return undefined;
@@ -110,7 +110,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       );
       if (meant === undefined) continue;
       misspelt.set(meant, entry);
-      if (losesProtection(meant, entry.value)) {
+      if (typoDisablesProtection(meant, entry.value)) {
         problems.push({
           ...entry,
           rule: `is not a known key, so this security setting would have no effect: did you mean ${meant}?`,
@@ -145,7 +145,7 @@ function describeRefusal(entry: ConfigEntry, { protection, instead }: Refusal): 
 }
 
 /** True if a misspelling leaves a protection off: `meant` is a security key, and `value` would enable it. */
-function losesProtection(meant: string, value: string): boolean {
+function typoDisablesProtection(meant: string, value: string): boolean {
   const row = rows[meant];
   if (row?.asksForProtection === undefined) return false;
   const { success, data } = row.schema().safeParse(value);

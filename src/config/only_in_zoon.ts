@@ -17,7 +17,7 @@ export const onlyInZoon = "This setting takes effect in Zoon, but Apache ZooKeep
  *
  * @param entries The entries that are in force.
  */
-export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[] {
+export function reportSettingsApacheIgnores(entries: readonly ConfigEntry[]): ConfigNotice[] {
   const notices: ConfigNotice[] = [];
   const flags: string[] = [];
   for (const entry of entries) {

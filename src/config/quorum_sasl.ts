@@ -8,7 +8,7 @@ import {
   makeMissingSectionError,
   readJaasFile,
   readPasswords,
-  refuseUnderFips,
+  refusePasswordsInFipsMode,
 } from "./jaas_file.ts";
 import type { KnownKey } from "./keys.ts";
 
@@ -77,7 +77,7 @@ export function readQuorumSasl(input: ConfigInput): QuorumSaslConfig | undefined
   if ("problem" in user) throw sectionError(learner.name, user.problem);
   const accepted = readAcceptedLogins(server.modules);
   if ("problem" in accepted) throw sectionError(server.name, accepted.problem);
-  if (ticket === undefined || accepted.kerberos === undefined) refuseUnderFips(input);
+  if (ticket === undefined || accepted.kerberos === undefined) refusePasswordsInFipsMode(input);
   return { logsIn: values[learnerKey], user, demandsLogin: values[serverKey], ...accepted };
 }
 

@@ -7,7 +7,7 @@ import {
   makeMissingSectionError,
   readJaasFile,
   readPasswords,
-  refuseUnderFips,
+  refusePasswordsInFipsMode,
 } from "./jaas_file.ts";
 
 /** Clients log in by Kerberos (a `Server` section with Krb5LoginModule). */
@@ -92,6 +92,6 @@ export function readSasl(input: ConfigInput): SaslConfig | undefined {
       `has no user in section ${section}: write one as user_NAME="password"`,
     );
   }
-  refuseUnderFips(input);
+  refusePasswordsInFipsMode(input);
   return { ...shared, passwords, kerberos: undefined };
 }

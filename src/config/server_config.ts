@@ -11,8 +11,8 @@ import {
   findEntry,
   makeMissingKeyProblem,
   makeWarning,
-  noteUnused,
   refuse,
+  warnAboutUnusedKeys,
 } from "./config_input.ts";
 import { buildEnsemble } from "./ensemble_config.ts";
 import { isReadByApache } from "./entries.ts";
@@ -60,7 +60,7 @@ export function buildServerConfig(input: ConfigInput) {
   const http = buildHttp(input);
   if (ensemble?.tls === undefined && http.admin?.tls === undefined) {
     const message = "This server does not use TLS with other servers, so these keys have no effect";
-    noteUnused(input, (key) => key.startsWith("ssl.quorum."), message);
+    warnAboutUnusedKeys(input, (key) => key.startsWith("ssl.quorum."), message);
   }
   const client = resolveClientAddress(input, membership, "client");
   const tls = buildTls(input, resolveClientAddress(input, membership, "secureClient"));

@@ -1,5 +1,5 @@
 import { parseMemberLines } from "../quorum/member_lines.ts";
-import { comparableHost, type Membership } from "../quorum/membership.ts";
+import { type Membership, normalizeHost } from "../quorum/membership.ts";
 import type { ConfigProblem } from "./config_error.ts";
 import type { ConfigInput } from "./config_input.ts";
 import type { ConfigEntry } from "./entries.ts";
@@ -27,7 +27,7 @@ function findDuplicateAddresses({ servers }: Membership, lines: readonly ConfigE
     )!;
     for (const { host, quorumPort, electionPort } of addresses) {
       for (const port of [quorumPort, electionPort]) {
-        const address = `${comparableHost(host)}:${port}`;
+        const address = `${normalizeHost(host)}:${port}`;
         const owner = owners.get(address);
         if (owner !== undefined && owner !== line) {
           problems.push({

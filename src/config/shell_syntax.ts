@@ -61,7 +61,7 @@ function tokenize(script: string): Token[] {
     match(/^(?:[ \t\r]|\\\n|#.*)*/);
     if (rest === "") return [...tokens, { text: endOfFile, line }];
     const arrow = match(redirection).trim();
-    const token = take(operator.exec(rest)?.[0].length ?? (wordLength(rest) || 1));
+    const token = take(operator.exec(rest)?.[0].length ?? (measureWord(rest) || 1));
     if (arrow === "") tokens.push(token);
     else if (/^\d*<<-?$/.test(arrow)) hereDocuments.push(token.text.replace(/["'\\]/g, ""));
     while (token.text === "\n" && hereDocuments.length > 0) {
@@ -71,7 +71,7 @@ function tokenize(script: string): Token[] {
   }
 }
 
-function wordLength(text: string): number {
+function measureWord(text: string): number {
   if (text.startsWith("((")) return skipEnclosed(text, 0);
   let at = 0;
   while (at < text.length) {

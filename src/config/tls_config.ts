@@ -1,5 +1,5 @@
 import type { ClientAddress } from "../quorum/membership.ts";
-import { type ConfigInput, findEntry, noteUnused, refuse } from "./config_input.ts";
+import { type ConfigInput, findEntry, refuse, warnAboutUnusedKeys } from "./config_input.ts";
 import type { TlsVersion } from "./key_rows/tls.ts";
 import type { KnownKey, KnownValues } from "./keys.ts";
 
@@ -104,7 +104,7 @@ export function buildTls(input: ConfigInput, address: ClientAddress | undefined)
   const onClientPort = values["client.portUnification"];
   if (address === undefined && !onClientPort) {
     const message = "Without secureClientPort or client.portUnification these keys have no effect";
-    noteUnused(input, (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."), message);
+    warnAboutUnusedKeys(input, (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."), message);
     return undefined;
   }
   const entry = findEntry(input, "secureClientPort", "client.portUnification");

@@ -23,7 +23,7 @@ export interface ValueType<T> {
 export type ValueOf<V> = V extends ValueType<infer T> ? T : never;
 
 /** Returns a schema that accepts strings matching `pattern`, and converts them with `read`. */
-function patternSchema<T>(pattern: RegExp, read: (text: string) => T) {
+function makePatternSchema<T>(pattern: RegExp, read: (text: string) => T) {
   return z.pipe(z.string().check(z.regex(pattern)), z.transform(read));
 }
 
@@ -48,17 +48,17 @@ const decodePattern = /^[+-]?(?:0[xX][0-9a-fA-F]+|#[0-9a-fA-F]+|[0-9]+)$/;
 
 /** A whole number in decimal, as Integer.parseInt reads it. */
 export function decimalInteger(options: WholeOptions = {}): ValueType<number> {
-  return wholeNumber(options, decimalPattern, Number);
+  return makeIntegerType(options, decimalPattern, Number);
 }
 
 /**
  * A whole number in decimal, hexadecimal (`0x10`, `#10`) or octal (`010`), as Integer.getInteger reads it.
  */
 export function javaInteger(options: WholeOptions = {}): ValueType<number> {
-  return wholeNumber(options, decodePattern, decode);
+  return makeIntegerType(options, decodePattern, decodeJavaInteger);
 }
 
-function wholeNumber(
+function makeIntegerType(
   { min = -0x80000000, max = 0x7fffffff, unit }: WholeOptions,
   pattern: RegExp,
   read: (text: string) => number,
@@ -67,12 +67,12 @@ function wholeNumber(
     ? (min === -0x80000000 ? "" : `, at least ${min}`)
     : `, from ${min} to ${max}`;
   return {
-    schema: () => z.pipe(patternSchema(pattern, read), z.number().check(z.gte(min), z.lte(max))),
+    schema: () => z.pipe(makePatternSchema(pattern, read), z.number().check(z.gte(min), z.lte(max))),
     expected: `a whole number${unit === undefined ? "" : ` of ${unit}`}${bounds}`,
   };
 }
 
-function decode(text: string): number {
+function decodeJavaInteger(text: string): number {
   const [, sign, body] = /^([+-]?)(.*)$/.exec(text) ?? ["", "", text];
   const size = body.startsWith("#")
     ? parseInt(body.slice(1), 16)
@@ -86,7 +86,7 @@ function decode(text: string): number {
 
 /** `true` or `false`, in any case. */
 export const flag: ValueType<boolean> = {
-  schema: () => patternSchema(/^(?:true|false)$/i, (text) => text.toLowerCase() === "true"),
+  schema: () => makePatternSchema(/^(?:true|false)$/i, (text) => text.toLowerCase() === "true"),
   expected: "true or false",
 };
 
@@ -125,7 +125,8 @@ export function list(what: string): ValueType<string[]> {
 }
 
 export const serverIds: ValueType<number[]> = {
-  schema: () => patternSchema(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/, (text) => splitCommaList(text).map(Number)),
+  schema: () =>
+    makePatternSchema(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/, (text) => splitCommaList(text).map(Number)),
   expected: "server ids separated by commas, such as 1,2",
 };
 
@@ -163,7 +164,7 @@ export function oneOf<T>(words: Readonly<Record<string, T>>): ValueType<T> {
 export function fraction(min: number, max: number): ValueType<number> {
   const pattern = /^[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)$/;
   return {
-    schema: () => z.pipe(patternSchema(pattern, Number), z.number().check(z.gte(min), z.lte(max))),
+    schema: () => z.pipe(makePatternSchema(pattern, Number), z.number().check(z.gte(min), z.lte(max))),
     expected: `a number from ${min} to ${max}`,
   };
 }
@@ -171,7 +172,7 @@ export function fraction(min: number, max: number): ValueType<number> {
 /** A number of bytes, with an optional suffix k, m, g or t (powers of 1024), as in Java's `-Xmx512m`. */
 export const size: ValueType<number> = {
   schema: () =>
-    patternSchema(/^[0-9]{1,15} ?(?:[kmgt]i?)?b?$/i, (value) => {
+    makePatternSchema(/^[0-9]{1,15} ?(?:[kmgt]i?)?b?$/i, (value) => {
       const [unit = " "] = /[kmgt]/.exec(value.toLowerCase()) ?? [];
       return parseInt(value, 10) * 1024 ** " kmgt".indexOf(unit);
     }),
@@ -186,7 +187,7 @@ const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h:
  */
 export const hours: ValueType<number> = {
   schema: () =>
-    patternSchema(/^[+-]?[0-9]{1,9}(?:ms|[smhd])?$/i, (value) => {
+    makePatternSchema(/^[+-]?[0-9]{1,9}(?:ms|[smhd])?$/i, (value) => {
       const unit = value.replace(/^[+-]?[0-9]+/, "").toLowerCase();
       return parseInt(value, 10) * unitMs[unit === "" ? "h" : unit];
     }),

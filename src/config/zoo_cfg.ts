@@ -4,7 +4,7 @@
  * file, line, key, value and the remedy.
  */
 import { decodeLatin1 } from "../base/text.ts";
-import { nextConfigPath, versionOfDynamicConfigPath } from "../quorum/config_files.ts";
+import { nextConfigPath, parseDynamicConfigVersion } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { Membership } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
@@ -12,7 +12,7 @@ import { parsePropertiesLeniently } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem, isSecret } from "./config_error.ts";
 import type { ConfigInput, ConfigNotice } from "./config_input.ts";
 import { type ConfigFiles, readEntries, readText } from "./config_file.ts";
-import { type ConfigEntry, lastOfEachKey } from "./entries.ts";
+import { type ConfigEntry, keepLastEntryPerKey } from "./entries.ts";
 import type { Environment } from "./env_files.ts";
 import { type JavaProperties, resolveJaasPath } from "./jaas.ts";
 import { jaasKey } from "./jaas_file.ts";
@@ -28,7 +28,7 @@ import {
   withoutPrefix,
 } from "./keys.ts";
 import { findMistake } from "./mistakes.ts";
-import { reportOnlyInZoon } from "./only_in_zoon.ts";
+import { reportSettingsApacheIgnores } from "./only_in_zoon.ts";
 import { buildServerConfig, type ServerConfig } from "./server_config.ts";
 
 export { ConfigError, type ConfigProblem } from "./config_error.ts";
@@ -84,7 +84,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
   const propertyOf: JavaProperties = (name) =>
     fromFile.find(({ key }) => `zookeeper.${key}` === name)?.value ?? fromJava.properties.get(name) ??
       sources.builtInProperty?.(name);
-  const entries = lastOfEachKey([...order, ...overrides]).map((entry) =>
+  const entries = keepLastEntryPerKey([...order, ...overrides]).map((entry) =>
     findKnownKey(entry.key) === jaasKey
       ? { ...entry, value: resolveJaasPath(entry.value, propertyOf) }
       : entry
@@ -111,7 +111,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
     misspelt: report.misspelt,
     serverList,
     keptBeside: findConfigToRewrite(entries, sources),
-    lastSeen: values.dynamicConfigFile === undefined ? undefined : readLastSeen(sources),
+    lastSeen: values.dynamicConfigFile === undefined ? undefined : readLastSeenMembership(sources),
     serverId: sources.serverId ??
       readMyId(values.dataDir, sources, serverList.entries.some(({ key }) => isMemberKey(key))),
     readText: (path) => readText(path, sources),
@@ -119,7 +119,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
     notices,
     problems: [],
   });
-  return { config, notices: [...notices, ...report.notices, ...reportOnlyInZoon(entries)] };
+  return { config, notices: [...notices, ...report.notices, ...reportSettingsApacheIgnores(entries)] };
 }
 
 /**
@@ -159,7 +159,7 @@ function checkEntries(
     const odd = entry.override || isSecret(key)
       ? undefined
       : findMistake(entry, { isPath, isWindows: sources.isWindows });
-    const mistake = odd !== undefined && isPath && isInUse(value, sources) ? undefined : odd;
+    const mistake = odd !== undefined && isPath && isExistingFileOrDataDir(value, sources) ? undefined : odd;
     const result = mistake === undefined ? row.schema().safeParse(value) : undefined;
     const rule = mistake ?? `must be ${row.expected}`;
     if (result?.success) values[key] = result.data;
@@ -169,7 +169,7 @@ function checkEntries(
 }
 
 /** True if the path is an existing file or data directory. Such a path is accepted even if it looks wrong. */
-function isInUse(path: string, sources: ConfigSources): boolean {
+function isExistingFileOrDataDir(path: string, sources: ConfigSources): boolean {
   if (sources.isDirectory?.(`${path}/version-2`) === true) return true;
   return sources.isDirectory?.(path) !== true && readText(path, sources) !== undefined;
 }
@@ -202,7 +202,7 @@ function readDynamicFile(
     if (!isMemberKey(entry.key)) problems.push({ ...entry, rule });
   }
   if (problems.length > 0) throw new ConfigError(problems);
-  return { entries, version: versionOfDynamicConfigPath(path) };
+  return { entries, version: parseDynamicConfigVersion(path) };
 }
 
 /**
@@ -227,7 +227,7 @@ function findConfigToRewrite(
  * @throws {ConfigError} It cannot be parsed. To ignore it could break a reconfiguration that this server has
  *   acknowledged.
  */
-function readLastSeen(sources: ConfigSources): Membership | undefined {
+function readLastSeenMembership(sources: ConfigSources): Membership | undefined {
   if (sources.file === undefined) return undefined;
   const path = nextConfigPath(sources.file);
   const text = readText(path, sources);

@@ -2,7 +2,8 @@
  * Compares the data of servers, in three ways:
  *
  * - {@link compare} is ZAB's order: the later current epoch, then the higher zxid. Elections use it.
- * - {@link hasMoreThan} overrides that order if one server has all txns of the other, and more committed ones
+ * - {@link hasStrictlyMoreTxns} overrides that order if one server has all txns of the other, and more
+ * committed ones
  *   (`eligibility.ts`, rule 5a).
  * - {@link chooseBestData} picks the data that an operator should go on with, which may be damaged. The
  *   advice to operators (`advice.ts`) and `zoon recover-quorum` both use it, so they agree.
@@ -30,7 +31,7 @@ export function rankOf({ currentEpoch, zxid }: DataSummary): Rank {
  * True if `other` has all txns of `one`, and committed ones beyond them. Then `one` forfeits, whatever its
  * rank.
  */
-export function hasMoreThan(other: DataSummary, one: DataSummary): boolean {
+export function hasStrictlyMoreTxns(other: DataSummary, one: DataSummary): boolean {
   return hasAllTxns(other, one) && lacksCommitted(one, other);
 }
 
@@ -45,7 +46,7 @@ export function chooseBestData<Data extends DataSummary>(all: readonly Data[]): 
   const rivals = sorted.filter((one) => scoreData(one) === scoreData(sorted[0]));
   // Only intact data can displace a rival: the history of damaged or repaired data lists txns that it lost.
   const forfeits = (one: Data) =>
-    rivals.some((other) => other.state === "whole" && !isRepaired(other) && hasMoreThan(other, one));
+    rivals.some((other) => other.state === "whole" && !isRepaired(other) && hasStrictlyMoreTxns(other, one));
   return rivals.find((one) => !forfeits(one)) ?? sorted[0];
 }
 

@@ -6,7 +6,7 @@ import type { ServerId } from "../quorum/quorum.ts";
 import { ElectedLeader } from "./elected_leader.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes, InitialVote } from "./election_host.ts";
 import { LookingServers } from "./looking_servers.ts";
-import { isQuorum, saysItLeads, type Votes } from "./tally.ts";
+import { claimsLeadership, isQuorum, type Votes } from "./tally.ts";
 import {
   beats,
   copyVote,
@@ -315,7 +315,7 @@ export class Election {
     if (notification.state !== "LOOKING") return;
     this.#looking.add(from);
     if (this.#state !== "LOOKING") this.#sendResult(from);
-    else if (this.#initial !== undefined) this.#answerLooking(from, nowMs);
+    else if (this.#initial !== undefined) this.#answerLookingServer(from, nowMs);
   }
 
   /** Handles a voter's vote while this server is LOOKING. */
@@ -333,7 +333,7 @@ export class Election {
     const vote = toLookingVote(copyVote(notification));
     if (!this.#initial!.isCandidate) return this.#onVoteAsNonCandidate(from, vote, nowMs);
     const isLater = isLaterRound(vote.electionEpoch, this.#round);
-    if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLooking(from, nowMs);
+    if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLookingServer(from, nowMs);
     // A voter that proposes nobody may still be in a later round, which this server then has to join.
     if (!this.#voters.has(vote.leader) && !(isLater && vote.leader === nobody)) return;
     this.#untrusted.delete(from);
@@ -357,7 +357,7 @@ export class Election {
     }
     this.#received.set(from, vote);
     // The sender ignored this server's vote while it had a leader, so send the vote again.
-    if (hadLeader && !isLater && !isBetter && !sameVote(vote, this.#proposalAsHeardVote())) {
+    if (hadLeader && !isLater && !isBetter && !sameVote(vote, this.#proposalToReceivedVote())) {
       this.#sendProposal(from);
     }
     this.#decideIfQuorumAgrees(nowMs);
@@ -381,7 +381,7 @@ export class Election {
       if (isLaterRound(electionEpoch, this.#round)) this.#round = electionEpoch;
       return this.#beginRound(nowMs);
     }
-    if (electionEpoch !== this.#round) this.#answerLooking(from, nowMs);
+    if (electionEpoch !== this.#round) this.#answerLookingServer(from, nowMs);
     this.#decideIfQuorumAgrees(nowMs);
   }
 
@@ -436,7 +436,8 @@ export class Election {
       // To follow decides nothing, so a quorum of one membership suffices: this server may know a proposed
       // membership that the others have given up since. Apache requires a quorum of both, and such a server
       // never finds its leader again.
-      return quorums.some((quorum) => isQuorum(votes, vote, [quorum])) && saysItLeads(votes, vote.leader);
+      return quorums.some((quorum) => isQuorum(votes, vote, [quorum])) &&
+        claimsLeadership(votes, vote.leader);
     }
     if (!this.#initial!.isCandidate || !isQuorum(votes, vote, quorums)) return false;
     // The others elected this server. Apache compares only the round, but a restarted leader may reach the
@@ -449,7 +450,9 @@ export class Election {
   /** If a quorum in this round agrees with the proposal, ends the election, either now or after a wait. */
   #decideIfQuorumAgrees(nowMs: number): void {
     if (this.#initial === undefined) return;
-    if (this.#abstains || !isQuorum(this.#received, this.#proposalAsHeardVote(), this.#membership.quorums)) {
+    if (
+      this.#abstains || !isQuorum(this.#received, this.#proposalToReceivedVote(), this.#membership.quorums)
+    ) {
       this.#agreedSinceMs = undefined;
       this.#decideAtMs = Infinity;
       return;
@@ -473,7 +476,7 @@ export class Election {
     const vote = this.#received.get(voter);
     if (vote === undefined) return false;
     // A server with weight 0 may never stop voting for itself, so do not wait for it.
-    return sameVote(vote, this.#proposalAsHeardVote()) || this.#membership.weightOf(voter) === 0;
+    return sameVote(vote, this.#proposalToReceivedVote()) || this.#membership.weightOf(voter) === 0;
   }
 
   #decide({ leader, zxid, electionEpoch, peerEpoch }: Vote): void {
@@ -527,7 +530,7 @@ export class Election {
     this.#agreedSinceMs = undefined;
     const { self } = this.#membership;
     if (!this.#observes && !this.#abstains) {
-      this.#received.set(self, this.#proposalAsHeardVote());
+      this.#received.set(self, this.#proposalToReceivedVote());
     }
     this.#sendToAll(nowMs);
   }
@@ -548,7 +551,7 @@ export class Election {
   }
 
   /** Replies to another LOOKING server, unless it was just sent the same reply. */
-  #answerLooking(to: ServerId, nowMs: number): void {
+  #answerLookingServer(to: ServerId, nowMs: number): void {
     if (this.#looking.mayReply(to, this.#proposal, nowMs)) this.#sendProposal(to);
   }
 
@@ -591,7 +594,7 @@ export class Election {
     };
   }
 
-  #proposalAsHeardVote(): HeardVote {
+  #proposalToReceivedVote(): HeardVote {
     return toLookingVote(this.#proposal);
   }
 

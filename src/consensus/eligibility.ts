@@ -26,7 +26,7 @@ import { epochOf, type Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { type Advice, advise } from "./advice.ts";
 import { type Ballots, countBallots, isNew, summarizePastData, type Votes } from "./ballots.ts";
-import { compare, hasMoreThan, rankOf } from "./data_order.ts";
+import { compare, hasStrictlyMoreTxns, rankOf } from "./data_order.ts";
 import type { InitialVote } from "./election_host.ts";
 import { asFullyCommitted, hasAllTxns, lacksCommitted, mayReplaceData } from "./history.ts";
 import {
@@ -91,7 +91,7 @@ export interface OwnVote extends InitialVote {
 /** Applies all the rules. This function changes nothing, and reads no clock. */
 export function decideEligibility(input: ElectionInput, last: Progress): Eligibility {
   const first = decideCandidacy(input);
-  const accepted = acceptedVotes(input, first);
+  const accepted = filterAcceptableVotes(input, first);
   const ballots = countBallots(input, accepted);
   const { candidacy, waitsSinceMs, candidateAtMs } = applyCandidacyWait(
     input,
@@ -185,7 +185,7 @@ function hasBetterVoter(input: ElectionInput): boolean {
   return voters.some(({ vote, data: other }) => {
     if (other.state !== "whole") return false;
     if (state !== "LEADING" && compare(rankOf(data), rankOf(other)) < 0) return false;
-    if (hasMoreThan(other, data)) return true;
+    if (hasStrictlyMoreTxns(other, data)) return true;
     // Servers restored from the same backup may each get a different epoch, and each restore covers only the
     // txns that were on its own machine.
     if (vote.state === "LEADING" && mayReplaceData(other, data)) return true;
@@ -238,8 +238,8 @@ function applyCandidacyWait(
   );
   if (ineligibleReason === "unreachable" && isFollowed) return { ...unchanged, waitsSinceMs: Infinity };
   const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
-  const readyMs = isEmpty ? bootstrapsAtMs(input, ballots, waitsSinceMs) : 0;
-  const candidateAtMs = Math.max(readyMs, waitsSinceMs) + ineligibleForMs(input, votes, ballots);
+  const readyMs = isEmpty ? computeBootstrapTimeMs(input, ballots, waitsSinceMs) : 0;
+  const candidateAtMs = Math.max(readyMs, waitsSinceMs) + computeIneligibleWaitMs(input, votes, ballots);
   return nowMs < candidateAtMs
     ? { candidacy, waitsSinceMs, candidateAtMs }
     : { ...unchanged, candidacy: next, waitsSinceMs };
@@ -271,7 +271,7 @@ function highestZxidSeen({ data, heard }: ElectionInput): Zxid {
   return Math.min(Math.max(data.hadAtLeast, ...told), Number.MAX_SAFE_INTEGER);
 }
 
-function bootstrapsAtMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: number): number {
+function computeBootstrapTimeMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: number): number {
   const isApacheThere = ballots.cast.values().some(({ sender }) => sender === undefined);
   const certainMs = isApacheThere ? ballots.certainFromMs : 0;
   if (!ballots.isAnyAbsent) return certainMs;
@@ -282,7 +282,7 @@ function bootstrapsAtMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: nu
 }
 
 /** Rule 8: returns how long an ineligible server waits before it becomes a candidate anyway, in ms. */
-function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
+function computeIneligibleWaitMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
   const { data, ineligibleReason, membership } = input;
   if (ineligibleReason === null) return 0;
   // If all servers are empty, an empty one may be a candidate.
@@ -346,7 +346,7 @@ export function requiredHistory(data: DataSummary, candidacy: Candidacy): DataSu
  * Returns the current votes that this server may count. A refused vote for a candidate becomes an abstention,
  * and a refused vote for a leader is dropped.
  */
-function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
+function filterAcceptableVotes(input: ElectionInput, candidacy: Candidacy): Votes {
   const votes = new Map<ServerId, Notification>();
   for (const [server, { vote, isCurrent }] of input.heard) {
     if (!isCurrent || isSecondHandVote(input, vote)) continue;

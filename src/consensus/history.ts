@@ -53,7 +53,7 @@ export type Answer =
 /** @returns Whether a server with the data `own` may vote for `other`, and take its data. */
 export function compareHistories(own: DataSummary, other: HistoryUpTo): Answer {
   const replacesIf = (isSo: boolean) => isSo ? "replaces" : "lacks";
-  const unused = unusedDecision({ history: own.history, zxid: own.hadAtLeast });
+  const unused = findUnusedDecision({ history: own.history, zxid: own.hadAtLeast });
   if (unused !== undefined && !hasEntry(other.history, unused)) {
     // Servers restored from the same backup get different epochs if their old files differed.
     const isTwin = (entry: HistoryEntry) =>
@@ -62,9 +62,9 @@ export function compareHistories(own: DataSummary, other: HistoryUpTo): Answer {
     // A repair is not needed if the other server has every txn that was damaged here.
     if (unused.decision!.kind === "repair") return replacesIf(contains(other, own.history, unused.follows));
   }
-  const decision = decisionAfter(own, other);
+  const decision = findDecisionAfter(own, other);
   if (decision === undefined) return contains(other, own.history, own.committed) ? "contains" : "lacks";
-  const isRepair = decision === unusedDecision(other) && decision.decision!.kind === "repair";
+  const isRepair = decision === findUnusedDecision(other) && decision.decision!.kind === "repair";
   if (isRepair && own.state === "whole" && own.zxid >= decision.follows) return "lacks";
   // A decision is no election: it does not show that a txn was never committed. So it has to cover all of
   // them.
@@ -97,8 +97,8 @@ export function asFullyCommitted(data: DataSummary): DataSummary {
  */
 export function findLostTxns(own: DataSummary, other: HistoryUpTo): { after: Zxid; upTo: Zxid } | null {
   const upTo = own.hadAtLeast;
-  if (unusedDecision({ history: own.history, zxid: upTo }) !== undefined) return null;
-  const after = decisionAfter(own, other)?.decision?.from ?? lastZxidInEpoch(other, epochOf(upTo));
+  if (findUnusedDecision({ history: own.history, zxid: upTo }) !== undefined) return null;
+  const after = findDecisionAfter(own, other)?.decision?.from ?? lastZxidInEpoch(other, epochOf(upTo));
   return after < upTo ? { after, upTo } : null;
 }
 
@@ -107,7 +107,7 @@ export function findLostTxns(own: DataSummary, other: HistoryUpTo): { after: Zxi
  *   what it was made from.
  */
 export function findNewestTxn(data: HistoryUpTo): Zxid {
-  const unused = unusedDecision(data);
+  const unused = findUnusedDecision(data);
   return unused?.decision?.kind === "repair" ? unused.follows : data.zxid;
 }
 
@@ -139,12 +139,12 @@ function lastZxidInEpoch({ history, zxid }: HistoryUpTo, epoch: number): Zxid {
 }
 
 /** @returns The first decision of `other` that is newer than all data of `own`. */
-function decisionAfter(own: DataSummary, other: HistoryUpTo): HistoryEntry | undefined {
+function findDecisionAfter(own: DataSummary, other: HistoryUpTo): HistoryEntry | undefined {
   return other.history.find(({ epoch, decision }) => decision && epoch > epochOf(own.hadAtLeast));
 }
 
 /** @returns The operator's decision that produced this data, if no txn has been written since. */
-function unusedDecision({ history, zxid }: HistoryUpTo): HistoryEntry | undefined {
+function findUnusedDecision({ history, zxid }: HistoryUpTo): HistoryEntry | undefined {
   return history.find(({ decision }) => decision?.begins === zxid);
 }
 

@@ -354,20 +354,20 @@ export class LearnerProtocol {
   #onHistory(packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.proposal:
-        this.#keepProposal(packet);
+        this.#onProposalDuringSync(packet);
         return;
       case PacketType.commit:
-        return this.#keepCommit(packet.zxid);
+        return this.#onCommitDuringSync(packet.zxid);
       case PacketType.inform:
-        return this.#keepInform(packet, 0);
+        return this.#onInformDuringSync(packet, 0);
       case PacketType.commitAndActivate: {
         const entry = this.#proposed[this.#committed];
         if (entry?.zxid !== packet.zxid) return this.#leaveOnUnexpectedCommit(packet.zxid, entry?.zxid);
         this.#effects.onActivate(packet.zxid, packet.data().longNumber(), entry);
-        return this.#keepCommit(packet.zxid);
+        return this.#onCommitDuringSync(packet.zxid);
       }
       case PacketType.informAndActivate:
-        return this.#keepInform(packet, leaderIdBytes);
+        return this.#onInformDuringSync(packet, leaderIdBytes);
       case PacketType.newLeader:
         return this.#onNewLeader(packet);
       case PacketType.upToDate:
@@ -381,22 +381,22 @@ export class LearnerProtocol {
   }
 
   /** @returns False if the learner left its leader. */
-  #keepProposal(packet: QuorumPacket, offset = 0): boolean {
+  #onProposalDuringSync(packet: QuorumPacket, offset = 0): boolean {
     if (!this.#isNext(packet, offset)) return false;
     const bytes = packet.bytes.slice(packet.dataStart + offset, packet.dataEnd);
     this.#proposed.push({ zxid: packet.zxid, bytes, start: 0, end: bytes.length });
     return true;
   }
 
-  #keepInform(packet: QuorumPacket, offset: number): void {
-    if (!this.#keepProposal(packet, offset)) return;
+  #onInformDuringSync(packet: QuorumPacket, offset: number): void {
+    if (!this.#onProposalDuringSync(packet, offset)) return;
     if (offset > 0) {
       this.#effects.onActivate(packet.zxid, packet.data().longNumber(), this.#proposed.at(-1)!);
     }
-    this.#keepCommit(packet.zxid);
+    this.#onCommitDuringSync(packet.zxid);
   }
 
-  #keepCommit(zxid: Zxid): void {
+  #onCommitDuringSync(zxid: Zxid): void {
     const entry = this.#proposed[this.#committed];
     if (entry?.zxid !== zxid) return this.#leaveOnUnexpectedCommit(zxid, entry?.zxid);
     if (this.#isUnlogged) {

@@ -26,6 +26,6 @@ export function isQuorum(votes: Votes, vote: HeardVote, quorums: readonly Quorum
  *
  * @see Apache's FastLeaderElection.checkLeader
  */
-export function saysItLeads(votes: Votes, leader: ServerId): boolean {
+export function claimsLeadership(votes: Votes, leader: ServerId): boolean {
   return votes.get(leader)?.state === "LEADING";
 }

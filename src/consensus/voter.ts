@@ -191,7 +191,9 @@ export class Voter {
 
   /** Records the last zxid seen by a client that this server refused. */
   onClient(seenZxid: Zxid, nowMs: number): void {
-    if (this.#noteZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.reviewEligibility(nowMs);
+    if (this.#recordZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) {
+      this.reviewEligibility(nowMs);
+    }
   }
 
   /**
@@ -202,7 +204,7 @@ export class Voter {
   reviewEligibility(nowMs: number, from?: ServerId): void {
     const eligibility = this.eligibility(nowMs);
     const { candidacy, votes, votesFor, highestZxidSeen } = eligibility;
-    this.#noteZxidSeen(highestZxidSeen, nowMs);
+    this.#recordZxidSeen(highestZxidSeen, nowMs);
     if (this.#phase === "looking") this.#updateElection(eligibility, nowMs);
     else if (
       this.#election.state === "LEADING" && (candidacy === "forfeits" || candidacy === "left behind")
@@ -217,7 +219,7 @@ export class Voter {
   }
 
   /** @returns True if this server is empty, and had not heard of any txn. */
-  #noteZxidSeen(zxid: Zxid, nowMs: number): boolean {
+  #recordZxidSeen(zxid: Zxid, nowMs: number): boolean {
     if (zxid <= 0) return false;
     const { state, hadAtLeast } = this.#host.self().data;
     if (state !== "empty" || hadAtLeast > 0) return false;

@@ -42,7 +42,7 @@ export async function findBun(
   const installed = findInstalledBun([packageRoot, process.cwd()]);
   if (installed !== undefined && isCompatibleVersion(readVersion(installed), version)) return installed;
   const home = join(cache, `bun-${version}`);
-  const cached = executableIn(join(home, "node_modules", "bun"));
+  const cached = getBunExecutablePath(join(home, "node_modules", "bun"));
   if (existsSync(cached)) return cached;
   const found = ["bun", ...executables].find((executable) =>
     isCompatibleVersion(readVersion(executable), version)
@@ -67,7 +67,7 @@ export async function findBun(
 function findInstalledBun(directories: readonly string[]): string | undefined {
   for (const directory of directories) {
     try {
-      return executableIn(dirname(createRequire(join(directory, "_")).resolve("bun/package.json")));
+      return getBunExecutablePath(dirname(createRequire(join(directory, "_")).resolve("bun/package.json")));
     } catch {
       // The package is not installed in this directory.
     }
@@ -86,8 +86,10 @@ async function fetchBun(home: string, version: string): Promise<void> {
     await run(npmCommand(), ["install", "--prefix", partial, ...flags, `bun@${version}`]);
     const bun = join(partial, "node_modules", "bun");
     // If npm does not run install scripts, the executable is not in place yet.
-    if (readVersion(executableIn(bun)) !== version) await run(["node"], [join(bun, "install.js")], bun);
-    if (readVersion(executableIn(bun)) !== version) {
+    if (readVersion(getBunExecutablePath(bun)) !== version) {
+      await run(["node"], [join(bun, "install.js")], bun);
+    }
+    if (readVersion(getBunExecutablePath(bun)) !== version) {
       throw new Error(
         `Bun ${version} does not run on this machine (${process.platform} ${process.arch}). ` +
           `Install it yourself, so that "bun --version" works, and try again.`,
@@ -130,7 +132,7 @@ function run(command: readonly string[], args: readonly string[], cwd?: string):
 }
 
 /** @returns The executable of an installed package `bun`. It is called bun.exe on every system. */
-function executableIn(bunPackage: string): string {
+function getBunExecutablePath(bunPackage: string): string {
   return join(bunPackage, "bin", "bun.exe");
 }
 

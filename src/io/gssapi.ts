@@ -283,7 +283,7 @@ export class InitiatingContext extends Context {
  * @returns A function that makes the server's side of a new login.
  * @throws {GssError}
  */
-export function kerberosAcceptor(identity: Identity): () => GssContext {
+export function createKerberosAcceptor(identity: Identity): () => GssContext {
   load();
   const credential = acquireCredential(identity, forAccepting);
   // The library adds the system's realm to a principal without one.
@@ -300,7 +300,7 @@ export function kerberosAcceptor(identity: Identity): () => GssContext {
  * @param cache Name of the cache in memory for tickets that were got with the keytab. Default: the principal.
  * @throws {GssError}
  */
-export function kerberosInitiator(
+export function createKerberosInitiator(
   target: string,
   { principal, keyTab }: KerberosSection,
   cache?: string,

@@ -11,7 +11,7 @@
 import { z } from "zod/mini";
 import type { KerberosSection } from "../config/jaas.ts";
 import { type GssClientContext, GssError } from "../protocol/sasl/gssapi.ts";
-import { type InitiatingContext, kerberosInitiator } from "./gssapi.ts";
+import { createKerberosInitiator, type InitiatingContext } from "./gssapi.ts";
 
 /** Hidden command that runs {@link getTicket}. Its argument is the ticket request as JSON. */
 const ticketCommand = "kerberos-ticket";
@@ -50,7 +50,7 @@ export function createPeerLoginContext(
     async step(token) {
       if (context === null) {
         await ensureTicket(JSON.stringify({ target, principal, keyTab }));
-        context = kerberosInitiator(target, { principal, keyTab }, makeCacheKey(target, principal));
+        context = createKerberosInitiator(target, { principal, keyTab }, makeCacheKey(target, principal));
       }
       return context.step(token);
     },
@@ -64,7 +64,7 @@ export function createPeerLoginContext(
 export function getTicket(order: string): z.infer<typeof answerSchema> {
   const { target, principal, keyTab } = orderSchema.parse(JSON.parse(order));
   try {
-    const context = kerberosInitiator(target, { principal, keyTab }, makeCacheKey(target, principal));
+    const context = createKerberosInitiator(target, { principal, keyTab }, makeCacheKey(target, principal));
     context.step(new Uint8Array(0));
     context.close();
     return { lifetimeSeconds: context.lifetimeSeconds };

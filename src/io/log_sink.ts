@@ -135,7 +135,7 @@ export interface FileWriter {
 }
 
 /** Wraps a file descriptor in a {@link FileWriter}. */
-export function fileWriter(descriptor: number): FileWriter {
+export function createFileWriter(descriptor: number): FileWriter {
   return {
     write: (bytes, done) => write(descriptor, bytes, 0, bytes.length, null, done),
     writeNow: (bytes) => writeSync(descriptor, bytes),
@@ -252,7 +252,7 @@ export interface StderrLog {
 export function openStderrLog(level: LogLevel, format: LogFormat): StderrLog {
   // Every serving process first uses the thread pool to write a log line.
   enlargeThreadPool();
-  const lines = new LineWriter(fileWriter(2));
+  const lines = new LineWriter(createFileWriter(2));
   process.on("exit", () => lines.writeWaitingNow());
   const color = isTerminal(2) && !process.env.NO_COLOR;
   const options = { level, format, color, isJournal: isStderrJournal() };

@@ -11,7 +11,7 @@ import { packerFor } from "./packers.ts";
 import { limitGarbage } from "./process/garbage.ts";
 import { memoryLimit } from "./process/memory_limit.ts";
 import { processIdentity } from "./process/process_identity.ts";
-import { kerberosAcceptor } from "./gssapi.ts";
+import { createKerberosAcceptor } from "./gssapi.ts";
 import { createPeerLoginContext } from "./kerberos_tickets.ts";
 import { processStatus } from "./process_info.ts";
 import { SystemClock } from "./system_clock.ts";
@@ -43,7 +43,7 @@ export function createMachineEnvironment(
     }),
     absolutePath: (path) => resolve(path),
     hasher: systemHasher,
-    kerberos: kerberosAcceptor,
+    kerberos: createKerberosAcceptor,
     kerberosClient: createPeerLoginContext,
     random,
     logger,

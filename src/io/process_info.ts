@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { arch, freemem, homedir, hostname, release, tmpdir, type, userInfo } from "node:os";
 import type { ProcessStatus } from "../admin/status_view.ts";
-import { fullVersion } from "../admin/version.ts";
+import { formatFullVersion } from "../admin/version.ts";
 import { memoryLimit } from "./process/memory_limit.ts";
 import { readSystemFile } from "./process/system_file.ts";
 
@@ -19,7 +19,7 @@ export function formatUtcTime(iso: string): string {
 
 /** This process's version, environment and open files, for the admin commands. */
 export const processStatus: ProcessStatus = {
-  version: fullVersion(buildDate),
+  version: formatFullVersion(buildDate),
   environment: readEnvironment,
   openFiles: countOpenFiles,
   openFilesMax: readOpenFilesMax,

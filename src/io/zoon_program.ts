@@ -20,7 +20,7 @@ const packageRoot = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
  * @returns Bun, and the file of the `zoon` command for it.
  * @throws {Error} If Bun is not installed and cannot be fetched.
  */
-export async function zoonCommand(
+export async function resolveZoonCommand(
   notice: (message: string) => void,
   executables: readonly string[] = [],
 ): Promise<readonly [bun: string, file: string]> {

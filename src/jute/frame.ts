@@ -41,7 +41,8 @@ export class ChunkIntake {
   #isTaken = false;
 
   /**
-   * @returns A copy of the chunk, to {@link give} back; or the chunk itself if it is too large or the buffer
+   * @returns A copy of the chunk, to {@link release} back; or the chunk itself if it is too large or the
+   * buffer
    *   is in use.
    */
   take(chunk: Uint8Array): Uint8Array {
@@ -52,7 +53,7 @@ export class ChunkIntake {
   }
 
   /** Releases the shared buffer, if that is what {@link take} returned. */
-  give(taken: Uint8Array): void {
+  release(taken: Uint8Array): void {
     if (taken === this.#bytes) this.#isTaken = false;
   }
 }
@@ -121,7 +122,7 @@ export class FrameSplitter {
     if (!this.#stopped && this.#held.length === 0) {
       const taken = this.#intake === null ? chunk : this.#intake.take(chunk);
       const rest = this.#split(taken, 0, chunk.length, handler);
-      this.#intake?.give(taken);
+      this.#intake?.release(taken);
       if (rest < chunk.length && !this.#broken) this.#held.add(chunk, rest);
       return;
     }

@@ -145,7 +145,7 @@ export class Histogram extends Summary {
     let seen = 0;
     for (let bucket = 0; bucket < bucketCount; bucket++) {
       seen += this.#buckets[bucket];
-      if (seen >= rank) return Math.min(upperEdgeOf(bucket), this.maximum);
+      if (seen >= rank) return Math.min(computeBucketUpperBound(bucket), this.maximum);
     }
     return 0;
   }
@@ -160,7 +160,7 @@ export class Histogram extends Summary {
     const result = edges.map(() => 0);
     for (const [bucket, count] of this.#buckets.entries()) {
       if (count === 0) continue;
-      const value = upperEdgeOf(bucket);
+      const value = computeBucketUpperBound(bucket);
       let place = edges.length - 1;
       while (place > 0 && value <= edges[place]) place--;
       result[place] += count;
@@ -197,7 +197,7 @@ function findBucket(value: number): number {
   return exactEnd + (shift - 1) * bucketsPerDoubling + (whole >>> shift) - bucketsPerDoubling;
 }
 
-function upperEdgeOf(bucket: number): number {
+function computeBucketUpperBound(bucket: number): number {
   if (bucket < exactEnd) return bucket;
   const shift = Math.floor((bucket - exactEnd) / bucketsPerDoubling) + 1;
   const step = (bucket - exactEnd) % bucketsPerDoubling + bucketsPerDoubling;

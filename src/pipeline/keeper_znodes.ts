@@ -1,11 +1,11 @@
 import { hasPrefix } from "../base/bytes.ts";
-import { hostAndPort } from "../base/host.ts";
+import { formatHostAndPort } from "../base/host.ts";
 import { decodeText } from "../jute/reader.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import {
+  computeKeeperApiVersion,
   encodeKeeperFeatures,
   type KeeperAbilities,
-  keeperApiVersion,
   keeperFeatures,
   keeperPaths,
 } from "../protocol/keeper_features.ts";
@@ -28,7 +28,7 @@ type PathBytes = Pick<RequestPath, "bytes" | "start" | "length">;
 /** Computes the data of each virtual znode, by path. Undefined means that this server lacks the znode. */
 const dataOf: Readonly<Record<string, (server: KeeperZnodesOptions) => string | Uint8Array | undefined>> = {
   "/keeper/feature_flags": ({ abilities }) => encodeKeeperFeatures(abilities()),
-  "/keeper/api_version": ({ abilities }) => String(keeperApiVersion(keeperFeatures(abilities()))),
+  "/keeper/api_version": ({ abilities }) => String(computeKeeperApiVersion(keeperFeatures(abilities()))),
   "/keeper/max_request_size": ({ requestBytesMax }) => String(requestBytesMax),
   "/keeper/availability_zone": ({ availabilityZone }) => availabilityZone,
   "/keeper/config": ({ membership }) => formatKeeperMembers(membership()),
@@ -62,7 +62,7 @@ export class KeeperZnodes {
    * @returns The znode's data; null if there is no virtual znode at this path.
    */
   dataAt(bytes: Uint8Array, start: number, length: number, isStored: boolean): Uint8Array | null {
-    const name = pathBelowKeeper(bytes, start, length);
+    const name = decodeKeeperPath(bytes, start, length);
     if (name === null || !Object.hasOwn(dataOf, name) || (isStored && !keeperPaths.has(name))) return null;
     const data = dataOf[name](this.#options);
     return typeof data === "string" ? textEncoder.encode(data) : data ?? null;
@@ -79,17 +79,17 @@ export class KeeperZnodes {
  * True if no client may create a znode at this path. One that is stored already can be changed and deleted.
  */
 export function isReserved({ bytes, start, length }: PathBytes): boolean {
-  const name = pathBelowKeeper(bytes, start, length);
+  const name = decodeKeeperPath(bytes, start, length);
   return name !== null && keeperPaths.has(name);
 }
 
 /** @returns The error code for a write to a znode that does not exist. */
-export function missingZnodeError(path: PathBytes): ErrorCode {
+export function chooseMissingZnodeError(path: PathBytes): ErrorCode {
   return isReserved(path) ? ErrorCode.badArguments : ErrorCode.noNode;
 }
 
 /** @returns The path if it is below /keeper, else null. The first bytes rule out most paths. */
-function pathBelowKeeper(bytes: Uint8Array, start: number, length: number): string | null {
+function decodeKeeperPath(bytes: Uint8Array, start: number, length: number): string | null {
   return hasPrefix(bytes, start, length, folder) ? decodeText(bytes, start, length) : null;
 }
 
@@ -98,7 +98,7 @@ function formatKeeperMembers(membership: string): string {
   try {
     const lines = parseMembershipText(membership).servers.map(({ id, addresses: [address], observer }) => {
       const { host, quorumPort } = address;
-      return `server.${id}=${hostAndPort(host, quorumPort)};${observer ? "learner" : "participant"};1`;
+      return `server.${id}=${formatHostAndPort(host, quorumPort)};${observer ? "learner" : "participant"};1`;
     });
     return lines.join("\n");
   } catch (error) {

@@ -46,7 +46,7 @@ export class PendingChanges {
   #undoRemoved = 0;
   readonly #closing = new ClosingSessions();
   readonly #path = new RequestPath();
-  /** The path that {@link #pendingAt} last looked up, as a jute string. */
+  /** The path that {@link #findPendingByRef} last looked up, as a jute string. */
   readonly #refPath = new JuteWriter(256);
   /** Unused PendingZnode objects, kept for reuse. */
   readonly #spares: PendingZnode[] = [];
@@ -90,7 +90,7 @@ export class PendingChanges {
   }
 
   /** Yields the znodes that pending txns create or change, except deleted znodes. */
-  *changedZnodes(): Iterable<PendingZnode> {
+  *listChangedZnodes(): Iterable<PendingZnode> {
     for (let index = 0; index < this.#queue.length; index++) {
       const znode = this.#queue.at(index)!;
       if (znode.exists) yield znode;
@@ -102,7 +102,7 @@ export class PendingChanges {
    * @returns Its state after all pending txns: the changed znode; "deleted"; or "same".
    */
   findChange(ref: ZnodeRef): PendingZnode | "deleted" | "same" {
-    const znode = this.#pendingAt(ref);
+    const znode = this.#findPendingByRef(ref);
     if (znode !== null) return znode.exists ? znode : "deleted";
     const { bytes, dataView, length } = this.#refPath;
     if (this.#isRemoved(ref, dataView, 4, length - 4)) return "deleted";
@@ -181,7 +181,7 @@ export class PendingChanges {
   setData(znode: PendingZnode, view: DataView, start: number, length: number): void {
     znode.dataLength = length;
     if (!this.#tree.digestEnabled || !znode.isDigested) return;
-    znode.contentCrc = contentCrc(znode.crcOfPath(), view, start, length);
+    znode.contentCrc = contentCrc(znode.computePathCrc(), view, start, length);
   }
 
   /** Updates the tree's digest after the fields of a znode were set. */
@@ -222,7 +222,7 @@ export class PendingChanges {
 
   /** Like {@link #recordChildDeletion}, but a parent with no pending changes is only added to `parents`. */
   #recordEphemeralDeletion(ref: ZnodeRef, zxid: Zxid, parents: ZnodeRef[]): void {
-    const pending = this.#pendingAt(ref);
+    const pending = this.#findPendingByRef(ref);
     if (pending !== null) return this.#recordChildDeletion(pending, zxid);
     if (this.#closing.findChildDeletions(ref)?.pzxid !== zxid) {
       const { bytes, dataView, length } = this.#refPath;
@@ -235,7 +235,7 @@ export class PendingChanges {
     parents.push(ref);
   }
 
-  /** Begins a multi: {@link rollBack} undoes it, {@link keep} ends it. */
+  /** Begins a multi: {@link rollBack} undoes it, {@link commitMulti} ends it. */
   beginUndo(): void {
     this.#undo = new Map();
     this.#undoQueued = this.#queue.length;
@@ -244,7 +244,7 @@ export class PendingChanges {
     this.#undoDigestLow = this.#digest.low;
   }
 
-  keep(): void {
+  commitMulti(): void {
     this.#undo = null;
   }
 
@@ -327,7 +327,7 @@ export class PendingChanges {
   }
 
   /** @returns The pending state of a znode in the tree; null if no pending object exists for it. */
-  #pendingAt(ref: ZnodeRef): PendingZnode | null {
+  #findPendingByRef(ref: ZnodeRef): PendingZnode | null {
     const { store } = this.#tree;
     const path = this.#refPath;
     path.reset();

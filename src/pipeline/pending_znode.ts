@@ -2,7 +2,7 @@ import { decodeText } from "../jute/reader.ts";
 import { areByteRangesEqual, copyWords } from "../jute/byte_runs.ts";
 import { type JuteWriter, setLongNumber } from "../jute/writer.ts";
 import { type Acl, openAcl } from "../protocol/acl.ts";
-import { ownerKind, type OwnerRules } from "../protocol/create_mode.ts";
+import { classifyOwner, type OwnerRules } from "../protocol/create_mode.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import { type Stat, statAt, statPersistedBytes } from "../protocol/stat.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -110,7 +110,7 @@ export class PendingZnode {
       version: this.version,
       cversion: (2 * this.cversion - numChildren) | 0,
       aversion: this.aversion,
-      ephemeralOwner: ownerKind(owner, rules) === "ephemeral" ? owner : 0n,
+      ephemeralOwner: classifyOwner(owner, rules) === "ephemeral" ? owner : 0n,
       dataLength: Math.max(this.dataLength, 0),
       numChildren,
       pzxid: longAt(view, statAt.pzxid),
@@ -169,7 +169,7 @@ export class PendingZnode {
       areByteRangesEqual(this.#view, statPersistedBytes, top.#view, statPersistedBytes, length);
   }
 
-  crcOfPath(): number {
+  computePathCrc(): number {
     return pathCrc(this.#view, statPersistedBytes, this.pathLength);
   }
 

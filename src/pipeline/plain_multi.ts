@@ -1,7 +1,7 @@
 import { JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { encodeAcl, openAcl, Perms } from "../protocol/acl.ts";
-import { CreateFlag, ownerKind } from "../protocol/create_mode.ts";
+import { classifyOwner, CreateFlag } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { statBytes } from "../protocol/stat.ts";
@@ -184,7 +184,7 @@ export class PlainMulti {
     }
     const mayCreate = access.allows(parent.acl, Perms.create, authIds) &&
       access.allows(parent.acl, Perms.delete, authIds) &&
-      ownerKind(parent.owner, settings.ownerRules) !== "ephemeral";
+      classifyOwner(parent.owner, settings.ownerRules) !== "ephemeral";
     if (!mayCreate) return 0;
     writeMultiHeader(this.body, OpCode.create);
     this.body.string(text);

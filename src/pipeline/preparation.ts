@@ -3,7 +3,7 @@ import { decodeText, JuteError, type JuteReader } from "../jute/reader.ts";
 import { chunks } from "../jute/chunk_pool.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { type Acl, type AuthId, encodeAcl, openAcl } from "../protocol/acl.ts";
-import { ownerKind, type OwnerRules } from "../protocol/create_mode.ts";
+import { classifyOwner, type OwnerRules } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import type { SessionId } from "../protocol/session_id.ts";
@@ -284,7 +284,7 @@ export class Preparation {
    */
   exceedsTreeLimit(bytes: number): boolean {
     this.treeLimit.growth += bytes;
-    return !this.inMulti && this.treeLimit.refuses(this.sessionId);
+    return !this.inMulti && this.treeLimit.shouldRefuse(this.sessionId);
   }
 
   /** Counts the bytes that the current op frees by deleting a znode. */
@@ -297,7 +297,7 @@ export class Preparation {
 
   /** @returns The bytes that a znode counts towards `maxTreeBytes`, excluding its ACL. */
   countTreeBytes(pathLength: number, dataLength: number, owner: bigint): number {
-    const isEphemeral = ownerKind(owner, this.settings.ownerRules) === "ephemeral";
+    const isEphemeral = classifyOwner(owner, this.settings.ownerRules) === "ephemeral";
     return znodeBytes(pathLength, dataLength) + (isEphemeral ? ephemeralBytes(pathLength) : 0);
   }
 

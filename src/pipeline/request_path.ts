@@ -2,7 +2,7 @@ import { hasPrefix } from "../base/bytes.ts";
 import { decodeText, type JuteReader } from "../jute/reader.ts";
 import { LastView } from "../jute/byte_runs.ts";
 import type { JuteWriter } from "../jute/writer.ts";
-import { pathProblem, sequenceSuffix } from "../protocol/path.ts";
+import { findPathProblem, formatSequenceSuffix } from "../protocol/path.ts";
 
 const slash = 0x2f;
 const dot = 0x2e;
@@ -68,14 +68,14 @@ export class RequestPath {
     return this.length === other.length && hasPrefix(this.bytes, this.start, this.length, other);
   }
 
-  /** True if ZooKeeper accepts the path ({@link pathProblem}). */
+  /** True if ZooKeeper accepts the path ({@link findPathProblem}). */
   get isValid(): boolean {
-    return this.#isPlain() || pathProblem(this.text) === null;
+    return this.#isSimpleValidPath() || findPathProblem(this.text) === null;
   }
 
   /** Appends the number of a sequential znode. */
   append(counter: number): void {
-    const suffix = sequenceSuffix(counter);
+    const suffix = formatSequenceSuffix(counter);
     const whole = this.length + suffix.length;
     const own = this.#own.length >= whole ? this.#own : new Uint8Array(2 * whole);
     own.set(this.bytes.subarray(this.start, this.start + this.length));
@@ -95,7 +95,7 @@ export class RequestPath {
    * Quick check: true for a valid path of printable ASCII without names that begin with a dot. Most paths
    * pass.
    */
-  #isPlain(): boolean {
+  #isSimpleValidPath(): boolean {
     const { bytes, start, length } = this;
     if (length < 2 || bytes[start] !== slash) return false;
     let before = slash;

@@ -57,7 +57,7 @@ export class TreeLimit {
   }
 
   /** @returns True if the current txn, which is from this session, must be refused. */
-  refuses(session: SessionId): boolean {
+  shouldRefuse(session: SessionId): boolean {
     if (this.growth <= 0) return false;
     if (this.#tree.store.size >= limits.znodesMax) return true;
     const size = this.#tree.bytes + this.#pendingGrowth;

@@ -33,7 +33,7 @@ export const ttlMsMax = 0xffffffffff;
 const ttlTop = -0x100000000000000n; // 0xFF00000000000000
 
 /** @returns The ephemeralOwner of a TTL znode: 0xFF in the top byte, milliseconds in the low 40 bits. */
-export function ttlOwner(ttlMs: number): bigint {
+export function encodeTtlOwner(ttlMs: number): bigint {
   return ttlTop | BigInt(ttlMs);
 }
 
@@ -54,7 +54,7 @@ export interface OwnerRules {
   readonly emulate353Ttl: boolean;
 }
 
-export function ownerKind(owner: bigint, rules: OwnerRules): OwnerKind {
+export function classifyOwner(owner: bigint, rules: OwnerRules): OwnerKind {
   if (owner === 0n) return "persistent";
   if (owner === containerOwner) return "container";
   if (rules.extendedTypes) {
@@ -64,7 +64,7 @@ export function ownerKind(owner: bigint, rules: OwnerRules): OwnerKind {
   return "ephemeral";
 }
 
-export function ttlMsOf(owner: bigint, rules: OwnerRules): number {
+export function decodeTtlMs(owner: bigint, rules: OwnerRules): number {
   return Number(rules.emulate353Ttl ? owner & 0x7fffffffffffffffn : owner & 0xffffffffffn);
 }
 

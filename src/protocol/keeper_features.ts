@@ -37,7 +37,9 @@ export function keeperFeatures(server: KeeperAbilities): [name: string, isOn: bo
 /**
  * @returns The API version, which ClickHouse before 23.6 reads instead of feature flags (KeeperApiVersion).
  */
-export function keeperApiVersion(features: readonly (readonly [name: string, isOn: boolean])[]): number {
+export function computeKeeperApiVersion(
+  features: readonly (readonly [name: string, isOn: boolean])[],
+): number {
   const isOn = (wanted: KeeperFeature) => features.some(([name, isOn]) => name === wanted && isOn);
   return !isOn("filtered_list") ? 0 : isOn("multi_read") ? 2 : 1;
 }

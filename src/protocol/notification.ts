@@ -34,7 +34,7 @@
  *
  * (QuorumCnxManager.InitialMessage)
  */
-import { hostAndPort } from "../base/host.ts";
+import { formatHostAndPort } from "../base/host.ts";
 import { isWildcard } from "../quorum/membership.ts";
 import { JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
@@ -247,7 +247,7 @@ export const handshakeBytesMax = 20 + addressBytesMax;
  *   than one (ZOOKEEPER-3720).
  */
 export function encodeHandshake(sid: number, addresses: readonly ElectionAddress[]): Uint8Array {
-  const text = utf8.encode(addresses.map(({ host, port }) => hostAndPort(host, port)).join("|"));
+  const text = utf8.encode(addresses.map(({ host, port }) => formatHostAndPort(host, port)).join("|"));
   writer.reset(4096);
   writer.long(addresses.length > 1 ? severalAddresses : oneAddress);
   writer.longNumber(sid);

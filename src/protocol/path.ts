@@ -3,7 +3,7 @@
  *
  * @returns What is wrong; null for a valid path.
  */
-export function pathProblem(path: string): string | null {
+export function findPathProblem(path: string): string | null {
   if (path.length === 0) return "path is empty";
   if (path.charCodeAt(0) !== slash) return 'path must start with "/"';
   if (path.length === 1) return null;
@@ -50,7 +50,7 @@ export function childPath(parent: string, name: string): string {
  * @returns The end of a sequential znode's name: the counter, padded with zeros to ten characters including a
  *   minus sign (Java's `%010d`).
  */
-export function sequenceSuffix(counter: number): string {
+export function formatSequenceSuffix(counter: number): string {
   return counter >= 0 ? String(counter).padStart(10, "0") : `-${String(-counter).padStart(9, "0")}`;
 }
 

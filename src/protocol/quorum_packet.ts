@@ -206,7 +206,7 @@ export class PacketSplitter {
     if (held.length === 0) {
       const taken = intake.take(chunk);
       const rest = this.#split(taken, 0, chunk.length, handler);
-      intake.give(taken);
+      intake.release(taken);
       if (rest < chunk.length && !this.#stopped) held.add(chunk, rest);
       return;
     }

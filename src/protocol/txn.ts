@@ -4,7 +4,7 @@ import type { JuteWriter } from "../jute/writer.ts";
 import { decodeAcl, encodeAcl } from "./acl.ts";
 import { OpCode } from "./op_code.ts";
 import type { SessionId } from "./session_id.ts";
-import { type FieldKind, type FieldValues, type TxnBody, typeOfTxn } from "./txn_types.ts";
+import { type FieldKind, type FieldValues, lookUpTxnType, type TxnBody } from "./txn_types.ts";
 import type { Zxid } from "./zxid.ts";
 
 export type { TxnBody } from "./txn_types.ts";
@@ -83,7 +83,7 @@ export function encodeTxnHeader(writer: JuteWriter, header: TxnHeader): void {
  * @throws {JuteError} If the bytes end too early.
  */
 export function decodeTxnBody(type: number, reader: JuteReader): TxnBody {
-  const fields = typeOfTxn(type)?.fields;
+  const fields = lookUpTxnType(type)?.fields;
   if (fields === undefined) throw new UnknownTxnError(`txn type ${type} is unknown`);
   const body: Record<string, unknown> = { type };
   for (const [name, kind] of fields) body[name] = codecs[kind].decode(reader);
@@ -91,7 +91,7 @@ export function decodeTxnBody(type: number, reader: JuteReader): TxnBody {
 }
 
 export function encodeTxnBody(writer: JuteWriter, body: TxnBody): void {
-  for (const [name, kind] of typeOfTxn(body.type)!.fields) {
+  for (const [name, kind] of lookUpTxnType(body.type)!.fields) {
     const encode = codecs[kind].encode as (writer: JuteWriter, value: unknown) => void;
     encode(writer, (body as unknown as Readonly<Record<string, unknown>>)[name]);
   }

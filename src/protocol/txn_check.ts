@@ -2,7 +2,7 @@ import { JuteError, JuteReader } from "../jute/reader.ts";
 import { OpCode } from "./op_code.ts";
 import { hasNoPaths, txnHeaderBytes, txnTypeOf } from "./txn.ts";
 import { checkPath, isMultiPart, readPathLength, skipAcl, skipBuffer } from "./txn_fields.ts";
-import { type FieldKind, typeOfTxn } from "./txn_types.ts";
+import { type FieldKind, lookUpTxnType } from "./txn_types.ts";
 
 const reader = new JuteReader();
 
@@ -27,7 +27,7 @@ export function findTxnProblem(bytes: Uint8Array, start: number, end: number): s
 
 /** Skips a body. @returns False if no txn has this type. @throws {JuteError} If the body is malformed. */
 function skipBody(type: number): boolean {
-  const fields = typeOfTxn(type)?.fields;
+  const fields = lookUpTxnType(type)?.fields;
   if (fields === undefined) return false;
   for (let index = 0; index < fields.length; index++) skipField(fields[index][1]);
   return true;

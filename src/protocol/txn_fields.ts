@@ -2,13 +2,13 @@ import { hasPrefix } from "../base/bytes.ts";
 import { decodeText, JuteError, type JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { encodeAcl, openAcl } from "./acl.ts";
-import { typeOfTxn } from "./txn_types.ts";
+import { lookUpTxnType } from "./txn_types.ts";
 
 const slash = 0x2f;
 
 /** @returns True if a multi may contain a txn of this type. Apache allows the same types. */
 export function isMultiPart(type: number): boolean {
-  return typeOfTxn(type)?.isPart === true;
+  return lookUpTxnType(type)?.isPart === true;
 }
 
 export function skipBuffer(reader: JuteReader): void {
@@ -64,7 +64,7 @@ export function checkPath(bytes: Uint8Array, start: number, length: number): voi
  * @returns The offset of the last slash in a path. It is the length of the parent's path; 0 for a child of
  *   the root.
  */
-export function lastSlash(bytes: Uint8Array, start: number, length: number): number {
+export function findLastSlash(bytes: Uint8Array, start: number, length: number): number {
   let at = start + length - 1;
   while (bytes[at] !== slash) at--;
   return at - start;

@@ -111,6 +111,6 @@ const byCode: ReadonlyMap<number, TxnType> = new Map(
   Object.entries(txnTypes).map(([code, type]) => [Number(code), type]),
 );
 
-export function typeOfTxn(type: number): TxnType | undefined {
+export function lookUpTxnType(type: number): TxnType | undefined {
   return byCode.get(type);
 }

@@ -67,13 +67,13 @@ export interface RefusedRequest {
   readonly error: number;
 }
 
-export function encodeRefused(out: JuteWriter, { sessionId, cxid, error }: RefusedRequest): void {
+export function encodeRefusedRequest(out: JuteWriter, { sessionId, cxid, error }: RefusedRequest): void {
   out.long(sessionId);
   out.int(cxid);
   out.int(error);
 }
 
 /** @throws {JuteError} */
-export function decodeRefused(reader: JuteReader): RefusedRequest {
+export function decodeRefusedRequest(reader: JuteReader): RefusedRequest {
   return { sessionId: reader.long(), cxid: reader.int(), error: reader.int() };
 }

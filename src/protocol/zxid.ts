@@ -36,6 +36,6 @@ export function zxidToHex(zxid: Zxid): string {
 }
 
 /** Formats a zxid for a log line, with 0x. Returns "none" for null, and for -1 (untrusted data). */
-export function zxidOrNone(zxid: Zxid | null): string {
+export function formatZxidOrNone(zxid: Zxid | null): string {
   return zxid === null || zxid < 0 ? "none" : `0x${zxidToHex(zxid)}`;
 }

@@ -27,7 +27,7 @@ export function backupConfigPath(zooCfg: string): string {
  * @returns The version in a name such as `zoo.cfg.dynamic.100000000`; 0 if it has none
  *   (QuorumPeerConfig.getVersionFromFilename).
  */
-export function versionOfDynamicConfigPath(path: string): number {
+export function parseDynamicConfigVersion(path: string): number {
   const end = path.slice(path.lastIndexOf(".") + 1);
   return /^[0-9a-fA-F]{1,13}$/.test(end) ? parseInt(end, 16) : 0;
 }

@@ -82,9 +82,9 @@ export function makeQuorum(membership: Membership): Quorum {
 }
 
 /** True if two members have the same hosts and quorum ports. */
-export function sameQuorumAddresses(left: EnsembleMember, right: EnsembleMember): boolean {
+export function haveSameQuorumAddresses(left: EnsembleMember, right: EnsembleMember): boolean {
   const listed = ({ addresses }: EnsembleMember) =>
-    addresses.map(({ host, quorumPort }) => `${comparableHost(host)} ${quorumPort}`).sort().join(",");
+    addresses.map(({ host, quorumPort }) => `${normalizeHost(host)} ${quorumPort}`).sort().join(",");
   return listed(left) === listed(right);
 }
 
@@ -110,7 +110,7 @@ export function isWildcard(host: string): boolean {
  * @returns The host in a form that can be compared: lower case, and IPv6 addresses with all zeros, as Java
  *   writes them. Configuration files may have the short form.
  */
-export function comparableHost(host: string): string {
+export function normalizeHost(host: string): string {
   const lower = host.toLowerCase();
   const [address, ...zone] = lower.split("%");
   const groups = parseIpv6Groups(address);

@@ -21,7 +21,7 @@ export interface Property {
  */
 export function parseProperties(content: string): Map<string, Property> {
   const properties = new Map<string, Property>();
-  for (const { text, line } of logicalLines(content)) {
+  for (const { text, line } of readLogicalLines(content)) {
     const { key, raw } = splitLine(text, line);
     const value = trim(unescape(raw, line));
     const earlier = properties.get(key);
@@ -44,7 +44,7 @@ export function parseProperties(content: string): Map<string, Property> {
  */
 export function withoutKeys(content: string, isUnwanted: (key: string) => boolean): string {
   const naturalLines = content.match(/[^\r\n]*(?:\r\n|\n|\r|$)/g)!.filter((line) => line !== "");
-  for (const { text, line, lineEnd } of logicalLines(content)) {
+  for (const { text, line, lineEnd } of readLogicalLines(content)) {
     if (isUnwanted(splitLine(text, line).key)) naturalLines.fill("", line - 1, lineEnd);
   }
   const kept = naturalLines.join("");
@@ -76,7 +76,7 @@ interface LogicalLine {
 const leadingBlanks = /^[ \t\f]+/;
 
 /** Joins continued lines; drops comments and empty lines. A comment cannot be continued. */
-function* logicalLines(text: string): Generator<LogicalLine> {
+function* readLogicalLines(text: string): Generator<LogicalLine> {
   const naturalLines = text.split(/\r\n|\n|\r/);
   for (let index = 0; index < naturalLines.length; index++) {
     const line = index + 1;

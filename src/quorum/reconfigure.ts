@@ -1,11 +1,11 @@
 import { parseId, parseServer } from "./member_lines.ts";
 import {
   type ClientAddress,
-  comparableHost,
   type EnsembleMember,
   isWildcard,
   makeQuorum,
   type Membership,
+  normalizeHost,
   votersOf,
 } from "./membership.ts";
 import { MembershipTextError, parseMembershipText } from "./membership_text.ts";
@@ -166,7 +166,7 @@ function listAddresses(server: EnsembleMember): string[] {
     { host, port: electionPort },
   ]);
   all.push(...[server.client, server.secureClient].filter((each) => each !== undefined));
-  return all.map(({ host, port }) => ({ host: comparableHost(host), port }))
+  return all.map(({ host, port }) => ({ host: normalizeHost(host), port }))
     .filter(({ host }) => !isWildcardOrLoopback(host))
     .map(({ host, port }) => `${host}:${port}`);
 }

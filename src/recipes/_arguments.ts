@@ -5,8 +5,8 @@ import {
   findOptionValueProblem,
   findPathTypeProblem,
 } from "../client/arguments.ts";
-import { badArguments } from "../client/errors.ts";
-import { pathProblem } from "../protocol/path.ts";
+import { makeBadArgumentsError } from "../client/errors.ts";
+import { findPathProblem } from "../protocol/path.ts";
 import { Sessions } from "./sessions.ts";
 
 /** The checks of a recipe's options, by option name. */
@@ -20,8 +20,8 @@ export interface OptionChecks {
 export const aclOption: OptionChecks = { checks: { acl: findAclTypeProblem } };
 
 /** @throws {BadArgumentsError} If `problem` is not null. */
-export function refuse(op: string, path: string | null, problem: string | null): void {
-  if (problem !== null) throw badArguments(op, path, problem);
+export function throwIfProblem(op: string, path: string | null, problem: string | null): void {
+  if (problem !== null) throw makeBadArgumentsError(op, path, problem);
 }
 
 /** The first constructor arguments of most recipes. */
@@ -39,8 +39,8 @@ export function checkRecipe(
   { source, path, options, isLasting = false }: RecipeArguments,
   { checks, foreign }: OptionChecks = { checks: {} },
 ): void {
-  refuse(op, null, findSourceProblem(source, isLasting) ?? findPathTypeProblem(path));
-  refuse(op, path, pathProblem(path) ?? findOptionValueProblem(options, checks, foreign));
+  throwIfProblem(op, null, findSourceProblem(source, isLasting) ?? findPathTypeProblem(path));
+  throwIfProblem(op, path, findPathProblem(path) ?? findOptionValueProblem(options, checks, foreign));
 }
 
 function findSourceProblem(source: unknown, isLasting: boolean): string | null {

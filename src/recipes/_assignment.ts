@@ -4,7 +4,7 @@
  */
 
 /** @returns The items of each member. */
-export function assign(members: readonly string[], items: readonly string[]): Map<string, string[]> {
+export function assignItems(members: readonly string[], items: readonly string[]): Map<string, string[]> {
   const shares = new Map<string, string[]>([...members].sort().map((member) => [member, []]));
   if (shares.size === 0) return shares;
   const least = Math.floor(items.length / shares.size);

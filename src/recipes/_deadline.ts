@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../base/clock.ts";
 import { findWaitOptionsProblem } from "../client/arguments.ts";
-import { badArguments } from "../client/errors.ts";
+import { makeBadArgumentsError } from "../client/errors.ts";
 import "./_dispose.ts";
 import { WaitTimeoutError } from "./errors.ts";
 
@@ -19,7 +19,7 @@ export interface WaitOptions extends SignalOption {
 /** @throws {BadArgumentsError} If an option has a wrong name or type. */
 function validateWaitOptions(options: WaitOptions): void {
   const problem = findWaitOptionsProblem(options);
-  if (problem !== null) throw badArguments("wait", null, problem);
+  if (problem !== null) throw makeBadArgumentsError("wait", null, problem);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { badArguments, MultiError, NoNodeError, type ZkError } from "../client/errors.ts";
+import { makeBadArgumentsError, MultiError, NoNodeError, type ZkError } from "../client/errors.ts";
 import type { CreateOptions, DataInput, TransactionResult } from "../client/types.ts";
 import type { Transaction } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -107,7 +107,7 @@ export function checkHoldOptions({ zk }: RecipeSession, path: string, { graceMs 
   const reason = `graceMs must be 0 to ${
     Math.floor(graceMsMax)
   }, a fifth of the session timeout, not ${graceMs}`;
-  throw badArguments("lock", path, reason);
+  throw makeBadArgumentsError("lock", path, reason);
 }
 
 /**

@@ -54,7 +54,7 @@ const labels: Readonly<Record<Layout, Readonly<Record<LineRole, NodeLabel>>>> = 
 };
 
 /** @returns The prefix and suffix of a participant's znode name. */
-export function labelOf(layout: Layout, role: LineRole): NodeLabel {
+export function getNodeLabel(layout: Layout, role: LineRole): NodeLabel {
   return labels[layout][role];
 }
 
@@ -67,7 +67,7 @@ const placeName = /(lock-|latch-|__lock__|__WRIT__|__READ__|__rlock__)(\d{10}|-\
 const placeNameMax = 20;
 
 /** @returns The participant with this znode name; null if the name is not a participant's. */
-export function parsePlace(name: string): Place | null {
+export function parseParticipant(name: string): Place | null {
   const match = placeName.exec(name.slice(-placeNameMax));
   if (match === null) return null;
   const isShared = match[1] === "__READ__" || match[1] === "__rlock__";
@@ -84,7 +84,7 @@ export function parseWriterSequence(name: string): string | null {
 
 /** @returns True for a mutex, whose holder has the lock exclusively until its znode is deleted. */
 function isMutex(name: string): boolean {
-  return parsePlace(name)?.claim === "exclusive" && parseWriterSequence(name) === null;
+  return parseParticipant(name)?.claim === "exclusive" && parseWriterSequence(name) === null;
 }
 
 /** The participants ahead in the line that a participant must wait for. */
@@ -103,13 +103,13 @@ export interface Before {
  * @returns Null if `own` is not among the names.
  */
 export function findBlockersAhead(names: readonly string[], own: string): Before | null {
-  const me = names.includes(own) ? parsePlace(own) : null;
+  const me = names.includes(own) ? parseParticipant(own) : null;
   if (me === null) return null;
   let count = 0;
   let last: Place | null = null;
   let secondLast: Place | null = null;
   for (const name of names) {
-    const place = name === own ? null : parsePlace(name);
+    const place = name === own ? null : parseParticipant(name);
     if (place === null || me.claim === "shared" && place.claim === "shared") continue;
     if (compare(place, me) >= 0) continue;
     count++;
@@ -121,12 +121,12 @@ export function findBlockersAhead(names: readonly string[], own: string): Before
 
 /** @returns All participants, in their order. */
 export function parseLine(names: readonly string[]): Place[] {
-  return names.map(parsePlace).filter((place) => place !== null).sort(compare);
+  return names.map(parseParticipant).filter((place) => place !== null).sort(compare);
 }
 
 /** @returns True if a new participant with this claim would not have to wait. */
 export function isFree(names: readonly string[], claim: Claim): boolean {
-  return names.map(parsePlace).every((place) =>
+  return names.map(parseParticipant).every((place) =>
     place === null || (claim === "shared" && place.claim === "shared")
   );
 }
@@ -237,12 +237,12 @@ async function waitUntilFirst(
       if (name === null) return true;
       deadline.ahead = count;
       if (last !== null && last.name !== name) {
-        forget(last.watching);
+        disposeWatch(last.watching);
         last = null;
       }
       const own = session.ownNodes.get(childPath(parent, name));
       if (own !== undefined) {
-        await waitUntilGivenUp(own, session, deadline);
+        await waitUntilOwnNodeReleased(own, session, deadline);
         if (node.isGone) return false;
         if (own.hadTurn && isMutex(name)) return true;
       } else if (secondLast !== null) {
@@ -260,12 +260,12 @@ async function waitUntilFirst(
       names = await deadline.race(session.children(parent));
     }
   } finally {
-    if (last !== null) forget(last.watching);
+    if (last !== null) disposeWatch(last.watching);
   }
 }
 
 /** Waits until this client releases its other znode in the line, or until the session ends. */
-async function waitUntilGivenUp(
+async function waitUntilOwnNodeReleased(
   own: EndingNode,
   { lease }: RecipeSession,
   deadline: Deadline,
@@ -277,6 +277,6 @@ async function waitUntilGivenUp(
   await deadline.race(over);
 }
 
-function forget(watching: Watching): void {
+function disposeWatch(watching: Watching): void {
   watching.then((watched) => watched?.[Symbol.dispose](), () => {});
 }

@@ -94,7 +94,7 @@ export class SessionLease {
   add(host: SessionLeaseHost): void {
     this.#users.add(host);
     if (this.#stopListening === null) this.#listen();
-    this.#armTimer(Math.min(this.#dueMs(), this.#graceStartMs(host)));
+    this.#armTimer(Math.min(this.#nextConfirmationMs(), this.#graceStartMs(host)));
   }
 
   /**
@@ -211,8 +211,10 @@ export class SessionLease {
     const nowMs = this.#clock.monotonicMs();
     this.#notifyLeaseEnd("disconnected", (host) => this.#graceStartMs(host) <= nowMs);
     if (this.#users.size === 0) return this.#stop();
-    if (this.#zk.state === "connected" && this.#dueMs() <= nowMs) this.#confirmSoon();
-    let nextMs = this.#dueMs() > nowMs ? this.#dueMs() : nowMs + confirmShare * this.#zk.sessionTimeoutMs;
+    if (this.#zk.state === "connected" && this.#nextConfirmationMs() <= nowMs) this.#confirmSoon();
+    let nextMs = this.#nextConfirmationMs() > nowMs
+      ? this.#nextConfirmationMs()
+      : nowMs + confirmShare * this.#zk.sessionTimeoutMs;
     for (const host of this.#users) nextMs = Math.min(nextMs, this.#graceStartMs(host));
     this.#armTimer(nextMs);
   };
@@ -226,7 +228,7 @@ export class SessionLease {
   }
 
   /** When the next confirmation is due. */
-  #dueMs(): number {
+  #nextConfirmationMs(): number {
     return this.#confirmedMs + confirmShare * this.#zk.sessionTimeoutMs;
   }
 

@@ -176,7 +176,7 @@ export class Cache implements AsyncDisposable {
    */
   whenCurrent(options: WaitOptions = {}): Promise<void> {
     if (this.isCurrent) return Promise.resolve();
-    if (this.#end !== null) return Promise.reject(this.#end.error ?? closedError(this.path));
+    if (this.#end !== null) return Promise.reject(this.#end.error ?? makeClosedError(this.path));
     const isCurrent = new Promise<void>((resolve, reject) => this.#waiters.push({ resolve, reject }));
     return withDeadline(this.#session.clock, options, "cache", this.path, () => isCurrent);
   }
@@ -206,12 +206,12 @@ export class Cache implements AsyncDisposable {
     this.#isWatching = false;
     this.#stopListening = zk.onState((change) => this.#onState(change));
     // If the session has ended already, the first request fails.
-    if (isServed(zk.state) || this.#session.isOver) this.#readAll();
+    if (isConnectedState(zk.state) || this.#session.isOver) this.#readAll();
   }
 
   #onState({ state, reason }: StateChange): void {
     const wasReady = this.#isReady;
-    if (!isServed(state)) this.#pause();
+    if (!isConnectedState(state)) this.#pause();
     switch (state) {
       case "connected":
       case "connectedReadOnly":
@@ -224,7 +224,7 @@ export class Cache implements AsyncDisposable {
       case "expired":
       case "authFailed":
         this.#status.report("lost", reason);
-        if (!hasNextSession(this.#source, this.#session)) return this.#finish(expiredError(this.path));
+        if (!hasNextSession(this.#source, this.#session)) return this.#finish(makeExpiredError(this.path));
         this.#stopListening();
         this.#session = sessionOf(this.#source);
         return this.#follow();
@@ -295,14 +295,14 @@ export class Cache implements AsyncDisposable {
   /** Reads a znode and, if `withChildren` is true, its descendants. */
   #read(path: string, withChildren: boolean): void {
     this.#toRead.set(path, withChildren || this.#toRead.get(path) === true);
-    this.#readMore();
+    this.#startQueuedReads();
   }
 
   #readCachedChildren(path: string): void {
     for (const name of this.children(path)) this.#read(childPath(path, name), true);
   }
 
-  #readMore(): void {
+  #startQueuedReads(): void {
     for (const [path, withChildren] of this.#toRead) {
       if (this.#reading.size >= readsMax || !this.#isFollowing) return;
       // The reply to the read in flight may be older than this event. The znode is read again after it.
@@ -340,7 +340,7 @@ export class Cache implements AsyncDisposable {
       } else this.#onFailure(session, error as ZkError);
     }
     this.#reading.delete(path);
-    this.#readMore();
+    this.#startQueuedReads();
     if (this.isCurrent) this.#onCurrent();
   }
 
@@ -450,21 +450,21 @@ export class Cache implements AsyncDisposable {
     if (error !== undefined && this.#isOpen) this.#status.reportStop(error, this.#readers.isRead);
     this.#pause();
     this.#stopListening();
-    for (const { reject } of this.#waiters.splice(0)) reject(error ?? closedError(this.path));
+    for (const { reject } of this.#waiters.splice(0)) reject(error ?? makeClosedError(this.path));
     this.#readers.end(error);
   }
 }
 
-function isServed(state: ClientState): boolean {
+function isConnectedState(state: ClientState): boolean {
   return state === "connected" || state === "connectedReadOnly";
 }
 
-function expiredError(path: string): ZkError {
+function makeExpiredError(path: string): ZkError {
   const reason = "the cache stopped because its session ended";
   return new SessionExpiredError(ErrorCode.sessionExpired, { op: "cache", path, reason });
 }
 
-function closedError(path: string): Error {
+function makeClosedError(path: string): Error {
   return new ClientClosedError(clientClosedCode, { op: "cache", path, reason: "the cache was closed" });
 }
 

@@ -8,7 +8,7 @@ import type { RecipeSession } from "./_session.ts";
 import { RecipeStatus } from "./_status.ts";
 import { InvalidDataError } from "./errors.ts";
 import { retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
-import { checkRecipe, refuse } from "./_arguments.ts";
+import { checkRecipe, throwIfProblem } from "./_arguments.ts";
 import { isFunction } from "../client/arguments.ts";
 
 /** A schema from zod, Valibot, ArkType or any other library that supports Standard Schema. */
@@ -78,8 +78,12 @@ export class Config<T> implements AsyncDisposable {
   ): Promise<Config<T>> {
     checkRecipe("config", { source, path, isLasting: true });
     const isSchema = typeof schema?.["~standard"]?.validate === "function";
-    refuse("config", path, isSchema ? null : "a configuration needs a schema from zod, Valibot or ArkType");
-    if (options.parse !== undefined) refuse("config", path, isFunction(options.parse, "parse"));
+    throwIfProblem(
+      "config",
+      path,
+      isSchema ? null : "a configuration needs a schema from zod, Valibot or ArkType",
+    );
+    if (options.parse !== undefined) throwIfProblem("config", path, isFunction(options.parse, "parse"));
     const config = new Config(source, path, schema, options);
     const opening = new Promise<void>((resolve, reject) => void config.#follow(resolve, reject));
     try {
@@ -204,7 +208,11 @@ export class Config<T> implements AsyncDisposable {
       const result = await this.#schema["~standard"].validate(input);
       if (result.issues === undefined) return result;
       const issues = result.issues.map(formatIssue).join("; ");
-      return new InvalidDataError("config", this.path, input === undefined ? explainMissing(issues) : issues);
+      return new InvalidDataError(
+        "config",
+        this.path,
+        input === undefined ? formatMissingConfigReason(issues) : issues,
+      );
     } catch (error) {
       const reason = `${step}: ${error instanceof Error ? error.message : error}`;
       return new InvalidDataError("config", this.path, reason, error);
@@ -224,7 +232,7 @@ function parseJson(text: string): unknown {
   return text === "" ? undefined : JSON.parse(text);
 }
 
-function explainMissing(issues: string): string {
+function formatMissingConfigReason(issues: string): string {
   return `the znode is missing or empty: ${issues}. Write the configuration into the znode, or give the ` +
     "whole schema a default: with zod, z.object({ … }).prefault({}) uses the defaults of its fields";
 }

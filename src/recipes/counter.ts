@@ -5,7 +5,7 @@ import { commitOnce } from "./_once.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import type { RecipeSession } from "./_session.ts";
 import { InvalidDataError } from "./errors.ts";
-import { type OptionChecks, refuse } from "./_arguments.ts";
+import { type OptionChecks, throwIfProblem } from "./_arguments.ts";
 import { findAclTypeProblem, isNumber, isOneOf } from "../client/arguments.ts";
 
 /**
@@ -60,7 +60,7 @@ export class Counter extends Recipe {
     options: WaitOptions = {},
   ): Promise<{ readonly before: number; readonly after: number }> {
     return this.within("add", options, async (session, deadline) => {
-      refuse("add", this.path, isNumber(delta, "what add() takes first"));
+      throwIfProblem("add", this.path, isNumber(delta, "what add() takes first"));
       for (let backoffMs = 1;; backoffMs = Math.min(backoffMs * 2, backoffMsMax)) {
         const { value: before, version } = await deadline.race(this.#read(session));
         const after = before + delta;

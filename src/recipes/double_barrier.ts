@@ -8,7 +8,7 @@ import { readWatched, waitUntilDeleted } from "./_next_event.ts";
 import { OwnNode } from "./_own_node.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
-import { refuse } from "./_arguments.ts";
+import { throwIfProblem } from "./_arguments.ts";
 
 /** One round of a {@linkcode DoubleBarrier}, which this member has entered. */
 export interface Round extends AsyncDisposable {
@@ -38,7 +38,7 @@ export class DoubleBarrier extends Recipe {
   constructor(zk: ZooKeeper, path: string, memberCount: number, options: AclOption = {}) {
     super("barrier", { source: zk, path, options });
     const isCount = Number.isInteger(memberCount) && memberCount > 0;
-    refuse(
+    throwIfProblem(
       "barrier",
       path,
       isCount ? null : `a round must have at least 1 member, not ${describeValue(memberCount)}`,

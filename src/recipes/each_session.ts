@@ -1,7 +1,7 @@
 import { ConnectionLossError, SessionExpiredError } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { onAbort, type SignalOption } from "./_deadline.ts";
-import { refuse } from "./_arguments.ts";
+import { throwIfProblem } from "./_arguments.ts";
 import { isFunction } from "../client/arguments.ts";
 
 /**
@@ -31,7 +31,7 @@ export async function eachSession<T>(
   const problem = typeof connect !== "function"
     ? "the first argument must be a function that opens a session: () => connect(…)"
     : isFunction(work, "the second argument");
-  refuse("eachSession", null, problem);
+  throwIfProblem("eachSession", null, problem);
   const { signal } = options;
   for (;;) {
     const zk = await connected(connect, signal);

@@ -19,7 +19,7 @@ import { LockLostError } from "./errors.ts";
 import { type HoldOptions, type Lock, type LockOptions, retryUnderLock } from "./lock.ts";
 import { LineLock } from "./mutex.ts";
 import { hasNextSession, retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
-import { checkRecipe, type OptionChecks, refuse } from "./_arguments.ts";
+import { checkRecipe, type OptionChecks, throwIfProblem } from "./_arguments.ts";
 import { findAclTypeProblem, isFlag, isFunction, isNumber, isOneOf, isText } from "../client/arguments.ts";
 
 /** Options of an {@linkcode Election}. */
@@ -124,7 +124,7 @@ export class Election {
     lead: (term: Lock) => T | Promise<T>,
     options: SignalOption = {},
   ): Promise<T> {
-    refuse("elect", this.path, isFunction(lead, "what run() takes"));
+    throwIfProblem("elect", this.path, isFunction(lead, "what run() takes"));
     const { signal } = options;
     return await retryUnderLock(() => this.campaign({ signal }), lead, signal);
   }

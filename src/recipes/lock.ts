@@ -5,7 +5,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import type { Claim, Layout } from "./_line.ts";
 import { SelfDeadlockError } from "./errors.ts";
-import { checkRecipe, type OptionChecks, refuse } from "./_arguments.ts";
+import { checkRecipe, type OptionChecks, throwIfProblem } from "./_arguments.ts";
 import {
   findAclTypeProblem,
   findDataProblem,
@@ -131,7 +131,7 @@ export abstract class Lockable {
    * @returns What `work` returns.
    */
   async run<T>(work: (lock: Lock) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
-    refuse("lock", this.path, isFunction(work, "what run() takes"));
+    throwIfProblem("lock", this.path, isFunction(work, "what run() takes"));
     const lock = await this.acquire(options);
     try {
       return await runInScope(this.scopesOf(lock), () => work(lock));

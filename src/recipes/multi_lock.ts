@@ -7,7 +7,7 @@ import type { Claim } from "./_line.ts";
 import { RecipeSession } from "./_session.ts";
 import { type Lock, Lockable, type LockOptions, type Scope } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
-import { refuse } from "./_arguments.ts";
+import { throwIfProblem } from "./_arguments.ts";
 import { isList } from "../client/arguments.ts";
 
 /**
@@ -23,9 +23,9 @@ export class MultiLock extends Lockable {
   readonly #mutexes: readonly Mutex[];
 
   constructor(zk: ZooKeeper, paths: readonly string[], options: LockOptions = {}) {
-    refuse("lock", null, isList(paths, "the second argument"));
+    throwIfProblem("lock", null, isList(paths, "the second argument"));
     const sorted = [...new Set(paths)].sort();
-    refuse("lock", null, sorted.length > 0 ? null : "at least one path is required");
+    throwIfProblem("lock", null, sorted.length > 0 ? null : "at least one path is required");
     super(zk, sorted.join(" "), options);
     this.#mutexes = sorted.map((path) => new Mutex(zk, path, options));
   }

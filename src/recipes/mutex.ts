@@ -1,7 +1,7 @@
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { checkHoldOptions, Holding } from "./_held_lock.ts";
-import { acquireInLine, type Claim, labelOf, type LineRole, LockDeadline } from "./_line.ts";
+import { acquireInLine, type Claim, getNodeLabel, type LineRole, LockDeadline } from "./_line.ts";
 import { RecipeSession } from "./_session.ts";
 import { type Lock, Lockable, type LockOptions } from "./lock.ts";
 
@@ -23,7 +23,7 @@ export class LineLock extends Lockable {
     checkHoldOptions(session, this.path, this.options);
     const { layout = "curator", data, acl } = this.options;
     const parentMode = layout === "kazoo" ? "persistent" : "container";
-    const node = { label: labelOf(layout, this.#role), data, acl, parentMode } as const;
+    const node = { label: getNodeLabel(layout, this.#role), data, acl, parentMode } as const;
     using deadline = new LockDeadline(session, this.path, options);
     const own = await acquireInLine({ session, parent: this.path, claim: this.claim, node }, deadline, waits);
     return own && new Holding(session, own, this.options);

@@ -1,8 +1,8 @@
 import {
-  badArguments,
   ConnectionLossError,
   ifExists,
   ifMissing,
+  makeBadArgumentsError,
   MultiError,
   NoNodeError,
 } from "../client/errors.ts";
@@ -25,7 +25,7 @@ import { RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 import { NotHeldError, WaitTimeoutError } from "./errors.ts";
 import { Mutex } from "./mutex.ts";
-import { refuse } from "./_arguments.ts";
+import { throwIfProblem } from "./_arguments.ts";
 import { describeValue, findOptionsProblem } from "../client/arguments.ts";
 
 /** A queue item that this client works on. Others get it only if it is released or the session ends. */
@@ -85,13 +85,13 @@ export class Queue extends Recipe {
     data: DataInput,
     options: WaitOptions & { readonly priority?: number | undefined } = {},
   ): Promise<void> {
-    refuse("put", this.path, findOptionsProblem(options, putOptionNames));
+    throwIfProblem("put", this.path, findOptionsProblem(options, putOptionNames));
     const { priority = 100 } = options;
     if (!Number.isInteger(priority) || priority < 0 || priority > priorityMax) {
       const reason = `a priority must be a whole number from 0 to ${priorityMax}, not ${
         describeValue(priority)
       }`;
-      throw badArguments("put", this.path, reason);
+      throw makeBadArgumentsError("put", this.path, reason);
     }
     const path = childPath(this.#entries, `entry-${String(priority).padStart(3, "0")}-`);
     const create = (transaction: Transaction) =>
@@ -246,7 +246,7 @@ class ClaimedItem implements QueueItem {
   async #finish(): Promise<void> {
     const { zk } = this.#session;
     // Do not delete a lost claim: the next consumer's claim has the same path.
-    if (this.#node.isGone) throw this.#lostError();
+    if (this.#node.isGone) throw this.#makeLostError();
     this.#node.unwatch();
     for (let wasLost = false;;) {
       try {
@@ -260,7 +260,7 @@ class ClaimedItem implements QueueItem {
         if (!(error instanceof MultiError && error.cause instanceof NoNodeError)) throw error;
         if (wasLost) break;
         void this.#claim.release();
-        throw this.#lostError(error);
+        throw this.#makeLostError(error);
       }
     }
     this.#isDone = true;
@@ -268,7 +268,7 @@ class ClaimedItem implements QueueItem {
     void this.#claim.release();
   }
 
-  #lostError(cause?: unknown): Error {
+  #makeLostError(cause?: unknown): Error {
     const reason = "the item was lost, so another client may process it again";
     return new NotHeldError(this.#entry, reason, cause);
   }

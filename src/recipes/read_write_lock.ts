@@ -1,15 +1,15 @@
-import { badArguments } from "../client/errors.ts";
+import { makeBadArgumentsError } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { nodeName, parentPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { Holding } from "./_held_lock.ts";
-import { labelOf, LockDeadline, parseWriterSequence } from "./_line.ts";
+import { getNodeLabel, LockDeadline, parseWriterSequence } from "./_line.ts";
 import { formatNodeName, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
 import { NotHeldError } from "./errors.ts";
 import type { Lock, Lockable, LockOptions } from "./lock.ts";
 import { LineLock } from "./mutex.ts";
-import { refuse } from "./_arguments.ts";
+import { throwIfProblem } from "./_arguments.ts";
 import { isText } from "../client/arguments.ts";
 
 /**
@@ -49,19 +49,19 @@ export class ReadWriteLock {
    * @throws {ConnectionLossError} No server answered within `timeoutMs`.
    */
   async downgrade(writeLock: Lock, options: WaitOptions = {}): Promise<Lock> {
-    refuse("lock", this.path, isText(writeLock?.path, "the path of the lock from write.acquire()"));
+    throwIfProblem("lock", this.path, isText(writeLock?.path, "the path of the lock from write.acquire()"));
     const writer = nodeName(writeLock.path);
     const number = parseWriterSequence(writer);
     if (number === null || parentPath(writeLock.path) !== this.path) {
       const reason = `${writeLock.path} is not a write lock of ${this.path}`;
-      throw badArguments("lock", this.path, reason);
+      throw makeBadArgumentsError("lock", this.path, reason);
     }
     const lost = () => new NotHeldError(writeLock.path, "it was lost, so it cannot become a read lock");
     if (!writeLock.held) throw lost();
     const session = RecipeSession.of(this.#zk);
     const { layout = "curator", data, acl } = this.#options;
     // As in Curator, the reader reuses the writer's sequence number, and so keeps its place in line.
-    const label = formatNodeName(labelOf(layout, "read"), session.uuid()) + number;
+    const label = formatNodeName(getNodeLabel(layout, "read"), session.uuid()) + number;
     using deadline = new LockDeadline(session, this.path, options);
     using reader = new OwnNode(session, this.path, { label, data, acl });
     deadline.check();

@@ -1,10 +1,10 @@
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { describeValue } from "../client/arguments.ts";
-import { badArguments } from "../client/errors.ts";
+import { makeBadArgumentsError } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { checkHoldOptions, Holding } from "./_held_lock.ts";
-import { acquireInLine, type Claim, labelOf, type Line, LockDeadline } from "./_line.ts";
+import { acquireInLine, type Claim, getNodeLabel, type Line, LockDeadline } from "./_line.ts";
 import { watchChildren } from "./_next_event.ts";
 import { type NodeLabel, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
@@ -32,7 +32,7 @@ export class Semaphore extends Lockable {
     this.holdersMax = holdersMax;
     if (Number.isInteger(holdersMax) && holdersMax > 0) return;
     const reason = `a semaphore must allow at least 1 holder, not ${describeValue(holdersMax)}`;
-    throw badArguments("lock", path, reason);
+    throw makeBadArgumentsError("lock", path, reason);
   }
 
   protected override get claim(): Claim {
@@ -42,7 +42,7 @@ export class Semaphore extends Lockable {
   protected override async take(options: WaitOptions, waits: boolean): Promise<Lock | null> {
     const session = RecipeSession.of(this.zk);
     checkHoldOptions(session, this.path, this.options);
-    const node = { label: labelOf("curator", "lock"), acl: this.options.acl };
+    const node = { label: getNodeLabel("curator", "lock"), acl: this.options.acl };
     const line: Line = { session, parent: childPath(this.path, "locks"), claim: "exclusive", node };
     using deadline = new LockDeadline(session, this.path, options);
     if (
@@ -54,7 +54,7 @@ export class Semaphore extends Lockable {
     const turn = await acquireInLine(line, deadline, waits);
     if (turn === null) return null;
     try {
-      return await this.#takePlace(session, deadline, waits);
+      return await this.#acquirePermit(session, deadline, waits);
     } finally {
       void turn.remove();
     }
@@ -75,13 +75,13 @@ export class Semaphore extends Lockable {
     return childPath(this.path, "leases");
   }
 
-  async #takePlace(session: RecipeSession, deadline: LockDeadline, waits: boolean): Promise<Lock | null> {
+  async #acquirePermit(session: RecipeSession, deadline: LockDeadline, waits: boolean): Promise<Lock | null> {
     const { data, acl } = this.options;
     using _kept = session.lease.keep();
     for (;;) {
       using node = new OwnNode(session, this.#leases, { label: leaseLabel, data, acl });
       const present = await deadline.race(node.create());
-      const names = waits ? await this.#waitForFreePlace(session, present, deadline) : present;
+      const names = waits ? await this.#waitForFreePermit(session, present, deadline) : present;
       await deadline.race(session.lease.ensureTimeLeft());
       if (names.length <= this.holdersMax && names.includes(node.name)) {
         return new Holding(session, node.keep(), this.options);
@@ -91,7 +91,7 @@ export class Semaphore extends Lockable {
   }
 
   /** Waits until a permit is free. @returns The znode names of the permits that are taken. */
-  async #waitForFreePlace(
+  async #waitForFreePermit(
     session: RecipeSession,
     names: string[],
     deadline: LockDeadline,

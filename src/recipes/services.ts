@@ -15,7 +15,7 @@ import {
 import type { RecipeSession } from "./_session.ts";
 import { Cache } from "./cache.ts";
 import { retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
-import { isName, refuse } from "./_arguments.ts";
+import { isName, throwIfProblem } from "./_arguments.ts";
 import {
   type Check,
   findOptionValueProblem,
@@ -123,7 +123,7 @@ export class Services extends Recipe<SessionSource> {
 
   /** Registers an instance. Its default id is a UUID, and its `serviceType` says how long it stays. */
   async register(registration: Registration, options: WaitOptions = {}): Promise<RegisteredService> {
-    refuse("register", this.path, findRegistrationProblem(registration));
+    throwIfProblem("register", this.path, findRegistrationProblem(registration));
     const session = sessionOf(this.source);
     let instance = applyChanges({
       name: registration.name,
@@ -152,7 +152,7 @@ export class Services extends Recipe<SessionSource> {
         return presence.signal;
       },
       update: async (changes, limits = {}) => {
-        refuse("update", presence.path, findUpdateProblem(changes, instance));
+        throwIfProblem("update", presence.path, findUpdateProblem(changes, instance));
         const before = instance;
         const after = instance = applyChanges(instance, changes);
         const write = () =>
@@ -180,7 +180,7 @@ export class Services extends Recipe<SessionSource> {
   ): Promise<Service> {
     const { strategy } = options;
     const isKnown = isOneOf("roundRobin", "random", "sticky");
-    refuse(
+    throwIfProblem(
       "discover",
       this.path,
       isName(name, "a service's name") ?? (strategy === undefined ? null : isKnown(strategy, "strategy")),
@@ -261,7 +261,10 @@ export class Service implements AsyncDisposable {
   /** Reports that an instance failed. After two failures within 30 s it is not picked for 30 s. */
   failed(instance: ServiceInstance): void {
     const key = makeKey(instance);
-    this.#failures.set(key, [...this.#recentFailures(key), this.#clock.monotonicMs()].slice(-failuresMax));
+    this.#failures.set(
+      key,
+      [...this.#listRecentFailures(key), this.#clock.monotonicMs()].slice(-failuresMax),
+    );
   }
 
   /** Stops watching. The last known instances stay. */
@@ -278,7 +281,7 @@ export class Service implements AsyncDisposable {
     return times.length === failuresMax && this.#clock.monotonicMs() - times[failuresMax - 1] < failureMs;
   }
 
-  #recentFailures(key: string): number[] {
+  #listRecentFailures(key: string): number[] {
     const sinceMs = this.#clock.monotonicMs() - failureMs;
     return (this.#failures.get(key) ?? []).filter((atMs) => atMs > sinceMs);
   }
@@ -299,11 +302,19 @@ const tlsScheme = /^(?:http|ws|grpc|ftp|ldap|amqp|mqtt|redis|imap|smtp|sip|coap|
  * @throws {BadArgumentsError} There is no instance, or it has neither an address nor a `uriSpec`.
  */
 export function uriOf(instance: ServiceInstance, scheme?: string): string {
-  refuse("uriOf", null, instance ? null : "there is no instance: pick() returns null if none is registered");
+  throwIfProblem(
+    "uriOf",
+    null,
+    instance ? null : "there is no instance: pick() returns null if none is registered",
+  );
   const { address = null, port = null, sslPort = null, uriSpec = null } = instance;
   scheme ??= sslPort === null ? "http" : "https";
   if (uriSpec === null) {
-    refuse("uriOf", null, address ? null : `the instance "${instance.id}" has neither address nor uriSpec`);
+    throwIfProblem(
+      "uriOf",
+      null,
+      address ? null : `the instance "${instance.id}" has neither address nor uriSpec`,
+    );
     const chosen = tlsScheme.test(scheme) ? sslPort ?? port : port ?? sslPort;
     return `${scheme}://${formatHost(address!)}${chosen === null ? "" : `:${chosen}`}`;
   }

@@ -1,5 +1,5 @@
 import { environmentOf } from "../client/environment.ts";
-import { badArguments, SessionExpiredError } from "../client/errors.ts";
+import { makeBadArgumentsError, SessionExpiredError } from "../client/errors.ts";
 import type { ClientState } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { emitEvent, listen, type RecipeEvent } from "./_events.ts";
@@ -24,7 +24,7 @@ export class Sessions implements AsyncDisposable {
   /** @param open Returns a client at once, without waiting for its session, as `openClient()` does. */
   constructor(open: () => ZooKeeper) {
     if (typeof open !== "function") {
-      throw badArguments("sessions", null, "the argument must be a function: () => openClient(…)");
+      throw makeBadArgumentsError("sessions", null, "the argument must be a function: () => openClient(…)");
     }
     this.#open = open;
     this.#client = this.#begin();
@@ -58,7 +58,7 @@ export class Sessions implements AsyncDisposable {
   #begin(): ZooKeeper {
     const client = this.#open();
     if (typeof client?.onState !== "function") {
-      throw badArguments(
+      throw makeBadArgumentsError(
         "sessions",
         null,
         "the function must return a client, not a promise: write openClient(…), not connect(…)",

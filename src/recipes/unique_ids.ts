@@ -3,7 +3,7 @@ import type { ZooKeeper } from "../client/zookeeper.ts";
 import { type WaitOptions, withDeadline } from "./_deadline.ts";
 import { RecipeSession } from "./_session.ts";
 import { Counter, type CounterOptions } from "./counter.ts";
-import { refuse } from "./_arguments.ts";
+import { throwIfProblem } from "./_arguments.ts";
 import { findOptionsProblem } from "../client/arguments.ts";
 
 /** Options of {@linkcode UniqueIds}. */
@@ -33,11 +33,11 @@ export class UniqueIds {
   constructor(zk: ZooKeeper, path: string, options: UniqueIdsOptions = {}) {
     this.#clock = RecipeSession.of(zk).clock;
     const known = ["blockSize", "format", "acl"];
-    refuse("reserve", path, findOptionsProblem(options, { known, foreign: { size: "blockSize" } }));
+    throwIfProblem("reserve", path, findOptionsProblem(options, { known, foreign: { size: "blockSize" } }));
     this.#counter = new Counter(zk, path, { format: options.format, acl: options.acl });
     this.#blockSize = options.blockSize ?? 100;
     const isSize = Number.isInteger(this.#blockSize) && this.#blockSize > 0;
-    refuse("reserve", path, isSize ? null : `blockSize must be 1 or more, not ${this.#blockSize}`);
+    throwIfProblem("reserve", path, isSize ? null : `blockSize must be 1 or more, not ${this.#blockSize}`);
   }
 
   /** @throws {WaitTimeoutError} If no id was reserved in time. */

@@ -1,7 +1,7 @@
 import { clientClosedCode, ClientClosedError } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
-import { assign } from "./_assignment.ts";
+import { assignItems } from "./_assignment.ts";
 import { onAbort, type SignalOption } from "./_deadline.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
@@ -9,7 +9,7 @@ import type { LockLostError } from "./errors.ts";
 import { Group } from "./group.ts";
 import { type Lock, retryUnderLock } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
-import { refuse } from "./_arguments.ts";
+import { throwIfProblem } from "./_arguments.ts";
 import { isFunction, isList } from "../client/arguments.ts";
 
 /** Options of {@linkcode WorkSplit.run}. */
@@ -35,7 +35,7 @@ export class WorkSplit extends Recipe {
 
   constructor(zk: ZooKeeper, path: string, items: readonly string[], options: AclOption = {}) {
     super("split", { source: zk, path, options });
-    refuse("split", path, isList(items, "items"));
+    throwIfProblem("split", path, isList(items, "items"));
     this.items = items;
   }
 
@@ -53,7 +53,7 @@ export class WorkSplit extends Recipe {
     work: (item: string, lock: Lock) => void | Promise<void>,
     options: WorkSplitOptions = {},
   ): Promise<never> {
-    refuse("split", this.path, isFunction(work, "what run() takes"));
+    throwIfProblem("split", this.path, isFunction(work, "what run() takes"));
     const id = options.id ?? RecipeSession.of(this.source).uuid();
     const failed = new AbortController();
     const signal = options.signal === undefined
@@ -69,7 +69,7 @@ export class WorkSplit extends Recipe {
     });
     try {
       for await (const members of group.follow({ signal })) {
-        const own = new Set(assign(members.map((member) => member.id), this.items).get(id));
+        const own = new Set(assignItems(members.map((member) => member.id), this.items).get(id));
         for (const [item, { stop }] of running) if (!own.has(item)) stop.abort(movedOn);
         for (const item of own) {
           const before = running.get(item);

@@ -159,7 +159,7 @@ export class PeerLogins implements Network {
         return open(socket);
       };
       if (!logsIn) return done();
-      const exchange = this.#exchangeWith(host);
+      const exchange = this.#makeLoginExchange(host);
       const outgoing = new OutgoingLogin(socket, exchange, {
         done,
         failed: (reason) => login.reject(new Error(`${host}:${port} ${reason} (${exchange.description})`)),
@@ -171,7 +171,7 @@ export class PeerLogins implements Network {
     return socket;
   }
 
-  #exchangeWith(host: string): LoginExchange {
+  #makeLoginExchange(host: string): LoginExchange {
     const { hasher, random, kerberosClient } = this.#host;
     const { user } = this.#options.sasl;
     if ("username" in user) {

@@ -25,14 +25,14 @@ export interface OnlineRestore {
  * @returns The history of the tree, for `replacingData`.
  * @throws {RestoreError} If the snapshot is not complete and exact, or cannot be written to disk.
  */
-export async function readUploaded(
+export async function readUploadedSnapshot(
   restore: OnlineRestore,
   snapshot: AsyncIterable<Uint8Array>,
 ): Promise<History> {
   const { disk, dirs, tree, wallMs } = restore;
   const path = joinPath(dirs.snapshots, partialName("restore"));
   try {
-    await receive(disk, path, snapshot);
+    await receiveToFile(disk, path, snapshot);
     const { isExact } = loadBackup(disk, path, tree);
     if (isExact === false) {
       throw new RestoreError(
@@ -52,7 +52,11 @@ export async function readUploaded(
   }
 }
 
-async function receive(disk: AsyncDisk, path: string, snapshot: AsyncIterable<Uint8Array>): Promise<void> {
+async function receiveToFile(
+  disk: AsyncDisk,
+  path: string,
+  snapshot: AsyncIterable<Uint8Array>,
+): Promise<void> {
   using file = await runAsync(disk, fileCall({ op: "open", path, mode: "create" }));
   let position = 0;
   try {

@@ -1,6 +1,6 @@
 import { type MemoryBudget, memoryBudget } from "../base/memory_budget.ts";
 import { ServerMetrics } from "../metrics/server_metrics.ts";
-import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
+import { FourLetterSettings, parseFourLetterWhitelist } from "../admin/four_letter_words.ts";
 import type { EnsembleStatus } from "../admin/status_view.ts";
 import { formatTlsLines } from "../admin/words/tls_lines.ts";
 import { LimitedLog } from "../base/limited_log.ts";
@@ -11,7 +11,7 @@ import { Access } from "../auth/access.ts";
 import { Preparation } from "../pipeline/preparation.ts";
 import { allowsTtlCreation } from "../pipeline/ttl_creation.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
-import { type Zxid, zxidOrNone } from "../protocol/zxid.ts";
+import { formatZxidOrNone, type Zxid } from "../protocol/zxid.ts";
 import { SessionIds, type SessionIdShare } from "../session/session_ids.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import { FsyncTimer } from "../storage/fsync_timer.ts";
@@ -159,7 +159,7 @@ export class ServerCore {
     const resetConnectionStats = () => {
       for (const connection of hub.connections.all()) connection.stats.reset();
     };
-    const words = enabledFourLetterWords(config.fourLetterWhitelist, config.readOnlyMode);
+    const words = parseFourLetterWhitelist(config.fourLetterWhitelist, config.readOnlyMode);
     hub.words.settings = new FourLetterSettings(words, { resetConnectionStats }, formatTlsLines(config));
     const workers = world.workers?.connect({
       hub,
@@ -303,8 +303,8 @@ function recordStart(recovered: Recovered, metrics: ServerMetrics, logger: Logge
   metrics.startupTxnsLoadTime.record(recovered.replayMs);
   metrics.startupTxnsLoaded.record(recovered.txnsReplayed);
   logger.info("The database is loaded", {
-    zxid: zxidOrNone(recovered.lastZxid),
-    snapshot: zxidOrNone(recovered.snapshotZxid),
+    zxid: formatZxidOrNone(recovered.lastZxid),
+    snapshot: formatZxidOrNone(recovered.snapshotZxid),
     txnsReplayed: recovered.txnsReplayed,
     ms: Math.round(recovered.snapshotMs + recovered.replayMs),
   });

@@ -16,7 +16,7 @@ import { CommitTracker } from "../consensus/commit_tracker.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
 import { makeAdminOptions } from "./admin_options.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
-import { readUploaded } from "./restore_online.ts";
+import { readUploadedSnapshot } from "./restore_online.ts";
 import { ServerCore } from "./server_core.ts";
 
 /** Id of a standalone server without `myid`. It is the top byte of its session ids. */
@@ -128,7 +128,7 @@ export class StandaloneServer implements RunningServer {
     try {
       const { clock, disk } = this.#world;
       const [dirs, tree, wallMs] = [this.#dirs, this.#core.makeTree(), clock.wallMs()];
-      const history = await readUploaded({ disk, dirs, tree, wallMs }, snapshot);
+      const history = await readUploadedSnapshot({ disk, dirs, tree, wallMs }, snapshot);
       if (this.#stopped !== null) throw new RestoreError("the server is stopping");
       const replacement = this.#replace({
         dirs,

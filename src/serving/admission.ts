@@ -52,7 +52,7 @@ export class Admission {
   }
 
   /** @returns True if a new connection is refused; its socket is closed then. */
-  refuses(socket: Socket): boolean {
+  refuseIfUnacceptable(socket: Socket): boolean {
     const { metrics } = this.#options;
     if (this.#isOutOfDescriptors()) {
       metrics.connectionsRejected.add(1);

@@ -208,7 +208,7 @@ export class ClientHub implements DatabaseEffects {
   /** A client has connected. */
   accept(socket: Socket): SocketEvents {
     this.turn.begin();
-    if (this.admission.refuses(socket)) return ignoringEvents;
+    if (this.admission.refuseIfUnacceptable(socket)) return ignoringEvents;
     socket.limitSendQueue?.(limits.socketUnsentBytesMax);
     if (this.connections.size >= this.budget.wideSocketsMax) {
       socket.limitReceiveQueue?.(limits.smallRequestBytesMax);

@@ -164,11 +164,11 @@ export class ClientMemory {
   /** Closes the connections that hold the most memory, until requests and replies are within their bounds. */
   enforce(): void {
     const { requests, replies } = this.#host.budget.clientUses;
-    if (this.requests > requests.share) this.#enforce("requests");
-    if (this.replies > replies.share) this.#enforce("replies");
+    if (this.requests > requests.share) this.#enforceLimit("requests");
+    if (this.replies > replies.share) this.#enforceLimit("replies");
   }
 
-  #enforce(use: ClosingUse): void {
+  #enforceLimit(use: ClosingUse): void {
     while (this[use] > this.#computeClosingThreshold(use)) {
       let largest: Connection | undefined;
       let largestBytes = 0;

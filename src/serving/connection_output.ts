@@ -125,7 +125,7 @@ export class ConnectionOutput {
   clear(): void {
     this.isQueued = false;
     if (this.#buffer === null) return;
-    this.#buffers.give(this.#buffer);
+    this.#buffers.returnBuffer(this.#buffer);
     this.#buffer = null;
   }
 
@@ -173,20 +173,20 @@ export class ConnectionOutput {
     metrics.requestLatency.record(latencyMs);
     metrics.ops.count(code);
     this.#stats.onReply(code, xid, zxid, nowMs, latencyMs);
-    this.#onMessage();
+    this.#onMessageWritten();
     return latencyMs;
   }
 
   writeConnectResponse(response: ConnectResponse): void {
     encodeConnectResponse(this.writer, response);
-    this.#onMessage();
+    this.#onMessageWritten();
   }
 
   /** Queues a watch event for sending. @param frame The event as encoded by `EventFrames`. */
   queueWatchEvent(frame: Uint8Array): void {
     this.#eventBytes += frame.length;
     this.#metrics.watchBytes.add(frame.length);
-    this.#count();
+    this.#countSentPacket();
     if (this.#events !== null) return void this.#events.push(frame);
     this.#events = [frame];
     if (!this.isQueued) this.#turn.onWatchEvent(this.#connection);
@@ -206,15 +206,15 @@ export class ConnectionOutput {
   writeText(text: string): void {
     if (text.length === 0) return;
     this.writer.raw(new TextEncoder().encode(text));
-    this.#onMessage();
+    this.#onMessageWritten();
   }
 
-  #onMessage(): void {
-    this.#count();
+  #onMessageWritten(): void {
+    this.#countSentPacket();
     this.queue();
   }
 
-  #count(): void {
+  #countSentPacket(): void {
     this.#stats.sent++;
     this.#metrics.packetsSent.add(1);
   }

@@ -156,7 +156,7 @@ export class ConnectionRequests {
   #queueRead(op: ReadOp, xid: number, body: Uint8Array): void {
     const request = this.#makeRequest(op, xid, body);
     request.replyBytes = this.#replyBytes;
-    this.#wait(request);
+    this.#addPending(request);
   }
 
   /** Handles a ClickHouse request that exceeds the maximum frame size. Only a multiRead is executed. */
@@ -201,7 +201,7 @@ export class ConnectionRequests {
     if (read.hasPortion) out.writer.raw(read.takePortion());
     if (!read.hasPortion) {
       out.releaseEvents();
-      this.#stopWaiting(this.#pending!.shift()!);
+      this.#removePending(this.#pending!.shift()!);
     }
     connection.flush();
   }
@@ -210,7 +210,7 @@ export class ConnectionRequests {
     const request = this.#makeRequest(multiRead, xid, null);
     request.isAwaited = true;
     this.#long = { request, read: new LongRead(body, this.#host.memory) };
-    this.#wait(request);
+    this.#addPending(request);
   }
 
   /**
@@ -228,7 +228,7 @@ export class ConnectionRequests {
     const oldest = this.#pending?.shift();
     assert(oldest === request, "a connection's writes are applied in the order they came");
     this.#host.flow.bulk.window.onAcked(request.bytes, this.#host.turn.nowMs);
-    this.#stopWaiting(request);
+    this.#removePending(request);
     if (error === ErrorCode.sessionMoved) return connection.end();
     const at = this.#out.beginReply(request.xid, zxid, error);
     if (error === ErrorCode.ok) this.#out.writer.rawFromWriter(body);
@@ -287,7 +287,7 @@ export class ConnectionRequests {
   clear(): void {
     for (let next = this.#pending?.shift(); next !== undefined; next = this.#pending?.shift()) {
       if (next.op?.kind === "write") this.#host.flow.bulk.window.onLost(next.bytes);
-      this.#stopWaiting(next);
+      this.#removePending(next);
     }
     this.#pending = null;
   }
@@ -313,7 +313,7 @@ export class ConnectionRequests {
     const request = this.#makeRequest(op, xid, null);
     this.#host.writeBodies?.keep(request, this.#reader);
     const error = this.#submit(op, request, this.#reader);
-    if (error === ErrorCode.ok) this.#wait(request);
+    if (error === ErrorCode.ok) this.#addPending(request);
     else this.#answer(xid, op.code, error);
   }
 
@@ -337,7 +337,7 @@ export class ConnectionRequests {
   #onSync(op: ReadOp, xid: number, body: Uint8Array): void {
     const request = this.#makeRequest(op, xid, body);
     request.isAwaited = true;
-    this.#wait(request);
+    this.#addPending(request);
     this.#host.submitSync(this.#connection, request);
   }
 
@@ -365,7 +365,7 @@ export class ConnectionRequests {
     const { authIds } = this.#connection;
     const request = new ClientRequest(xid, code, null, body, authIds, this.#host.turn.nowMs, error);
     this.isOver = endsConnection(code, error);
-    if (this.pendingCount > 0) return this.#wait(request);
+    if (this.pendingCount > 0) return this.#addPending(request);
     this.#writeConnectionReply(request);
   }
 
@@ -387,7 +387,7 @@ export class ConnectionRequests {
     this.#connection.endWithSession();
   }
 
-  #wait(request: ClientRequest): void {
+  #addPending(request: ClientRequest): void {
     this.#pending ??= new Deque<ClientRequest>(4);
     this.#pending.push(request);
     this.heldBytes += request.body?.length ?? 0;
@@ -400,7 +400,7 @@ export class ConnectionRequests {
     admission.onPendingBytes(bytes, 1);
   }
 
-  #stopWaiting(request: ClientRequest): void {
+  #removePending(request: ClientRequest): void {
     if (this.#long?.request === request) {
       this.#long.read.release();
       this.#long = null;
@@ -420,7 +420,7 @@ export class ConnectionRequests {
     for (let next = pending.peek(); next !== undefined; next = pending.peek()) {
       if (next.op?.kind === "write" || next.isAwaited) break;
       pending.shift();
-      this.#stopWaiting(next);
+      this.#removePending(next);
       if (next.op === null) {
         this.#writeConnectionReply(next);
       } else {

@@ -38,7 +38,7 @@ export class OutBuffers {
     return length >= largeBytesMin && (length >= largeBytesMax || length * this.#inUse >= this.#bytesMax);
   }
 
-  /** @returns An empty buffer, for use until {@link give}. */
+  /** @returns An empty buffer, for use until {@link returnBuffer}. */
   take(): JuteWriter {
     this.#inUse++;
     const buffer = this.#free.pop();
@@ -48,7 +48,7 @@ export class OutBuffers {
   }
 
   /** Returns a buffer to the pool. */
-  give(buffer: JuteWriter): void {
+  returnBuffer(buffer: JuteWriter): void {
     this.#inUse--;
     buffer.reset(bytesKept);
     const bytes = buffer.bytes.length + bytesBeside;

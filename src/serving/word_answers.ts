@@ -1,4 +1,8 @@
-import { fourLetterReply, type FourLetterSettings, type FourLetterWord } from "../admin/four_letter_words.ts";
+import {
+  type FourLetterSettings,
+  type FourLetterWord,
+  makeFourLetterReply,
+} from "../admin/four_letter_words.ts";
 import type { StatusView } from "../admin/status_view.ts";
 import type { Clock } from "../base/clock.ts";
 import type { ClientHub } from "./client_hub.ts";
@@ -31,13 +35,13 @@ export class WordAnswers {
   /** Calls `done` once, now or later. @param rest The bytes after the word. */
   answer(word: FourLetterWord, rest: Uint8Array, done: (text: string) => void): void {
     if (this.relay !== undefined) return this.relay.answerWord(word, rest, done);
-    const reply = fourLetterReply(word, this.status(), this.settings, rest);
+    const reply = makeFourLetterReply(word, this.status(), this.settings, rest);
     if (typeof reply === "string") done(reply);
-    else this.#collect(reply[Symbol.iterator](), "", done);
+    else this.#collectReply(reply[Symbol.iterator](), "", done);
   }
 
   /** Assembles a long reply, spread over several event-loop turns if that takes longer than 10 ms. */
-  #collect(pieces: Iterator<string>, begun: string, done: (text: string) => void): void {
+  #collectReply(pieces: Iterator<string>, begun: string, done: (text: string) => void): void {
     const { flow, turn } = this.#host;
     const beganMs = flow.nowMs();
     let text = begun;
@@ -48,7 +52,7 @@ export class WordAnswers {
       if (count % piecesPerClockRead !== 0 || !flow.isSliceOver(flow.nowMs() - beganMs)) continue;
       return this.#clock.endOfTurn(() => {
         turn.begin();
-        this.#collect(pieces, text, done);
+        this.#collectReply(pieces, text, done);
       });
     }
   }

@@ -28,7 +28,7 @@ export class WriteBodies {
 
   /** Copies the reader's remaining bytes into the request's `keptBody`, valid until {@link release}. */
   keep(request: ClientRequest, { bytes, dataView, position, remaining }: JuteReader): void {
-    const buffer = this.#bufferFor(remaining);
+    const buffer = this.#findOrMakeBuffer(remaining);
     buffer.inUse++;
     request.keptIn = buffer;
     request.keptAt = buffer.length;
@@ -54,7 +54,7 @@ export class WriteBodies {
     else chunks.returnChunk(buffer.chunk);
   }
 
-  #bufferFor(bytes: number): BodyBuffer {
+  #findOrMakeBuffer(bytes: number): BodyBuffer {
     if (bytes > bufferBytes) return new BodyBuffer(bytes);
     if (this.#current.length + bytes > bufferBytes) this.#current = new BodyBuffer(bytes);
     return this.#current;

@@ -155,7 +155,7 @@ export class Database {
       snapshots: this.snapshots,
       committedLog: this.committedLog,
       forgetTxnsAfter: (zxid, history) => this.#forgetTxnsAfter(zxid, history),
-      load: () => this.#loadAgain(),
+      load: () => this.#reloadInSteps(),
       onReplaced: () => this.#damage = null,
     });
   }
@@ -202,7 +202,10 @@ export class Database {
     return Math.max(0, this.log.lastZxid);
   }
 
-  /** True during {@link truncate} and {@link replaceByTree}. Nothing else may use the data or its files. */
+  /**
+   * True during {@link truncate} and {@link replaceWithLeaderTree}. Nothing else may use the data or its
+   * files.
+   */
   get isChanging(): boolean {
     return this.#use.name === "changing";
   }
@@ -222,7 +225,7 @@ export class Database {
   }
 
   /** @returns Directories of old data that may be removed to make room. */
-  replacedDirectories(): readonly string[] {
+  listReplacedDirectories(): readonly string[] {
     return this.survey.replacedDirectories;
   }
 
@@ -245,7 +248,7 @@ export class Database {
     if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
     trace?.({ kind: "currentEpoch", epoch: epochs.currentEpoch });
     // The epoch files may not record the log's last txn, if Apache wrote them or they were damaged.
-    runNow(disk, this.#noteLogEnd());
+    runNow(disk, this.#recordLogEnd());
     return recovered;
   }
 
@@ -389,8 +392,8 @@ export class Database {
    * Another server has accepted this epoch. This one has forgotten its own, which may have been the same: a
    * leader reports its epoch as accepted from the moment that it asks others to accept it.
    */
-  recallAcceptedEpoch(epoch: number): void {
-    this.#epochs.recallAccepted(epoch);
+  recordPeerAcceptedEpoch(epoch: number): void {
+    this.#epochs.recordPeerAccepted(epoch);
   }
 
   /** See {@link HistoryRecord.highestZxidSeen}. */
@@ -398,8 +401,8 @@ export class Database {
     return this.#history.highestZxidSeen;
   }
 
-  noteZxidSeen(zxid: Zxid): void {
-    this.#history.noteZxidSeen(zxid);
+  recordZxidSeen(zxid: Zxid): void {
+    this.#history.recordZxidSeen(zxid);
   }
 
   /**
@@ -440,7 +443,7 @@ export class Database {
   }
 
   endServing(): void {
-    this.#history.noteCommitted();
+    this.#history.updateCommittedZxid();
     if (this.#use.name === "serving") this.#use = { name: "idle" };
   }
 
@@ -516,7 +519,7 @@ export class Database {
     yield* this.#epochs.forgetTxnsAfter(zxid, history !== undefined && history.length > 0);
   }
 
-  *#loadAgain(): DiskWork<Recovered> {
+  *#reloadInSteps(): DiskWork<Recovered> {
     const loaded = this.#read();
     yield* this.#makeDurable(loaded);
     return loaded;
@@ -539,7 +542,7 @@ export class Database {
   }
 
   /** Durably replaces everything on disk with the tree that came from a leader. See `trunc_and_snap.ts`. */
-  replaceByTree(leader: LeaderData, done: WorkDone): void {
+  replaceWithLeaderTree(leader: LeaderData, done: WorkDone): void {
     assert(this.tree.lastProcessedZxid >= 0, "a tree must have been received from the leader");
     this.#queueTruncOrSnap((old) => this.#truncAndSnap.replace(old, leader), done);
   }
@@ -567,7 +570,7 @@ export class Database {
 
   /** Fsyncs what was appended, and closes the files. Later txns are ignored. */
   close(done: () => void): void {
-    runLater(this.#options.disk, this.#closeAndNoteEnd(), () => done());
+    runLater(this.#options.disk, this.#closeAndRecordLogEnd(), () => done());
   }
 
   /** Like {@link close}, but does not record the log's last zxid, because other data will replace the log. */
@@ -584,15 +587,15 @@ export class Database {
     yield* this.snapshots.drainInSteps();
   }
 
-  *#closeAndNoteEnd(): DiskWork {
+  *#closeAndRecordLogEnd(): DiskWork {
     yield* this.#closeFiles();
     this.endServing();
-    if (!this.log.hasFailed) yield* this.#noteLogEnd();
-    if (!this.#epochs.hasPlans) yield* this.#history.noteStop(this.#epochs.loggedZxid);
+    if (!this.log.hasFailed) yield* this.#recordLogEnd();
+    if (!this.#epochs.hasPlans) yield* this.#history.recordShutdown(this.#epochs.loggedZxid);
   }
 
-  *#noteLogEnd(): DiskWork {
-    if (this.#damage === null) yield* this.#epochs.noteLogEnd(this.#fsyncedZxid);
+  *#recordLogEnd(): DiskWork {
+    if (this.#damage === null) yield* this.#epochs.recordLogEnd(this.#fsyncedZxid);
   }
 }
 

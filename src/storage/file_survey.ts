@@ -44,10 +44,10 @@ export class FileSurvey {
     if (this.#queue.isBusy || nowMs < dueMs) return;
     this.#lastZxid = zxid;
     this.#lastMs = nowMs;
-    this.#queue.add(this.#survey());
+    this.#queue.add(this.#scanDirectories());
   }
 
-  *#survey(): DiskWork {
+  *#scanDirectories(): DiskWork {
     const { snapshots, logs } = this.#dirs;
     this.#files = 0;
     this.snapshotDirBytes = yield* this.#addSizes(snapshots);

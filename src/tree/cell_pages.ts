@@ -139,7 +139,9 @@ export class CellPages {
     sizeClass.used--;
     if (this.#pageOpenAt[page] === 0) this.#addToOpenPages(sizeClass, page);
     const free = sizeClass.cells - sizeClass.used;
-    if (free >= (sizeClass.used >>> 4) + this.#largestPageCells(sizeClass)) this.#shrinkClass(sizeClass);
+    if (free >= (sizeClass.used >>> 4) + this.#countCellsInLargestPage(sizeClass)) {
+      this.#shrinkClass(sizeClass);
+    }
   }
 
   clear(): void {
@@ -207,7 +209,7 @@ export class CellPages {
     this.#dropPage(page);
   }
 
-  #largestPageCells(sizeClass: SizeClass): number {
+  #countCellsInLargestPage(sizeClass: SizeClass): number {
     return sizeClass.pages.length === 0 ? 0 : this.#pageCells[sizeClass.pages[sizeClass.pages.length - 1]];
   }
 

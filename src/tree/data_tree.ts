@@ -3,11 +3,11 @@ import type { Logger } from "../base/log.ts";
 import { TreeTraffic } from "../metrics/namespace_traffic.ts";
 import type { TtlCounts } from "../metrics/server_metrics.ts";
 import { readAcl } from "../protocol/acl.ts";
-import { ownerKind } from "../protocol/create_mode.ts";
+import { classifyOwner } from "../protocol/create_mode.ts";
 import type { HighCounter } from "../protocol/sequence_counter.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import { statPersistedBytes } from "../protocol/stat.ts";
-import { lastSlash } from "../protocol/txn_fields.ts";
+import { findLastSlash } from "../protocol/txn_fields.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { AclCache, openAclKey } from "./acl_cache.ts";
 import { DerivedState, type TreeWalker } from "./derived_state.ts";
@@ -106,7 +106,7 @@ export class DataTree {
   }
 
   isEphemeral(ref: ZnodeRef): boolean {
-    return ownerKind(this.store.ownerOf(ref), this.store.ownerRules) === "ephemeral";
+    return classifyOwner(this.store.ownerOf(ref), this.store.ownerRules) === "ephemeral";
   }
 
   /** @returns How many znodes are below `ref`. */
@@ -232,7 +232,7 @@ export class DataTree {
 
   #addSystemZnode(path: string): ZnodeRef {
     const bytes = textEncoder.encode(path);
-    const parent = this.store.find(bytes, 0, lastSlash(bytes, 0, bytes.length));
+    const parent = this.store.find(bytes, 0, findLastSlash(bytes, 0, bytes.length));
     const stat = new Uint8Array(statPersistedBytes);
     const ref = this.store.insert(parent, bytes, 0, bytes.length, stat, 0, 0, openAclKey, stat, 0);
     this.#derived.onChanged(ref);

@@ -1,5 +1,5 @@
 import type { Logger } from "../base/log.ts";
-import { ownerKind } from "../protocol/create_mode.ts";
+import { classifyOwner } from "../protocol/create_mode.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { TreeTraffic } from "../metrics/namespace_traffic.ts";
 import type { TtlCounts } from "../metrics/server_metrics.ts";
@@ -88,7 +88,9 @@ export class DerivedState {
   ): void {
     this.onChanged(ref);
     this.#add(ref, owner, zxid);
-    if (owner !== 0n && ownerKind(owner, this.#store.ownerRules) === "ttl") this.#ttlCounts?.created.add(1);
+    if (owner !== 0n && classifyOwner(owner, this.#store.ownerRules) === "ttl") {
+      this.#ttlCounts?.created.add(1);
+    }
     if (isQuotaPath(bytes, path, pathLength)) this.quotas.onCreated(this.#store.pathOf(ref));
     if (this.quotas.active) this.quotas.addUsage(this.#store.pathOf(ref), 1, this.#dataBytes(ref));
   }
@@ -97,7 +99,7 @@ export class DerivedState {
   onLoaded(ref: ZnodeRef, crc: number): void {
     if (this.#digestEnabled) this.digest.onLoaded(ref, crc);
     this.#add(ref, this.#store.ownerOf(ref), this.#store.czxidOf(ref));
-    this.highCounters.onCounter(ref, this.#store.cversionOf(ref));
+    this.highCounters.trackIfHigh(ref, this.#store.cversionOf(ref));
   }
 
   /** Data, ACL or stat of a znode are about to change. */
@@ -122,7 +124,7 @@ export class DerivedState {
     for (const walker of this.#walkers) walker.beforeRemove(ref);
     const owner = store.ownerOf(ref);
     if (owner !== 0n) {
-      const kind = ownerKind(owner, this.#store.ownerRules);
+      const kind = classifyOwner(owner, this.#store.ownerRules);
       if (kind === "ephemeral") this.ephemerals.remove(owner, ref);
       else this.reapable.remove(ref);
       if (kind === "ttl") this.#ttlCounts?.deleted.add(1);
@@ -155,7 +157,7 @@ export class DerivedState {
   #add(ref: ZnodeRef, owner: bigint, czxid: Zxid): void {
     if (czxid > this.#newestCzxid) this.#newestCzxid = czxid;
     if (owner === 0n) return;
-    const kind = ownerKind(owner, this.#store.ownerRules);
+    const kind = classifyOwner(owner, this.#store.ownerRules);
     if (kind === "ephemeral") this.ephemerals.add(owner, ref);
     else if (kind !== "persistent") this.reapable.add(ref, kind);
   }

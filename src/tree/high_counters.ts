@@ -26,7 +26,7 @@ export class HighCounters {
   }
 
   /** The znode was loaded with this counter, or its counter has risen. */
-  onCounter(ref: ZnodeRef, counter: number): void {
+  trackIfHigh(ref: ZnodeRef, counter: number): void {
     if (counter >= sequenceWarning || counter < 0) this.#refs.add(ref);
   }
 

@@ -84,8 +84,15 @@ export class Quotas {
     const limits = this.#read(limited, limitsName);
     const usage = this.#read(limited, statsName);
     if (limits === null || usage === null) return false;
-    return this.#exceeds(limited, "count", usage.count, countDelta, limits.count, limits.countHardLimit) ||
-      this.#exceeds(limited, "bytes", usage.bytes, bytesDelta, limits.bytes, limits.byteHardLimit);
+    return this.#checkLimitExceeded(
+      limited,
+      "count",
+      usage.count,
+      countDelta,
+      limits.count,
+      limits.countHardLimit,
+    ) ||
+      this.#checkLimitExceeded(limited, "bytes", usage.bytes, bytesDelta, limits.bytes, limits.byteHardLimit);
   }
 
   /** Adds a create, delete or setData to the usage. */
@@ -164,7 +171,7 @@ export class Quotas {
     this.#write(statsRef, new StatsTrack(`count=${count},bytes=${bytes}`));
   }
 
-  #exceeds(
+  #checkLimitExceeded(
     path: string,
     what: "count" | "bytes",
     used: bigint,

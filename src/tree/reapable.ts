@@ -1,4 +1,4 @@
-import { ownerKind, type OwnerRules, ttlMsOf } from "../protocol/create_mode.ts";
+import { classifyOwner, decodeTtlMs, type OwnerRules } from "../protocol/create_mode.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
@@ -33,11 +33,11 @@ export function isDue(
 ): boolean {
   if (numChildren > 0) return false;
   const ageMs = nowMs - mtimeMs;
-  switch (ownerKind(owner, rules)) {
+  switch (classifyOwner(owner, rules)) {
     case "container":
       return cversion !== 0 || (neverUsedMs > 0 && ageMs > neverUsedMs);
     case "ttl": {
-      const ttlMs = ttlMsOf(owner, rules);
+      const ttlMs = decodeTtlMs(owner, rules);
       return ttlMs > 0 && ageMs > ttlMs;
     }
     default:

@@ -55,8 +55,8 @@ export function isValidStatsText(text: string): boolean {
 
 /** @returns The key and value of each pair; null for a malformed pair. */
 function parsePairs(text: string): ([key: string, value: bigint] | null)[] {
-  return splitAsJava(text, /[,;]+/).map((pair) => {
-    const [key, value] = splitAsJava(pair, /=/);
+  return splitWithoutTrailingEmpty(text, /[,;]+/).map((pair) => {
+    const [key, value] = splitWithoutTrailingEmpty(pair, /=/);
     if (key === "" || value === undefined) return null;
     const number = value === "" ? -1n : parseLong(value);
     return number === null ? null : [key, number];
@@ -64,7 +64,7 @@ function parsePairs(text: string): ([key: string, value: bigint] | null)[] {
 }
 
 /** Splits a text, and drops the empty parts at its end. */
-function splitAsJava(text: string, separator: RegExp): string[] {
+function splitWithoutTrailingEmpty(text: string, separator: RegExp): string[] {
   const parts = text.split(separator);
   while (parts.at(-1) === "") parts.pop();
   return parts;

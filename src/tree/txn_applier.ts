@@ -375,7 +375,7 @@ export class TxnApplier {
     // Apache and Zoon before 0.3 let the counter wrap in the txn and in its digest, but not in the tree.
     if (cversion < 0) this.#digestAudit?.ignoreMismatchesUntilMatch();
     if (cversion <= now) return;
-    this.#derived.highCounters.onCounter(parent, cversion);
+    this.#derived.highCounters.trackIfHigh(parent, cversion);
     this.#derived.beforeChange(parent);
     store.setCversion(parent, cversion);
     store.setPzxid(parent, this.#zxid);

@@ -74,7 +74,7 @@ export function bytesOfGroup(group: Group): number {
 }
 
 /** @returns The bit mask of the optional field groups that the record at `at` has. */
-export function groupsIn(view: DataView, at: number): number {
+export function groupMaskIn(view: DataView, at: number): number {
   return view.getInt32(at + headAt, true) >>> pathLengthBits;
 }
 
@@ -88,13 +88,13 @@ export function bytesBeforeData(pathLength: number, set: number): number {
 }
 
 /** @returns Where the data begins in the page. */
-export function dataIn(view: DataView, at: number): number {
+export function dataOffsetIn(view: DataView, at: number): number {
   const head = view.getInt32(at + headAt, true);
   return at + bytesBeforeData(head & pathLengthMax, head >>> pathLengthBits);
 }
 
 /** @returns Where a field group begins in the page, or would begin if the record lacks it. */
-export function groupIn(view: DataView, at: number, group: Group): number {
+export function groupOffsetIn(view: DataView, at: number, group: Group): number {
   const head = view.getInt32(at + headAt, true);
   const start = startInSet[(head >>> pathLengthBits) * setsOfGroups + group];
   return at + pathAt + (head & pathLengthMax) + bornBytes + start;
@@ -117,7 +117,7 @@ export function beginRecord(
 /** Adds a field group to a record, with default values. The caller must have made room for it. */
 export function beginGroup(view: DataView, at: number, group: Group): void {
   view.setInt32(at + headAt, view.getInt32(at + headAt, true) | (group << pathLengthBits), true);
-  const start = groupIn(view, at, group);
+  const start = groupOffsetIn(view, at, group);
   const born = at + pathAt + pathLengthIn(view, at);
   for (let index = bytesOfGroup(group) - 4; index >= 0; index -= 4) view.setInt32(start + index, 0);
   if (group === groups.modified) copyWords(view, born, bornBytes, view, start);
@@ -126,7 +126,7 @@ export function beginGroup(view: DataView, at: number, group: Group): void {
 }
 
 /** @returns The bit mask of the field groups needed to store the StatPersisted at `stat[from]`. */
-export function groupsOfStat(aclKey: number, stat: DataView, from: number): number {
+export function computeGroupMask(aclKey: number, stat: DataView, from: number): number {
   let set = 0;
   if (
     !isSameLong(stat, from + statAt.mzxid, from + statAt.czxid) ||
@@ -144,25 +144,25 @@ export function groupsOfStat(aclKey: number, stat: DataView, from: number): numb
 
 /** Copies a StatPersisted into a record, except for fields whose group the record lacks. */
 export function setStatIn(view: DataView, at: number, stat: DataView, from: number): void {
-  const set = groupsIn(view, at);
+  const set = groupMaskIn(view, at);
   const born = at + pathAt + pathLengthIn(view, at);
   copyLong(stat, from + statAt.czxid, view, born);
   copyLong(stat, from + statAt.ctime, view, born + 8);
   if ((set & groups.modified) !== 0) {
-    const start = groupIn(view, at, groups.modified);
+    const start = groupOffsetIn(view, at, groups.modified);
     copyLong(stat, from + statAt.mzxid, view, start);
     copyWords(stat, from + statAt.mtime, 12, view, start + 8);
   }
   if ((set & groups.lineage) !== 0) {
-    const start = groupIn(view, at, groups.lineage);
+    const start = groupOffsetIn(view, at, groups.lineage);
     copyWords(stat, from + statAt.cversion, 4, view, start);
     copyLong(stat, from + statAt.pzxid, view, start + 4);
   }
   if ((set & groups.guarded) !== 0) {
-    copyWords(stat, from + statAt.aversion, 4, view, groupIn(view, at, groups.guarded) + 4);
+    copyWords(stat, from + statAt.aversion, 4, view, groupOffsetIn(view, at, groups.guarded) + 4);
   }
   if ((set & groups.owned) !== 0) {
-    copyLong(stat, from + statAt.owner, view, groupIn(view, at, groups.owned));
+    copyLong(stat, from + statAt.owner, view, groupOffsetIn(view, at, groups.owned));
   }
 }
 
@@ -180,7 +180,7 @@ export function copyRecordStat(
   to: number,
   form: "persisted" | "client",
 ): void {
-  const set = groupsIn(view, at);
+  const set = groupMaskIn(view, at);
   const born = at + pathAt + pathLengthIn(view, at);
   let group = born + bornBytes;
   let numChildren = 0;
@@ -229,36 +229,38 @@ export function copyRecordStat(
 }
 
 export function numChildrenIn(view: DataView, at: number): number {
-  return (groupsIn(view, at) & groups.children) === 0
+  return (groupMaskIn(view, at) & groups.children) === 0
     ? 0
-    : view.getInt32(groupIn(view, at, groups.children) + 4, true);
+    : view.getInt32(groupOffsetIn(view, at, groups.children) + 4, true);
 }
 
 export function firstChildIn(view: DataView, at: number): number {
-  return (groupsIn(view, at) & groups.children) === 0
+  return (groupMaskIn(view, at) & groups.children) === 0
     ? 0
-    : view.getInt32(groupIn(view, at, groups.children), true);
+    : view.getInt32(groupOffsetIn(view, at, groups.children), true);
 }
 
 export function aclKeyIn(view: DataView, at: number): number {
-  if ((groupsIn(view, at) & groups.guarded) === 0) return openAclKey;
-  return view.getInt32(groupIn(view, at, groups.guarded), true);
+  if ((groupMaskIn(view, at) & groups.guarded) === 0) return openAclKey;
+  return view.getInt32(groupOffsetIn(view, at, groups.guarded), true);
 }
 
 export function aversionIn(view: DataView, at: number): number {
-  return (groupsIn(view, at) & groups.guarded) === 0
+  return (groupMaskIn(view, at) & groups.guarded) === 0
     ? 0
-    : view.getInt32(groupIn(view, at, groups.guarded) + 4);
+    : view.getInt32(groupOffsetIn(view, at, groups.guarded) + 4);
 }
 
 export function versionIn(view: DataView, at: number): number {
-  return (groupsIn(view, at) & groups.modified) === 0
+  return (groupMaskIn(view, at) & groups.modified) === 0
     ? 0
-    : view.getInt32(groupIn(view, at, groups.modified) + 16);
+    : view.getInt32(groupOffsetIn(view, at, groups.modified) + 16);
 }
 
 export function cversionIn(view: DataView, at: number): number {
-  return (groupsIn(view, at) & groups.lineage) === 0 ? 0 : view.getInt32(groupIn(view, at, groups.lineage));
+  return (groupMaskIn(view, at) & groups.lineage) === 0
+    ? 0
+    : view.getInt32(groupOffsetIn(view, at, groups.lineage));
 }
 
 export function czxidIn(view: DataView, at: number): Zxid {
@@ -270,52 +272,52 @@ export function ctimeIn(view: DataView, at: number): number {
 }
 
 export function mzxidIn(view: DataView, at: number): Zxid {
-  if ((groupsIn(view, at) & groups.modified) === 0) return czxidIn(view, at);
-  return longAt(view, groupIn(view, at, groups.modified));
+  if ((groupMaskIn(view, at) & groups.modified) === 0) return czxidIn(view, at);
+  return longAt(view, groupOffsetIn(view, at, groups.modified));
 }
 
 export function mtimeIn(view: DataView, at: number): number {
-  if ((groupsIn(view, at) & groups.modified) === 0) return ctimeIn(view, at);
-  return longAt(view, groupIn(view, at, groups.modified) + 8);
+  if ((groupMaskIn(view, at) & groups.modified) === 0) return ctimeIn(view, at);
+  return longAt(view, groupOffsetIn(view, at, groups.modified) + 8);
 }
 
 export function pzxidIn(view: DataView, at: number): Zxid {
-  if ((groupsIn(view, at) & groups.lineage) === 0) return czxidIn(view, at);
-  return longAt(view, groupIn(view, at, groups.lineage) + 4);
+  if ((groupMaskIn(view, at) & groups.lineage) === 0) return czxidIn(view, at);
+  return longAt(view, groupOffsetIn(view, at, groups.lineage) + 4);
 }
 
 export function ownerIn(view: DataView, at: number): bigint {
-  if ((groupsIn(view, at) & groups.owned) === 0) return 0n;
-  return view.getBigInt64(groupIn(view, at, groups.owned));
+  if ((groupMaskIn(view, at) & groups.owned) === 0) return 0n;
+  return view.getBigInt64(groupOffsetIn(view, at, groups.owned));
 }
 
 /** This setter and those below require that the record has the field group: see {@link beginGroup}. */
 export function setModifiedIn(view: DataView, at: number, version: number, zxid: Zxid, timeMs: number): void {
-  const start = groupIn(view, at, groups.modified);
+  const start = groupOffsetIn(view, at, groups.modified);
   setLongNumber(view, start, zxid);
   setLongNumber(view, start + 8, timeMs);
   view.setInt32(start + 16, version);
 }
 
 export function setCversionIn(view: DataView, at: number, cversion: number): void {
-  view.setInt32(groupIn(view, at, groups.lineage), cversion);
+  view.setInt32(groupOffsetIn(view, at, groups.lineage), cversion);
 }
 
 export function setPzxidIn(view: DataView, at: number, zxid: Zxid): void {
-  setLongNumber(view, groupIn(view, at, groups.lineage) + 4, zxid);
+  setLongNumber(view, groupOffsetIn(view, at, groups.lineage) + 4, zxid);
 }
 
 export function setAclKeyIn(view: DataView, at: number, aclKey: number): void {
-  view.setInt32(groupIn(view, at, groups.guarded), aclKey, true);
+  view.setInt32(groupOffsetIn(view, at, groups.guarded), aclKey, true);
 }
 
 export function setAversionIn(view: DataView, at: number, aversion: number): void {
-  view.setInt32(groupIn(view, at, groups.guarded) + 4, aversion);
+  view.setInt32(groupOffsetIn(view, at, groups.guarded) + 4, aversion);
 }
 
 /** Sets the first child, and adds `by` to the number of children. */
 export function setChildrenIn(view: DataView, at: number, first: number, by: number): void {
-  const start = groupIn(view, at, groups.children);
+  const start = groupOffsetIn(view, at, groups.children);
   view.setInt32(start, first, true);
   view.setInt32(start + 4, view.getInt32(start + 4, true) + by, true);
 }

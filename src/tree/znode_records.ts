@@ -10,13 +10,13 @@ import {
   beginRecord,
   bytesBeforeData,
   bytesOfGroup,
-  dataIn,
+  computeGroupMask,
   dataLengthAt,
+  dataOffsetIn,
   type Group,
-  groupIn,
+  groupMaskIn,
+  groupOffsetIn,
   groups,
-  groupsIn,
-  groupsOfStat,
   pathAt,
   pathLengthIn,
   pathLengthMax,
@@ -131,7 +131,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
   ): ZnodeRef {
     assert(pathLength <= pathLengthMax, "a path is shorter than 2^27 bytes");
     const statView = this.#stats.of(stat);
-    const set = groupsOfStat(aclKey, statView, statStart);
+    const set = computeGroupMask(aclKey, statView, statStart);
     const dataAt = bytesBeforeData(pathLength, set);
     const address = this.#pages.allocate(dataAt + Math.max(dataLength, 0));
     const ref = this.#allocateHandle();
@@ -161,7 +161,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     const address = this.#slots[ref];
     let view = this.viewOf(ref);
     let at = this.recordOffsetOf(ref);
-    const dataStart = dataIn(view, at) - at;
+    const dataStart = dataOffsetIn(view, at) - at;
     const wanted = dataStart + Math.max(length, 0);
     const isMoving = this.#pages.isWrongCellSize(this.#pages.sizeAt(address), wanted);
     if (isMoving) {
@@ -187,11 +187,11 @@ export class ZnodeRecords implements CellMover, PathRecords {
   ensureGroup(ref: ZnodeRef, group: Group): void {
     const view = this.viewOf(ref);
     const at = this.recordOffsetOf(ref);
-    if ((groupsIn(view, at) & group) !== 0) return;
+    if ((groupMaskIn(view, at) & group) !== 0) return;
     const address = this.#slots[ref];
     const bytes = this.bytesOf(ref);
-    const tail = groupIn(view, at, group);
-    const tailEnd = dataIn(view, at) + Math.max(view.getInt32(at + dataLengthAt, true), 0);
+    const tail = groupOffsetIn(view, at, group);
+    const tailEnd = dataOffsetIn(view, at) + Math.max(view.getInt32(at + dataLengthAt, true), 0);
     const wanted = tailEnd - at + bytesOfGroup(group);
     const isMoving = this.#pages.isWrongCellSize(this.#pages.sizeAt(address), wanted);
     if (isMoving) this.#slots[ref] = this.#pages.allocate(wanted);

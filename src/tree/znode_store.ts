@@ -3,9 +3,9 @@ import { limits } from "../base/limits.ts";
 import type { Random } from "../base/random.ts";
 import { decodeText } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
-import { ownerKind, type OwnerRules } from "../protocol/create_mode.ts";
+import { classifyOwner, type OwnerRules } from "../protocol/create_mode.ts";
 import { statAt, statBytes, statPersistedBytes } from "../protocol/stat.ts";
-import { lastSlash } from "../protocol/txn_fields.ts";
+import { findLastSlash } from "../protocol/txn_fields.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { contentCrc, isDigested, pathCrc, znodeDigest } from "./digest.ts";
 import { SharedCopies } from "./shared_copies.ts";
@@ -16,11 +16,11 @@ import {
   ctimeIn,
   cversionIn,
   czxidIn,
-  dataIn,
   dataLengthAt,
+  dataOffsetIn,
   firstChildIn,
+  groupMaskIn,
   groups,
-  groupsIn,
   mtimeIn,
   mzxidIn,
   nextAt,
@@ -141,7 +141,7 @@ export class ZnodeStore {
 
   /** @returns The parent of a path that has a slash, or {@link noZnode}. */
   findParent(bytes: Uint8Array, start: number, length: number): ZnodeRef {
-    const parentLength = lastSlash(bytes, start, length);
+    const parentLength = findLastSlash(bytes, start, length);
     const last = this.#lastParent;
     if (last !== noZnode && this.#records.hasPathBytes(last, bytes, start, parentLength)) return last;
     return this.#lastParent = this.find(bytes, start, parentLength);
@@ -337,7 +337,7 @@ export class ZnodeStore {
     const at = this.#records.recordOffsetOf(ref);
     const length = view.getInt32(at + dataLengthAt, true);
     if (length < 0) return null;
-    const start = dataIn(view, at);
+    const start = dataOffsetIn(view, at);
     return this.#records.bytesOf(ref).slice(start, start + length);
   }
 
@@ -475,7 +475,7 @@ export class ZnodeStore {
     const view = this.#records.viewOf(ref);
     const at = this.#records.recordOffsetOf(ref);
     const path = pathCrc(view, at + pathAt, pathLengthIn(view, at));
-    return contentCrc(path, view, dataIn(view, at), view.getInt32(at + dataLengthAt, true));
+    return contentCrc(path, view, dataOffsetIn(view, at), view.getInt32(at + dataLengthAt, true));
   }
 
   /**
@@ -494,7 +494,7 @@ export class ZnodeStore {
     writer.int(length);
     if (length <= 0) return;
     const bytes = this.#records.bytesOf(ref);
-    const start = dataIn(view, at);
+    const start = dataOffsetIn(view, at);
     if (length <= limits.smallReplyBytesMax || writer.inserts === null) {
       return writer.rawRangeWithView(bytes, view, start, length);
     }
@@ -507,8 +507,8 @@ export class ZnodeStore {
     const stat = writer.dataView;
     const to = writer.length;
     copyRecordStat(view, at, stat, to, "client");
-    const isOwned = (groupsIn(view, at) & groups.owned) !== 0;
-    if (isOwned && ownerKind(ownerIn(view, at), this.ownerRules) !== "ephemeral") {
+    const isOwned = (groupMaskIn(view, at) & groups.owned) !== 0;
+    if (isOwned && classifyOwner(ownerIn(view, at), this.ownerRules) !== "ephemeral") {
       stat.setInt32(to + statAt.owner, 0);
       stat.setInt32(to + statAt.owner + 4, 0);
     }

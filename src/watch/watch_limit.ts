@@ -37,7 +37,7 @@ export class WatchLimit {
       own.bytesWithinLimit = own.bytes + growth;
       return true;
     }
-    const unused = this.#unusedReserve(allBytes);
+    const unused = this.#computeUnusedReserve(allBytes);
     const share = Math.min(unused * shareFraction, shareBytesMax);
     return growth <= unused && own.bytes + growth <= own.bytesWithinLimit + share;
   }
@@ -50,7 +50,7 @@ export class WatchLimit {
    */
   admitsRestoredWatches(own: WatcherPaths, allBytes: number): boolean {
     const isWithinLimit = this.#isWithinLimit(allBytes);
-    const unused = this.#unusedReserve(allBytes);
+    const unused = this.#computeUnusedReserve(allBytes);
     own.bytesWithinLimit = own.bytes;
     return isWithinLimit || unused >= this.#bounds.reserveBytes / 2 || own.bytes <= unused * shareFraction;
   }
@@ -61,7 +61,7 @@ export class WatchLimit {
     return true;
   }
 
-  #unusedReserve(allBytes: number): number {
+  #computeUnusedReserve(allBytes: number): number {
     return Math.max(this.#bounds.bytesMax(), this.#bytesWithinLimit) + this.#bounds.reserveBytes - allBytes;
   }
 }

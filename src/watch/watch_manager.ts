@@ -3,7 +3,7 @@ import { Deque } from "../base/deque.ts";
 import type { Summary } from "../metrics/histogram.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { Acl } from "../protocol/acl.ts";
-import { lastSlash } from "../protocol/txn_fields.ts";
+import { findLastSlash } from "../protocol/txn_fields.ts";
 import { EventType, WatcherType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { PathMap } from "./path_map.ts";
@@ -232,7 +232,8 @@ export class WatchManager {
     if (this.mayWatchData(bytes, start, length)) return true;
     const { filter } = this.#child;
     return filter !== null &&
-      (filter.mayHave(bytes, start, lastSlash(bytes, start, length)) || filter.mayHave(bytes, start, length));
+      (filter.mayHave(bytes, start, findLastSlash(bytes, start, length)) ||
+        filter.mayHave(bytes, start, length));
   }
 
   /** A znode was created: NodeCreated for its path, NodeChildrenChanged for the parent. */
@@ -389,7 +390,7 @@ export class WatchManager {
       paths.childPaths++;
     }
     if ((before & dataRecursive) === 0 && (after & dataRecursive) !== 0) {
-      if (this.#recursive.get(path) === undefined) count(this.#recursiveLengths, prefixLength(path), 1);
+      if (this.#recursive.get(path) === undefined) adjustCount(this.#recursiveLengths, prefixLength(path), 1);
       link(this.#recursive, path, paths);
     }
     return true;
@@ -428,7 +429,7 @@ export class WatchManager {
     if ((lost & inData) !== 0 && (left & inData) === 0) unlink(this.#data, path, paths);
     if ((lost & inChild) !== 0 && (left & inChild) === 0) unlink(this.#child, path, paths);
     if ((lost & dataRecursive) !== 0 && unlink(this.#recursive, path, paths)) {
-      count(this.#recursiveLengths, prefixLength(path), -1);
+      adjustCount(this.#recursiveLengths, prefixLength(path), -1);
     }
   }
 }
@@ -460,7 +461,7 @@ function prefixLength(path: string): number {
   return path.length === 1 ? 0 : path.length;
 }
 
-function count(counts: Map<number, number>, key: number, change: number): void {
+function adjustCount(counts: Map<number, number>, key: number, change: number): void {
   const after = (counts.get(key) ?? 0) + change;
   if (after === 0) counts.delete(key);
   else counts.set(key, after);

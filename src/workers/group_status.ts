@@ -86,7 +86,7 @@ export function mergeStatusShares(main: StatusView, shares: readonly StatusShare
   return {
     ...main,
     metrics,
-    limits: main.limits.map((own, row) => shares.map(({ limits }) => limits[row]).reduce(joinLimits, own)),
+    limits: main.limits.map((own, row) => shares.map(({ limits }) => limits[row]).reduce(mergeLimits, own)),
     outstandingRequests: main.outstandingRequests + sum("outstandingRequests"),
     watchCount: main.watchCount + sum("watchCount"),
     connectionCount: main.connectionCount + sum("connectionCount"),
@@ -101,7 +101,7 @@ export function mergeStatusShares(main: StatusView, shares: readonly StatusShare
       return { connections: connections + sum("dataWatchers"), paths, watches: watches + sum("dataWatches") };
     },
     dataWatchesBySession,
-    watchesByPath: (kind) => watchesByPath(main, shares, kind),
+    watchesByPath: (kind) => groupWatchesByPath(main, shares, kind),
   };
 }
 
@@ -109,14 +109,14 @@ export function mergeStatusShares(main: StatusView, shares: readonly StatusShare
  * Each process has its own limits. The status shows the process nearest to its limit, and the refusals of all
  * processes.
  */
-function joinLimits(one: LimitUse, other: LimitUse): LimitUse {
+function mergeLimits(one: LimitUse, other: LimitUse): LimitUse {
   const fuller = other.used / other.max > one.used / one.max ? other : one;
   return { ...fuller, refusals: one.refusals + other.refusals };
 }
 
 type Count = "outstandingRequests" | "watchCount" | "connectionCount" | "dataWatchers" | "dataWatches";
 
-function watchesByPath(main: StatusView, shares: readonly StatusShare[], kind: "data" | "child") {
+function groupWatchesByPath(main: StatusView, shares: readonly StatusShare[], kind: "data" | "child") {
   const byPath = new Map<string, SessionId[]>();
   const add = (path: string, session: SessionId) => {
     const sessions = byPath.get(path);

@@ -41,7 +41,7 @@ export class VolatileDatabase extends Database {
     return null;
   }
 
-  override replaceByTree(_leader: unknown, done: WorkDone): void {
+  override replaceWithLeaderTree(_leader: unknown, done: WorkDone): void {
     this.needsTree = false;
     done(null);
   }

@@ -3,7 +3,7 @@ import type { SessionId } from "../protocol/session_id.ts";
 import {
   type ConfigZnode,
   encodeConfigZnode,
-  encodeRefused,
+  encodeRefusedRequest,
   noOrdinaryPort,
   type RefusedRequest,
   WorkerPacketType,
@@ -49,20 +49,20 @@ export class WorkerLink implements SessionOwner {
 
   /** Tells the worker to close its connection for this session, which has moved to another connection. */
   sendSessionTaken(id: SessionId): void {
-    const out = this.#begin();
+    const out = this.#beginPacket();
     out.long(id);
     this.link.send(WorkerPacketType.taken, -1, out.view());
   }
 
   sendConfig(config: ConfigZnode): void {
-    const out = this.#begin();
+    const out = this.#beginPacket();
     encodeConfigZnode(out, config);
     this.link.send(WorkerPacketType.config, -1, out.view());
   }
 
   sendRefused(request: RefusedRequest): void {
-    const out = this.#begin();
-    encodeRefused(out, request);
+    const out = this.#beginPacket();
+    encodeRefusedRequest(out, request);
     this.link.send(WorkerPacketType.refused, -1, out.view());
   }
 
@@ -71,7 +71,7 @@ export class WorkerLink implements SessionOwner {
    * @param silentMs Since the leader was heard.
    */
   sendHold(silentMs: number): void {
-    const out = this.#begin();
+    const out = this.#beginPacket();
     out.int(Math.ceil(silentMs));
     this.link.send(WorkerPacketType.hold, -1, out.view());
     this.phase = "leaving";
@@ -79,7 +79,7 @@ export class WorkerLink implements SessionOwner {
 
   /** Tells the worker to start serving clients. See WorkerHub.serveAt. */
   sendServe(client: ClientAddress | undefined): void {
-    const out = this.#begin();
+    const out = this.#beginPacket();
     out.string(client?.host ?? "");
     out.int(client?.port ?? noOrdinaryPort);
     this.link.send(WorkerPacketType.serve, -1, out.view());
@@ -87,13 +87,13 @@ export class WorkerLink implements SessionOwner {
 
   /** Sends a query to the worker. @param question A four-letter word, or `shed` and a percentage. */
   ask(number: number, question: string): void {
-    const out = this.#begin();
+    const out = this.#beginPacket();
     out.int(number);
     out.string(question);
     this.link.send(WorkerPacketType.ask, -1, out.view());
   }
 
-  #begin(): JuteWriter {
+  #beginPacket(): JuteWriter {
     this.#out.reset();
     return this.#out;
   }

@@ -24,7 +24,7 @@ export function onRequest(hub: ClientHub, role: MainRole, worker: WorkerLink, pa
   if (role instanceof LearnerRole) {
     return mayRelay(hub, role, worker, request) ? role.relay(packet) : worker.sendSessionTaken(sessionId);
   }
-  if (code === OpCode.createSession) return role.createForwarded(sessionId, body.int(), worker);
+  if (code === OpCode.createSession) return role.createForwardedSession(sessionId, body.int(), worker);
   role.submitForwarded(request);
 }
 

@@ -5,7 +5,7 @@ import { JuteWriter } from "../jute/writer.ts";
 import type { QuorumPacket } from "../protocol/quorum_packet.ts";
 import {
   decodeConfigZnode,
-  decodeRefused,
+  decodeRefusedRequest,
   noOrdinaryPort,
   WorkerPacketType,
 } from "../protocol/worker_packet.ts";
@@ -225,7 +225,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
         this.#holdsFromMs = hub.turn.nowMs - reader.int();
         return this.#main!.link!.close("the main process is looking for a leader");
       case WorkerPacketType.refused:
-        return this.#role?.onForwardRefused(decodeRefused(reader));
+        return this.#role?.onForwardRefused(decodeRefusedRequest(reader));
       case WorkerPacketType.ask: {
         const number = reader.int();
         return this.#onAsk(number, reader.string());

@@ -111,15 +111,15 @@ export class WorkerWords {
     const text = pending?.waitingFor.get(worker)?.addPiece(reader) ?? null;
     if (pending === undefined || text === null) return;
     pending.answers.push(decodeStatusShare(text));
-    this.#removeFrom(pending, worker);
+    this.#stopWaitingForWorker(pending, worker);
   }
 
   /** A worker disconnected: no answer waits for it any more. */
   onClosed(worker: WorkerLink): void {
-    for (const pending of [...this.#open.values()]) this.#removeFrom(pending, worker);
+    for (const pending of [...this.#open.values()]) this.#stopWaitingForWorker(pending, worker);
   }
 
-  #removeFrom(pending: PendingWord, worker: WorkerLink): void {
+  #stopWaitingForWorker(pending: PendingWord, worker: WorkerLink): void {
     if (pending.waitingFor.delete(worker) && pending.waitingFor.size === 0) pending.finish();
   }
 }

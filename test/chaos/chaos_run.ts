@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { removeOldFile } from "../../src/storage/recovery/moved_files.ts";
-import { findPurgeable } from "../../src/storage/snapshots/purge.ts";
+import { findPurgeableFiles } from "../../src/storage/snapshots/purge.ts";
 import type { Flavor } from "../kit/server.ts";
 import { abandonSessions } from "./abandoned_sessions.ts";
 import { createEnsemble, type Ensemble, sampleCfg } from "../kit/ensemble.ts";
@@ -329,7 +329,10 @@ export class ChaosRun {
   /** Old snapshots and logs were judged. In a long run they would fill the disk. */
   #purge(): void {
     for (const { versionDir: logs } of this.#ensemble.members) {
-      const old = runNow(nodeDisk, findPurgeable({ snapshots: logs, logs }, { keep: 3, nowMs: Infinity }));
+      const old = runNow(
+        nodeDisk,
+        findPurgeableFiles({ snapshots: logs, logs }, { keep: 3, nowMs: Infinity }),
+      );
       for (const path of old) runNow(nodeDisk, removeOldFile(path));
     }
   }

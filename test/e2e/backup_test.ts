@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { connect, Perms, type ZooKeeper } from "../../mod.ts";
-import { digestId } from "../../src/auth/digest_auth.ts";
+import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
@@ -27,7 +27,7 @@ let zk: ZooKeeper;
 
 beforeAll(async () => {
   mkdirSync(files);
-  const superDigest = digestId(systemHasher, "SHA1", "super:secret");
+  const superDigest = computeDigestId(systemHasher, "SHA1", "super:secret");
   server = await startServer({
     cfg: null,
     dataDir,

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { connect, Perms, type ZooKeeper } from "../../mod.ts";
 import { mayLogIn } from "../../cli/console/logins.ts";
 import type { DeletedReply, HistoryEntry, RowsReply } from "../../cli/console/messages.ts";
-import { digestId } from "../../src/auth/digest_auth.ts";
+import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import type { RunningProcess } from "../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
@@ -82,7 +82,7 @@ async function isThere(path: string): Promise<boolean> {
   return await zk.exists(path) !== null;
 }
 
-const digestOf = (login: string) => digestId(systemHasher, "SHA1", login);
+const digestOf = (login: string) => computeDigestId(systemHasher, "SHA1", login);
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 describe("over HTTP", () => {

@@ -1,7 +1,7 @@
 /** The HTTP ports of the executable: AdminServer's commands, Prometheus and probes. */
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
-import { digestId } from "../../src/auth/digest_auth.ts";
+import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import type { RunningProcess } from "../kit/process.ts";
 import { startServer } from "../kit/server.ts";
@@ -39,7 +39,7 @@ test("a port that is taken is a warning that names the key, and clients are serv
 });
 
 test("after a restore the restored tree decides which containers are due, and no session of the backup lives on", async () => {
-  const superDigest = digestId(systemHasher, "SHA1", "super:secret");
+  const superDigest = computeDigestId(systemHasher, "SHA1", "super:secret");
   const server = await startServer({
     cfg: null,
     flags: [
@@ -71,7 +71,7 @@ test("after a restore the restored tree decides which containers are due, and no
 });
 
 test("the super user can save and restore all data", async () => {
-  const superDigest = digestId(systemHasher, "SHA1", "super:secret");
+  const superDigest = computeDigestId(systemHasher, "SHA1", "super:secret");
   const server = await startServer({
     cfg: null,
     flags: [

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect } from "../../mod.ts";
-import { digestId } from "../../src/auth/digest_auth.ts";
+import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
@@ -44,7 +44,7 @@ async function serve(lines: Record<string, string>) {
 }
 
 test("admin.forceHttps refuses plain HTTP, and snapshots are saved and restored by TLS", async () => {
-  const superDigest = digestId(systemHasher, "SHA1", "super:secret");
+  const superDigest = computeDigestId(systemHasher, "SHA1", "super:secret");
   const { server, ask, status } = await serve({
     ...admin,
     "admin.forceHttps": "true",

@@ -183,7 +183,7 @@ export class LearnerBench {
     this.sent.push(`REQUEST ${code}`);
     if (code === OpCode.createSession) {
       const timeoutMs = data.int();
-      this.#requests.push(() => role.createForwarded(sessionId, timeoutMs, this));
+      this.#requests.push(() => role.createForwardedSession(sessionId, timeoutMs, this));
       return;
     }
     if (code === OpCode.sync) {

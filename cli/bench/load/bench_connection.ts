@@ -238,7 +238,7 @@ export class BenchConnection {
     const out = this.#out;
     const bytes = out.length - this.#frameStart;
     out.intAt(this.#frameStart, bytes - 4);
-    if (isTxn(out.dataView.getInt32(this.#frameStart + 8))) this.#options.written.add(bytes);
+    if (isWriteOpCode(out.dataView.getInt32(this.#frameStart + 8))) this.#options.written.add(bytes);
   }
 
   /** Writes as much of the buffered requests as the socket accepts now. */
@@ -412,7 +412,7 @@ export class BenchConnection {
   #onLogin(bytes: Uint8Array, start: number, end: number): void {
     if (this.#login !== null) return this.#login.onReply(bytes, start, end);
     if (int32At(bytes, start + 12) !== 0) return this.drop();
-    this.#zxid = Math.max(this.#zxid, zxidAt(bytes, start + 4));
+    this.#zxid = Math.max(this.#zxid, readZxidAt(bytes, start + 4));
     if (--this.#repliesLeft === 0) this.#becomeOpen();
   }
 
@@ -434,7 +434,7 @@ export class BenchConnection {
     if (xid !== expected || this.inFlight === 0 || end - start < replyHeaderBytes) return this.drop();
     this.#xidAnswered = xid;
     this.#replied = true;
-    this.#zxid = zxidAt(bytes, start + 4);
+    this.#zxid = readZxidAt(bytes, start + 4);
     let code = int32At(bytes, start + 12);
     const body = start + replyHeaderBytes;
     const slot = xid & this.#slotMask;
@@ -472,12 +472,12 @@ export class BenchConnection {
   }
 }
 
-function zxidAt(bytes: Uint8Array, at: number): number {
+function readZxidAt(bytes: Uint8Array, at: number): number {
   return int32At(bytes, at) * 2 ** 32 + (int32At(bytes, at + 4) >>> 0);
 }
 
 /** @returns True for the writes that a load sends. */
-function isTxn(opCode: number): boolean {
+function isWriteOpCode(opCode: number): boolean {
   return opCode === OpCode.setData || opCode === OpCode.create || opCode === OpCode.delete ||
     opCode === OpCode.multi;
 }

@@ -63,7 +63,7 @@ export class ConnectLoad extends Load {
     void connection.open().then(() => resolve(null));
     const error = await promise;
     const nowMs = performance.now();
-    this.noteReply(nowMs);
+    this.advanceOnReply(nowMs);
     if (error === null) {
       if (this.recordSuccess(tagOf.connect, begunMs, nowMs)) this.served[serverIndex]++;
       await connection.close();

@@ -190,7 +190,7 @@ export abstract class Load implements Worker {
   /**
    * A server has replied. To be called before the reply is counted, so that it falls into the right interval.
    */
-  protected noteReply(nowMs: number): void {
+  protected advanceOnReply(nowMs: number): void {
     this.#quietMs = 0;
     if (nowMs >= this.#nextMs) this.advance(nowMs);
   }

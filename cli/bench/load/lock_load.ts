@@ -60,7 +60,7 @@ export class LockLoad extends Load implements ConnectionHost {
   }
 
   onReply({ number }: BenchConnection, _tag: number, _sentMs: number, nowMs: number, code: number): void {
-    this.noteReply(nowMs);
+    this.advanceOnReply(nowMs);
     const contender = this.#contenders[number];
     const { step } = contender;
     if (this.phase === "connecting" || this.phase === "ended") return;

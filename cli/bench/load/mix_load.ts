@@ -65,21 +65,21 @@ export class MixLoad extends Load implements ConnectionHost {
   onReopen(connection: BenchConnection): void {
     const nowMs = performance.now();
     this.advance(nowMs);
-    this.#send(this.#clientOf(connection), nowMs);
+    this.#send(this.#getClient(connection), nowMs);
   }
 
   onReply(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void {
-    this.noteReply(nowMs);
+    this.advanceOnReply(nowMs);
     this.#ledger?.onReply(connection, code === ErrorCode.ok);
     if (tag === auxiliary) return;
     this.inFlight--;
-    this.#clientOf(connection).inFlight--;
+    this.#getClient(connection).inFlight--;
     if (code !== ErrorCode.ok) this.recordFailure(tag, errorName(code), sentMs);
     else if (this.recordSuccess(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
   }
 
   onReplies(connection: BenchConnection, nowMs: number): void {
-    const client = this.#clientOf(connection);
+    const client = this.#getClient(connection);
     if (this.silences.sinceMs === nowMs) {
       client.silenceMs = Math.max(client.silenceMs, nowMs - client.doneMs);
       client.doneMs = nowMs;
@@ -96,7 +96,7 @@ export class MixLoad extends Load implements ConnectionHost {
     connection.forEachInFlight((tag, sentMs) => {
       if (tag !== auxiliary) this.recordFailure(tag, "CONNECTIONLOSS", sentMs, nowMs);
     });
-    const client = this.#clientOf(connection);
+    const client = this.#getClient(connection);
     this.inFlight -= client.inFlight;
     client.inFlight = 0;
     if (this.#schedule !== null) return;
@@ -163,7 +163,7 @@ export class MixLoad extends Load implements ConnectionHost {
   }
 
   /** Connections are assigned to workers round-robin. */
-  #clientOf({ number }: BenchConnection): Client {
+  #getClient({ number }: BenchConnection): Client {
     return this.#clients[Math.floor(number / this.plan.workers)];
   }
 
@@ -175,7 +175,7 @@ export class MixLoad extends Load implements ConnectionHost {
     for (let writes = 0; writes < writesMax; writes++) {
       const nowMs = performance.now();
       this.advance(nowMs);
-      const index = this.maySend ? schedule.nextDue(nowMs) : -1;
+      const index = this.maySend ? schedule.takeNextDueLane(nowMs) : -1;
       if (index < 0) return;
       this.#send(this.#clients[index], nowMs);
     }
@@ -187,7 +187,7 @@ export class MixLoad extends Load implements ConnectionHost {
   #send(client: Client, nowMs: number): void {
     if (!this.maySend) return;
     if (this.#schedule === null) this.#sendClosedLoop(client, nowMs);
-    else this.#addDue(client, this.#schedule, nowMs);
+    else this.#queueDueRequests(client, this.#schedule, nowMs);
     if (client.connection.isOpen) client.connection.flush();
   }
 
@@ -198,21 +198,21 @@ export class MixLoad extends Load implements ConnectionHost {
     for (let room = this.plan.inFlight - connection.inFlight; room > 0 && this.left > 0; room--) {
       // The first request after a lost connection counts as a retry, so its latency is the whole wait of this
       // client.
-      this.#add(client, Math.min(nowMs, client.waitsSinceMs));
+      this.#queueRequest(client, Math.min(nowMs, client.waitsSinceMs));
       client.waitsSinceMs = Infinity;
     }
   }
 
-  #addDue(client: Client, schedule: Schedule, nowMs: number): void {
+  #queueDueRequests(client: Client, schedule: Schedule, nowMs: number): void {
     for (;;) {
       const hasRoom = client.connection.isOpen && client.inFlight < this.plan.inFlight;
       const startMs = schedule.takeDueRequest(schedule.lanes[client.index], nowMs, hasRoom);
       if (Number.isNaN(startMs)) return;
-      this.#add(client, startMs);
+      this.#queueRequest(client, startMs);
     }
   }
 
-  #add(client: Client, startMs: number): void {
+  #queueRequest(client: Client, startMs: number): void {
     this.left--;
     this.inFlight++;
     client.inFlight++;

@@ -72,18 +72,18 @@ export class RequestMix {
     const tag = this.choose();
     switch (tag) {
       case tagOf.get:
-        return this.#read(connection, OpCode.getData, tag, sentMs);
+        return this.#queueRead(connection, OpCode.getData, tag, sentMs);
       case tagOf.exists:
-        return this.#read(connection, OpCode.exists, tag, sentMs);
+        return this.#queueRead(connection, OpCode.exists, tag, sentMs);
       case tagOf.children:
-        return this.#read(connection, OpCode.getChildren2, tag, sentMs);
+        return this.#queueRead(connection, OpCode.getChildren2, tag, sentMs);
       case tagOf.set:
         return this.#endRequest(
           connection,
           this.#writeSet(connection.beginRequest(OpCode.setData, tag, sentMs)),
         );
       case tagOf.multi:
-        return this.#multi(connection, sentMs);
+        return this.#queueMulti(connection, sentMs);
       case tagOf.sync:
         connection.beginRequest(OpCode.sync, tag, sentMs).string(this.#plan.root);
         return this.#endRequest(connection);
@@ -109,7 +109,7 @@ export class RequestMix {
     own.oldest = own.next;
   }
 
-  #read(connection: BenchConnection, opCode: number, tag: number, sentMs: number): void {
+  #queueRead(connection: BenchConnection, opCode: number, tag: number, sentMs: number): void {
     const out = connection.beginRequest(opCode, tag, sentMs);
     if (tag === tagOf.children) this.#fields.writeDirectory(out);
     else this.#fields.writeKey(out);
@@ -126,7 +126,7 @@ export class RequestMix {
   }
 
   /** Queues a multi that checks one key and sets two. */
-  #multi(connection: BenchConnection, sentMs: number): void {
+  #queueMulti(connection: BenchConnection, sentMs: number): void {
     const out = connection.beginRequest(OpCode.multi, tagOf.multi, sentMs);
     writeMultiHeader(out, OpCode.check);
     this.#fields.writeKey(out);

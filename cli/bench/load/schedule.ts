@@ -31,7 +31,7 @@ export class Schedule {
   #startMs = 0;
   /** Total number of requests; may be Infinity. */
   #length = 0;
-  /** {@link nextDue} has already handled the requests below this number. */
+  /** {@link takeNextDueLane} has already handled the requests below this number. */
   #offered = 0;
 
   /** @param rate Requests per second over all lanes. */
@@ -54,8 +54,8 @@ export class Schedule {
   }
 
   /** @returns Index of a connection that has a newly due request; -1 if there is none. */
-  nextDue(nowMs: number): number {
-    const due = this.#dueCount(nowMs);
+  takeNextDueLane(nowMs: number): number {
+    const due = this.#countDueRequests(nowMs);
     const lanes = this.lanes.length;
     // A connection sends all its due requests at once, so visit each connection only about once.
     this.#offered += lanes * Math.max(0, Math.floor((due - this.#offered) / lanes) - 1);
@@ -68,7 +68,7 @@ export class Schedule {
    * @returns The time from which its latency counts; NaN if none is due, or the connection has no room.
    */
   takeDueRequest(lane: Lane, nowMs: number, hasRoom: boolean): number {
-    if (!hasRoom || lane.next >= this.#dueCount(nowMs)) {
+    if (!hasRoom || lane.next >= this.#countDueRequests(nowMs)) {
       lane.wasFull = !hasRoom;
       return NaN;
     }
@@ -84,10 +84,10 @@ export class Schedule {
 
   /** @returns The number of a lane's requests that are due and not sent. */
   countOverdue(lane: Lane, nowMs: number): number {
-    return Math.max(0, Math.ceil((this.#dueCount(nowMs) - lane.next) / this.lanes.length));
+    return Math.max(0, Math.ceil((this.#countDueRequests(nowMs) - lane.next) / this.lanes.length));
   }
 
-  #dueCount(nowMs: number): number {
+  #countDueRequests(nowMs: number): number {
     return Math.min(this.#length, Math.floor((nowMs - this.#startMs) / this.#stepMs) + 1);
   }
 }

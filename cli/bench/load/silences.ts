@@ -127,7 +127,7 @@ export function findLongestSilence(
   toMs = Infinity,
 ): Silence {
   const shared = silences.length === 0 ? [] : silences.reduce(intersect);
-  const waited = intersect(shared, unite(waits));
+  const waited = intersect(shared, mergePeriods(waits));
   let longest = { fromMs: 0, ms: 0 };
   for (let at = 0, part = 0; at < shared.length; at += 2) {
     const silence = { fromMs: waited[part], ms: 0 };
@@ -139,7 +139,7 @@ export function findLongestSilence(
   return longest;
 }
 
-function unite(all: readonly PeriodTimes[]): PeriodTimes {
+function mergePeriods(all: readonly PeriodTimes[]): PeriodTimes {
   const periods = all.flatMap((times) =>
     times.flatMap((ms, at) => at % 2 === 0 ? [[ms, times[at + 1]]] : [])
   );

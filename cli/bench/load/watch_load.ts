@@ -43,7 +43,7 @@ export class WatchLoad extends Load implements ConnectionHost {
   }
 
   onEvent(connection: BenchConnection, nowMs: number): void {
-    this.noteReply(nowMs);
+    this.advanceOnReply(nowMs);
     this.served[connection.serverIndex]++;
     if (this.#step !== "watching" || !this.#missing.delete(connection) || this.#missing.size > 0) return;
     this.#step = "resting";

@@ -13,7 +13,7 @@ import {
 import type { Decision } from "../decision.ts";
 import { hasTrend } from "../estimates.ts";
 import { isCleanFaultRun } from "../faults.ts";
-import { nameRequests } from "../goal.ts";
+import { pluralizeOperations } from "../goal.ts";
 import { notComplete } from "../result.ts";
 import { sumOf } from "../statistics.ts";
 import { describeFaults, describeOutage } from "./fault_lines.ts";
@@ -42,7 +42,7 @@ function formatRuling([decision, text]: Ruling): Line {
  *
  * @param report Undefined for saved runs.
  */
-export function findAnswer(
+export function buildAnswer(
   sides: readonly Side[],
   verdicts: Verdicts,
   method: Method,
@@ -92,12 +92,12 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
       const met = isAlone
         ? `The servers meet ${report!.goal!.text}`
         : `${prefix}${report!.goal!.text} is met`;
-      const misses = isAlone && results.length === 1 ? describeMisses(report!) : "";
+      const misses = isAlone && results.length === 1 ? describeSearchCaveats(report!) : "";
       return highestRate ? `${met} up to ${value} requests per second${range}.${misses}` : [];
     }
     const events = watchEventsPerHandOver?.toFixed(1);
     if (!isAlone) return events ? `${prefix}a hand-over caused ${events} watch events.` : [];
-    const rate = `${value} ${nameRequests(Object.keys(parameters.mix))} per second${range}`;
+    const rate = `${value} ${pluralizeOperations(Object.keys(parameters.mix))} per second${range}`;
     const latency = `the 99th percentile is ${formatMilliseconds(all.p99Ms)} ms`;
     return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${
       formatCount(all.failed, "error")
@@ -106,7 +106,7 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
 }
 
 /** @returns Caveats to print with the highest rate of a single search. */
-function describeMisses({ results, goal }: Report): string {
+function describeSearchCaveats({ results, goal }: Report): string {
   const tries = Map.groupBy(results.filter(({ stopped }) => !stopped), ({ parameters }) => parameters!.rate!);
   const spell = (count: number) => ["no", "one", "two", "three"][count] ?? count;
   const lower = [...tries].sort(([one], [other]) => one - other).flatMap(([rate, steps]) => {

@@ -1,7 +1,7 @@
 /** Says what limited a run, if the figures show it: the generator, the disk, or the shared cores. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Side } from "../comparison.ts";
-import { nameRequests } from "../goal.ts";
+import { pluralizeOperations } from "../goal.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
 import { joinWords } from "./names.ts";
 import { formatMilliseconds } from "./numbers.ts";
@@ -64,7 +64,7 @@ function findSlowDisk(
   // A CPU-starved server also reports slow fsyncs. In that case trust only the delay of `--fsync-delay`.
   const diskMs = cpu?.saturated ? parameters.ensemble?.fsyncDelayMs ?? 0 : fsyncMs;
   if (writeMs > fsyncsPerWriteMax * diskMs) return undefined;
-  const writes = nameRequests([write.operation]);
+  const writes = pluralizeOperations([write.operation]);
   const isTopic = sides.some(({ parameters: { ensemble } }) =>
     ensemble?.fsyncDelayMs || ensemble?.set.some((setting) => setting.startsWith("forceSync"))
   );

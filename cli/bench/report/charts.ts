@@ -3,7 +3,7 @@ import { buildSvgPath, roundUpAxisMax } from "../../lib/kit/text/chart_lines.ts"
 import { type Method, readFigure, type Side } from "../comparison.ts";
 import { latencyFigures, roundFigures } from "../figures.ts";
 import type { Condition } from "../flags.ts";
-import { nameRequests } from "../goal.ts";
+import { pluralizeOperations } from "../goal.ts";
 import { tickMs } from "../load/tick.ts";
 import type { SavedResult } from "../saved_run.ts";
 import { maxOf, meanOf, splitEvenly, sumOf } from "../statistics.ts";
@@ -88,7 +88,7 @@ export function chartRound(
  */
 export function chartVariants(sides: readonly Side[], figure: Method["figure"]): Chart[] {
   const latencies = Object.keys(sides[0].parameters.mix).map((name): Chart => ({
-    title: `Median latency of ${nameRequests([name])}`,
+    title: `Median latency of ${pluralizeOperations([name])}`,
     x: timeAxis,
     y: latencyAxis,
     lines: sides.map(({ name: side, total: { operations, ratesPerSecond } }) => {

@@ -2,7 +2,7 @@ import { isatty } from "node:tty";
 import { writeErr } from "../../lib/kit/output.ts";
 import { Progress } from "../../lib/kit/text/progress.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
-import { cut } from "../../lib/kit/text/table.ts";
+import { truncateToWidth } from "../../lib/kit/text/table.ts";
 import { Tally } from "../load/tally.ts";
 import type { Interval } from "../outcome.ts";
 import { formatInteger, formatMilliseconds, formatSeconds } from "./numbers.ts";
@@ -75,7 +75,7 @@ export class LiveLine implements Disposable {
         left && [left.least, left.most].map((ms) => formatInteger(Math.ceil(ms / 1000))),
       );
       const head = `[${drawBar(this.#part, barRoom)}]${left ? ` ${[...seconds].join(" to ")} s left` : ""}`;
-      return cut([head, this.#step, ...this.#formatFigures()].join("  "), this.#columns() - 1);
+      return truncateToWidth([head, this.#step, ...this.#formatFigures()].join("  "), this.#columns() - 1);
     });
   }
 

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { writeAll, writeErr } from "../../lib/kit/output.ts";
-import { chooseStyler, isCursorTerminal } from "../../lib/kit/text/style.ts";
+import { chooseStyler, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import type { BenchFlags } from "../options.ts";
 import { formatMarkdown, formatText, toSingleLine } from "./formats.ts";
 import { formatHtml } from "./html.ts";
@@ -52,7 +52,7 @@ export function writeReport(
     }
     write(other.csv!);
   } else {
-    const screen = isCursorTerminal();
+    const screen = supportsCursorMovement();
     write(
       formatText(other.text ?? presentation, {
         paint: chooseStyler(screen),

@@ -1,7 +1,7 @@
 /** Chooses the heading, tables, charts and facts of a report. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { compare, type Method, type Side, type Verdict } from "../comparison.ts";
-import { findAnswer } from "./answer.ts";
+import { buildAnswer } from "./answer.ts";
 import { describeBottlenecks } from "./bottleneck.ts";
 import { chartRound, chartSteps, chartVariants } from "./charts.ts";
 import { nameProduct } from "./names.ts";
@@ -40,7 +40,7 @@ export function present(sides: readonly Side[], sources: Sources, report?: Repor
     ...isPair ? describePair(sides, sources, report) : describeList(sides, sources, report!),
     ...body,
     remarks: [...sources.remarks ?? [], ...new Set(sides.flatMap(warnIfInMemory)), ...body.remarks],
-    ...findAnswer(sides, verdicts, sources, report),
+    ...buildAnswer(sides, verdicts, sources, report),
     bottleneck: describeBottlenecks(sides),
   };
 }
@@ -117,7 +117,7 @@ function presentComparison(
       { name: results.length > 1 ? `${label}, round ${round + 1}` : label, result }
     ))
   );
-  const remarks = [...collectRemarks(runs), ...runs.flatMap(explainMiss)];
+  const remarks = [...collectRemarks(runs), ...runs.flatMap(describeMissedLimits)];
   const machines = sides.flatMap((side) => side.machine ? describeMachine(side)[0][1] : []);
   if (new Set(machines).size > 1) remarks.push("A and B were measured on different machines.");
   const warmUps = sides[0].warmUps?.length ?? 0;
@@ -163,7 +163,7 @@ function presentRounds(side: Side, { figure }: Sources, { results }: Report): Bo
   return {
     tables: [tabulateRounds("round", rounds)],
     charts: chartVariants([{ ...side, name: "all" }], figure),
-    remarks: [...collectRemarks(rounds), ...rounds.flatMap(explainMiss)],
+    remarks: [...collectRemarks(rounds), ...rounds.flatMap(describeMissedLimits)],
   };
 }
 
@@ -181,12 +181,12 @@ function presentSearch({ results, goal }: Report): Body {
   return {
     tables: [tabulateRounds("rate", steps)],
     charts: chartSteps(steps, marks, conditions),
-    remarks: [...collectRemarks(last), ...last.flatMap(explainMiss)],
+    remarks: [...collectRemarks(last), ...last.flatMap(describeMissedLimits)],
   };
 }
 
 /** @returns A remark for each limit of the goal that a result has missed. */
-function explainMiss(
+function describeMissedLimits(
   { name, result }: { name: string; result: Partial<Pick<ReportedResult, "goal" | "stopped">> },
 ): string[] {
   const lines = result.stopped ? [] : result.goal?.lines ?? [];

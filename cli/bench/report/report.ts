@@ -4,7 +4,7 @@ import { compare, type Comparison, type Method, readFigure, type Side, type Verd
 import { type FaultReport, isCleanFaultRun } from "../faults.ts";
 import { computeMedians } from "../figures.ts";
 import type { Condition } from "../flags.ts";
-import { type Found, judge, type Judgement } from "../goal.ts";
+import { type Found, judgeAgainstGoal, type Judgement } from "../goal.ts";
 import type { LoadPlan } from "../load/plan.ts";
 import { describeThisMachine } from "../machine.ts";
 import { Outcome } from "../outcome.ts";
@@ -153,7 +153,7 @@ export function buildReport(
       ...rounds.slice(0, warmUpRounds).includes(round) && { isWarmUp: true },
       ...series && { parameters: buildParameters(round.outcome.load) },
       ...round.result,
-      ...goal && { goal: judge(round.outcome, goal, faults) },
+      ...goal && { goal: judgeAgainstGoal(round.outcome, goal, faults) },
     };
   });
   const comparisons = compare(sides, question);

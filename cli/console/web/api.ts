@@ -1,6 +1,6 @@
 /** Talks to the console's server. */
 import type { PageEvents, SearchLine } from "../messages.ts";
-import { loginHeaders } from "./login.ts";
+import { buildLoginHeaders } from "./login.ts";
 
 let token = document.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? "";
 
@@ -48,7 +48,7 @@ async function send(
   },
 ): Promise<Response> {
   try {
-    const headers = { ...init?.headers, ...loginHeaders(), "x-zoon-token": token };
+    const headers = { ...init?.headers, ...buildLoginHeaders(), "x-zoon-token": token };
     return await fetch(url, { ...init, headers });
   } catch (error) {
     if (init?.signal?.aborted === true) throw error;

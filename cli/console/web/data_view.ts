@@ -49,7 +49,7 @@ export function isReadable(text: string): boolean {
   return !/[\0-\x08\x0e-\x1a\x1c-\x1f]/.test(text);
 }
 
-export async function readData(packed: Uint8Array<ArrayBuffer>): Promise<ReadableData> {
+export async function buildDataViews(packed: Uint8Array<ArrayBuffer>): Promise<ReadableData> {
   const { bytes, packing, isCut } = await unpack(packed);
   const views: DataShape[] = [];
   const text = decodeUtf8(bytes, isCut);

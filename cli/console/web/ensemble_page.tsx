@@ -6,11 +6,11 @@ import { Chart, type ChartFrame } from "./chart.tsx";
 import { chooseTimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { ClientStrip } from "./client_strip.tsx";
 import {
+  areClientsServed,
   countActiveVoters,
   describeQuorum,
   findEpochStarts,
   formatServerName,
-  isServed,
   isServing,
   summarizeEnsemble,
 } from "./ensemble_state.ts";
@@ -91,7 +91,7 @@ function Quorum({ ensemble }: { readonly ensemble: EnsembleView }) {
   return (
     <div class="quorum">
       <h1 class={tone}>{text}</h1>
-      {quorum !== null && quorum.voters > 1 && (together >= quorum.needed || !isServed(ensemble)) && (
+      {quorum !== null && quorum.voters > 1 && (together >= quorum.needed || !areClientsServed(ensemble)) && (
         <span class="votes" aria-hidden="true">
           {Array.from(
             { length: quorum.voters },

@@ -35,7 +35,7 @@ export function isServing({ state }: ServerView): boolean {
  * @returns Whether the newest request that needs a quorum was answered. A quorum may exist that the page does
  *   not see.
  */
-export function isServed({ probes }: EnsembleView): boolean {
+export function areClientsServed({ probes }: EnsembleView): boolean {
   return probes.at(-1)?.result === "answered";
 }
 
@@ -52,7 +52,7 @@ export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: stri
       return { text: "No server answers", tone: "bad" };
     }
     const rest = `${up} of ${servers.length} serving`;
-    return isServed(ensemble)
+    return areClientsServed(ensemble)
       ? { text: `Leader unknown · ${rest}`, tone: "warn" }
       : { text: `No leader · ${rest}`, tone: "bad" };
   }
@@ -72,7 +72,7 @@ export function describeQuorum(ensemble: EnsembleView): string {
   const rule = `A quorum needs ${needed} of ${voters} voters`;
   const spare = together - needed;
   if (spare < 0) {
-    return isServed(ensemble)
+    return areClientsServed(ensemble)
       ? `${rule}. There is a quorum, but the console cannot reach all of its servers. Name them with -s.`
       : `${rule} that can reach each other. There is no quorum, so no clients are served.`;
   }

@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEntry, HistoryReply } from "../messages.ts";
 import { get } from "./api.ts";
-import { decodeBase64, readData } from "./data_view.ts";
+import { buildDataViews, decodeBase64 } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";
 import { Session } from "./session.tsx";
 import { formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
@@ -76,7 +76,7 @@ export function History({ path, isOpen = false, onPutBack }: {
               {i === selected && (
                 <Entry
                   entry={entry}
-                  before={dataBefore(changes, i)}
+                  before={findPreviousData(changes, i)}
                   onPutBack={i === present ? null : onPutBack}
                 />
               )}
@@ -92,7 +92,7 @@ export function History({ path, isOpen = false, onPutBack }: {
 }
 
 /** @returns The data before a change; null if there was none. */
-function dataBefore(changes: readonly HistoryEntry[], at: number): string | null {
+function findPreviousData(changes: readonly HistoryEntry[], at: number): string | null {
   return changes.slice(at + 1).find(({ kind }) => kind !== "setACL")?.data ?? null;
 }
 
@@ -131,5 +131,5 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
 }
 
 async function formatData(data: string | null): Promise<string> {
-  return data === null || data === "" ? "" : (await readData(decodeBase64(data))).views[0].text;
+  return data === null || data === "" ? "" : (await buildDataViews(decodeBase64(data))).views[0].text;
 }

@@ -15,7 +15,7 @@ export function logOut(): void {
   sessionStorage.removeItem(key);
 }
 
-export function loginHeaders(): Readonly<Record<string, string>> {
+export function buildLoginHeaders(): Readonly<Record<string, string>> {
   const login = sessionStorage.getItem(key);
   return login === null ? {} : { authorization: `Basic ${login}` };
 }

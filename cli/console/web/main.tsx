@@ -65,7 +65,7 @@ function App() {
           wasRefused = false;
           setHello(next);
           // The title tells browser tabs apart.
-          document.title = `Zoon console · ${ensembleName(next)}`;
+          document.title = `Zoon console · ${formatEnsembleName(next)}`;
         },
         session(next) {
           if (next.state === "connected" && wasLost) comeBack();
@@ -101,7 +101,7 @@ function App() {
             </a>
           ))}
         </nav>
-        {hello !== null && <span class="where" title={hello.servers}>{ensembleName(hello)}</span>}
+        {hello !== null && <span class="where" title={hello.servers}>{formatEnsembleName(hello)}</span>}
         <a class={`health ${summary.tone}`} href="#servers">
           <span role="status">{summary.text}</span>
         </a>
@@ -163,7 +163,7 @@ function App() {
 }
 
 /** @returns A short label for the ensemble. */
-function ensembleName({ servers, chroot, isLocal }: PageEvents["hello"]): string {
+function formatEnsembleName({ servers, chroot, isLocal }: PageEvents["hello"]): string {
   const [first, ...more] = servers.split(",");
   return (isLocal ? "local ensemble" : first + (more.length > 0 ? ` +${more.length}` : "")) +
     escapeInvisible(chroot);

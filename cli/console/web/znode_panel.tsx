@@ -6,7 +6,7 @@ import { get, isUnanswered, Refused } from "./api.ts";
 import { formatAclEntry } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
-import { type DataForm, decodeBase64, type ReadableData, readData } from "./data_view.ts";
+import { buildDataViews, type DataForm, decodeBase64, type ReadableData } from "./data_view.ts";
 import { Deleted } from "./deleted.tsx";
 import { History } from "./history.tsx";
 import { LongText } from "./long_text.tsx";
@@ -47,7 +47,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
       try {
         const details = await get<ZnodeDetails>("znode", { path }, own.signal);
         const bytes = decodeBase64(details.data ?? "");
-        const data = await readData(bytes);
+        const data = await buildDataViews(bytes);
         if (own.signal.aborted) return;
         setShown({ details, bytes, data });
         setProblem(null);

@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
 import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { parseDurationFlag, wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/flags.ts";
 
 const more = `
 Without --count it waits until the barrier is removed, and returns at once if there is none. --set
@@ -28,7 +28,11 @@ export function defineBarrierCommand() {
     .argument("[command...]", "with --count: command to run once all have arrived")
     .addOption(new Option("--set", "create the barrier").conflicts(["remove", "count"]))
     .addOption(new Option("--remove", "remove the barrier").conflicts("count"))
-    .option("--count <n>", "wait until this number of programs has arrived", wholeNumberParser(1, 1_000_000))
+    .option(
+      "--count <n>",
+      "wait until this number of programs has arrived",
+      createWholeNumberParser(1, 1_000_000),
+    )
     .option("-w, --timeout <time>", "how long to wait (default: forever)", parseDurationFlag)
     .addHelpText("after", more)
     .action(async (path, command, flags) => {

@@ -6,7 +6,7 @@ import { chooseGraceMs, type HeldEnd, HeldRun } from "../../lib/kit/process/held
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
+import { refuseMixedLockKinds } from "../../lib/kit/process/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon elect`. */
@@ -70,7 +70,7 @@ async function lead(
     // Leave enough time for one reply, even if connecting used up the timeout.
     const timeoutMs = Math.max(deadlineMs - performance.now(), Math.min(flags.timeout ?? Infinity, 1_000));
     const held = await election.campaign({ timeoutMs, signal: run.signal });
-    await refuseOtherKind("lock", zk, path, held);
+    await refuseMixedLockKinds("lock", zk, path, held);
     return held;
   });
   try {

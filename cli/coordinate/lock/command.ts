@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
 import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { parseDurationFlag, wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/flags.ts";
 
 const more = `
 The command runs without a shell, and has a fencing token in ZOON_LOCK_TOKEN. If the lock is about
@@ -35,7 +35,7 @@ export function defineLockCommand() {
     .option(
       "--holders <n>",
       "allow up to n holders at a time; all must use the same n",
-      wholeNumberParser(1, 1_000_000),
+      createWholeNumberParser(1, 1_000_000),
     )
     .option("--data <text>", "text that tells others who holds the lock")
     .addOption(
@@ -58,7 +58,7 @@ export function defineLockCommand() {
     .option(
       "-E, --conflict-exit-code <n>",
       "exit code if the lock is not free in time (default: 124)",
-      wholeNumberParser(0, 255),
+      createWholeNumberParser(0, 255),
     )
     .option("--json", "without a command: print one JSON object")
     .option("-q, --quiet", "print nothing if the lock is not free in time")

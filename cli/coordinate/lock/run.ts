@@ -12,7 +12,7 @@ import { CliError, ExitCode } from "../../lib/kit/errors.ts";
 import { chooseGraceMs, HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
-import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
+import { refuseMixedLockKinds } from "../../lib/kit/process/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon lock`. */
@@ -52,7 +52,7 @@ export async function runLock(text: string, command: readonly string[], flags: L
       }
       const timeoutMs = Math.max(0, deadlineMs - performance.now());
       const held = await acquire(createLockable(zk, path, flags, graceMs), timeoutMs, run);
-      await refuseOtherKind(flags.holders === undefined ? "lock" : "semaphore", zk, path, held);
+      await refuseMixedLockKinds(flags.holders === undefined ? "lock" : "semaphore", zk, path, held);
       return held;
     });
   } catch (error) {

@@ -10,7 +10,7 @@ import {
 import {
   ChildCommand,
   type CommandSignal,
-  exitCodeOf,
+  getSignalExitCode,
   isTerminationSignal,
   SignalListener,
 } from "../../lib/kit/process/child_command.ts";
@@ -98,7 +98,7 @@ class Watch {
   onSignal(name: CommandSignal): void {
     if (isTerminationSignal(name)) this.#isStopping = true;
     if (this.#child !== null) this.#child.forward(name);
-    else if (isTerminationSignal(name)) this.#end.resolve(exitCodeOf(name));
+    else if (isTerminationSignal(name)) this.#end.resolve(getSignalExitCode(name));
   }
 
   /** Handles `--timeout`. If the command is running, the watch ends only after the command exits. */

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 
 const more = `
 Runs the read-only commands of "zoon shell" with their flags: ls, get, stat, exists, tree, find, du,
@@ -23,7 +23,7 @@ export function defineAtCommand() {
     .usage("[options] <time|zxid> <command> <path>")
     .argument("<time>", "a time or zxid")
     .argument("[command...]", "a shell command with its path and flags")
-    .addOption(dataDirOption())
+    .addOption(createDataDirOption())
     // Unknown options belong to the shell's command.
     .allowUnknownOption()
     .addHelpText("after", more)

@@ -8,7 +8,7 @@ import {
   replaceWithTree,
 } from "../../lib/server_files/replace_data.ts";
 import { findStorage, isMember } from "../../lib/server_files/server_storage.ts";
-import { refuseRunning } from "./restore.ts";
+import { refuseIfRunning } from "./restore.ts";
 
 /**
  * Makes new data for a server from all that can be read of its damaged data.
@@ -19,7 +19,7 @@ import { refuseRunning } from "./restore.ts";
 export async function repairData(word: string, { json }: { readonly json?: true }): Promise<ExitCode> {
   const storage = findStorage(word);
   const { config } = storage;
-  await refuseRunning(
+  await refuseIfRunning(
     [storage],
     "If they have a leader, just start this server: it will copy their data. If not, stop them first",
   );

@@ -49,7 +49,7 @@ export async function restoreBackup(
         "to a directory beside it",
     );
   }
-  await refuseRunning(
+  await refuseIfRunning(
     targets,
     "Stop them, restore the same backup on all of them, and then start them. To recover the data of a single member, start it with an empty data directory instead",
   );
@@ -78,7 +78,7 @@ export async function restoreBackup(
  *
  * @throws {CliError} If one of the servers or another member runs.
  */
-export async function refuseRunning(targets: readonly ServerStorage[], remedy: string): Promise<void> {
+export async function refuseIfRunning(targets: readonly ServerStorage[], remedy: string): Promise<void> {
   refuseDataInUse(targets);
   const running = new Set(
     (await Promise.all(targets.map(({ config }) => findRunningMembers(config)))).flat(),

@@ -1,7 +1,7 @@
 import { Command } from "@commander-js/extra-typings";
 import { authFileHelp, authHelp, jaasHelp } from "../../lib/kit/connect/client_flags.ts";
 import { collect } from "../../lib/kit/flags.ts";
-import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 import { showDataHelp } from "../../lib/kit/plan_flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
@@ -39,7 +39,7 @@ export function defineDiffCommand() {
     .argument("<before>", "a time, zxid, data directory, snapshot, backup, export or host:port")
     .argument("<after>", "the same")
     .argument("[path]", "compare this znode and its subtree (default: /)")
-    .addOption(dataDirOption("for times and zxids: "))
+    .addOption(createDataDirOption("for times and zxids: "))
     .option("--auth <credentials>", authHelp, collect)
     .option("--auth-file <file>", authFileHelp)
     .option("--jaas <file>", jaasHelp)

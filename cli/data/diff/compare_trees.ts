@@ -1,6 +1,6 @@
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { Acl } from "../../../src/protocol/acl.ts";
-import { ownerKind } from "../../../src/protocol/create_mode.ts";
+import { classifyOwner } from "../../../src/protocol/create_mode.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { computeAclKey } from "../../lib/kit/text/acl_text.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
@@ -149,7 +149,7 @@ class Side {
 
   isEphemeral(ref: ZnodeRef): boolean {
     const owner = this.tree.store.ownerOf(ref);
-    return owner !== 0n && ownerKind(owner, extendedTypes) === "ephemeral";
+    return owner !== 0n && classifyOwner(owner, extendedTypes) === "ephemeral";
   }
 
   formatAcl(ref: ZnodeRef): string {

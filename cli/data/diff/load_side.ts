@@ -24,7 +24,7 @@ import { chooseTargetData } from "../../lib/server_files/target_data.ts";
 import { readNamedFile } from "../../lib/kit/files/read_named_file.ts";
 import { type Logins, readLogins } from "../../lib/subtrees/logins.ts";
 import { newTree } from "../../lib/kit/new_tree.ts";
-import { isMoment } from "../../lib/kit/text/times.ts";
+import { isTimeOrZxid } from "../../lib/kit/text/times.ts";
 import { openSession } from "../../lib/kit/connect/session.ts";
 import { fetchAcl } from "../../lib/subtrees/acls.ts";
 import { joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
@@ -124,7 +124,7 @@ export async function loadSide(
   if (found !== undefined) return readBackup(text, newTree(false));
   if (isConnectionString(text)) return await readEnsemble(text, path, flags, withLogins);
   if (text.includes("/")) throw wrongUsage(`${text} does not exist`);
-  if (!await isMoment(text)) {
+  if (!await isTimeOrZxid(text)) {
     throw wrongUsage(
       `"${text}" is not an existing file or directory, a host:port, or a time such as "2h ago"`,
     );

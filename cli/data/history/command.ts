@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 
 const more = `
 It reads the txn logs of a server, Zoon's or Apache's, running or not. They go back to the oldest
@@ -20,7 +20,7 @@ export function defineHistoryCommand() {
   return new Command("history")
     .description("Show who changed or deleted a znode, and when.")
     .argument("<path>", "path of the znode, which need not exist any more")
-    .addOption(dataDirOption())
+    .addOption(createDataDirOption())
     .option("--below", "also show changes of znodes below it")
     .option("--since <time>", "show only changes since this time")
     .option("--json", "print one JSON object for each change")

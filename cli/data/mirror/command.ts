@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -35,7 +35,7 @@ export function defineMirrorCommand() {
     .option(
       "--client-port <port>",
       "port for clients (default: none; with --promote 2181)",
-      wholeNumberParser(0, 65_535),
+      createWholeNumberParser(0, 65_535),
     )
     .option("--client-address <host>", "address for clients who read the copy (default: 127.0.0.1)")
     .option("--config <file>", "a zoo.cfg with the settings for connections between servers")

@@ -16,7 +16,7 @@ import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts"
 import { openSession } from "../../lib/kit/connect/session.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
-import { isCursorTerminal } from "../../lib/kit/text/style.ts";
+import { supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { explainStartError } from "../../lib/servers/start_failure.ts";
 import { makeMirrorStorage, readSource, writeSource } from "./copy_directory.ts";
 import { buildMirrorConfig } from "./mirror_config.ts";
@@ -124,7 +124,7 @@ async function checkSourceAndDirectory(
 
 /** Reports the mirror's progress until the process ends. */
 async function showProgress(server: RunningServer, json: boolean): Promise<never> {
-  const isLive = !json && isCursorTerminal() && isatty(2);
+  const isLive = !json && supportsCursorMovement() && isatty(2);
   let shown = "";
   let shownMs = -Infinity;
   for (;;) {

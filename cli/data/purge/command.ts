@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Replaces ZooKeeper's zkCleanup.sh. The server may be running. Only snapshots and txn logs are
@@ -23,7 +23,7 @@ export function definePurgeCommand() {
     .option(
       "-n, --keep <count>",
       "number of snapshots to keep, at least 3",
-      wholeNumberParser(3, 1_000_000),
+      createWholeNumberParser(3, 1_000_000),
       3,
     )
     .option("--older-than <time>", "keep the files needed to go back this far, such as 7d")

@@ -3,11 +3,11 @@ import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { joinPath } from "../../../src/storage/file_names.ts";
 import { removeOldFile } from "../../../src/storage/recovery/moved_files.ts";
-import { findPurgeable } from "../../../src/storage/snapshots/purge.ts";
+import { findPurgeableFiles } from "../../../src/storage/snapshots/purge.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { readTime } from "../../lib/kit/text/times.ts";
-import { configPath, loadZooCfg } from "../../lib/server_files/installation.ts";
+import { loadZooCfg, resolveConfigPath } from "../../lib/server_files/installation.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 export interface PurgeFlags {
@@ -16,8 +16,8 @@ export interface PurgeFlags {
   readonly dryRun?: true;
 }
 
-function directoriesInConfig(): string[] {
-  const { storage } = loadZooCfg(configPath());
+function readConfiguredDirectories(): string[] {
+  const { storage } = loadZooCfg(resolveConfigPath());
   return [storage.dataLogDir, storage.dataDir];
 }
 
@@ -33,7 +33,7 @@ export async function runPurge(
   { keep, olderThan, dryRun }: PurgeFlags,
 ): Promise<ExitCode> {
   const sinceMs = olderThan === undefined ? undefined : await readTime(olderThan);
-  const directories = given.length > 0 ? given : directoriesInConfig();
+  const directories = given.length > 0 ? given : readConfiguredDirectories();
   if (directories.length > 2) {
     throw wrongUsage("name the dataDir, or the dataLogDir and the dataDir");
   }
@@ -50,7 +50,7 @@ export async function runPurge(
   try {
     const paths = runNow(
       nodeDisk,
-      findPurgeable({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
+      findPurgeableFiles({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
     );
     for (const path of paths) {
       const time = times.format(statSync(path).mtimeMs).replaceAll("\u202f", " ");

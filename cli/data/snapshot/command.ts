@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Replaces ZooKeeper's zkSnapShotToolkit.sh and zkSnapshotRecursiveSummaryToolkit.sh, with the same
@@ -24,7 +24,7 @@ Example:
   $ zoon snapshot compare -l snapshot.1a2 -r snapshot.2b0 -b 1000 -n 10`;
 
 function defineCompareCommand() {
-  const threshold = wholeNumberParser(0, 0x7fff_ffff);
+  const threshold = createWholeNumberParser(0, 0x7fff_ffff);
   return new Command("compare")
     .description("Compare the sizes of the subtrees of two snapshots.")
     .requiredOption("-l, --left <file>", "the left snapshot")
@@ -46,7 +46,12 @@ export function defineSnapshotCommand() {
     .description("Print the znodes or subtree sizes of a snapshot file.")
     .argument("<file>", "a snapshot.<zxid>, compressed or not")
     .argument("[path]", "with --sizes: the znode to start from", "/")
-    .argument("[depth]", "with --sizes: levels below the path; 0 for all", wholeNumberParser(0, 1_000_000), 0)
+    .argument(
+      "[depth]",
+      "with --sizes: levels below the path; 0 for all",
+      createWholeNumberParser(0, 1_000_000),
+      0,
+    )
     .option("-d, --data", "print the data too, as base64")
     .option("--json", "print one JSON array with names and sizes")
     .option("--sizes", "print the count and size of each znode's descendants")

@@ -32,7 +32,7 @@ export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
   output.print("Successfully parsed options!\n");
   const left = loadSubtreeSizes(flags.left, output);
   const right = loadSubtreeSizes(flags.right, output);
-  output.print(`${left.summary()}\n${right.summary()}\n`);
+  output.print(`${left.formatSummary()}\n${right.formatSummary()}\n`);
   const comparison = new Comparison(left, right, flags, output);
   if (flags.interactive) await comparison.runInteractively(decodeLines(process.stdin));
   else comparison.printAll();
@@ -100,7 +100,7 @@ class MeasuredTree {
       : (this.layers[depth + 1] ?? []).filter(({ parent }) => parent === znode);
   }
 
-  summary(): string {
+  formatSummary(): string {
     const [[root]] = this.layers;
     const lines = [
       `Node count: ${root.count + 1}`,
@@ -143,14 +143,14 @@ class Comparison {
       this.#printThresholds();
       if (line === "") this.#printLayer(depth++);
       else if (line.startsWith("/")) this.#printChildren(line);
-      else depth = this.#jump(line) ?? depth;
+      else depth = this.#jumpToDepth(line) ?? depth;
       this.#print("\n");
     }
     this.#print("All layers compared.\n");
   }
 
   /** @returns Null if there is no such layer. */
-  #jump(text: string): number | null {
+  #jumpToDepth(text: string): number | null {
     const range = `Depth must be in range [0, ${this.#depths - 1}]`;
     if (!/^[+-]?\d+$/.test(text)) {
       const rule = `${range}. Path must be an absolute path which starts with '/'.`;
@@ -204,14 +204,14 @@ class Comparison {
         this.#print(`Comparing ${showText(old.path)} to ${showText(now.path)}\n${result}\n`);
       }
       if (order === 0) this.#printBoth(old, now);
-      else if (order < 0) this.#printOne("left", old);
-      else this.#printOne("right", now);
+      else if (order < 0) this.#printOneSided("left", old);
+      else this.#printOneSided("right", now);
       if (order <= 0) at++;
       if (order >= 0) to++;
     }
   }
 
-  #printOne(side: "left" | "right", { path, bytes, count }: MeasuredZnode): void {
+  #printOneSided(side: "left" | "right", { path, bytes, count }: MeasuredZnode): void {
     const shown = showText(path);
     if (bytes > this.#flags.bytes || count > this.#flags.nodes) {
       this.#print(

@@ -128,15 +128,15 @@ class SnapshotPrinter {
       : `dataLength = ${Math.max(store.dataLengthOf(ref), 0)}`;
     this.#print(
       `----\n${showText(store.pathOf(ref))}\n` +
-        `  cZxid = ${paddedHex(BigInt(store.czxidOf(ref)))}\n  ctime = ${
+        `  cZxid = ${formatPaddedHex(BigInt(store.czxidOf(ref)))}\n  ctime = ${
           formatLikeJavaDate(store.ctimeMsOf(ref))
         }\n` +
-        `  mZxid = ${paddedHex(BigInt(store.mzxidOf(ref)))}\n  mtime = ${
+        `  mZxid = ${formatPaddedHex(BigInt(store.mzxidOf(ref)))}\n  mtime = ${
           formatLikeJavaDate(store.mtimeMsOf(ref))
         }\n` +
-        `  pZxid = ${paddedHex(BigInt(store.pzxidOf(ref)))}\n  cversion = ${store.cversionOf(ref)}\n` +
+        `  pZxid = ${formatPaddedHex(BigInt(store.pzxidOf(ref)))}\n  cversion = ${store.cversionOf(ref)}\n` +
         `  dataVersion = ${store.versionOf(ref)}\n  aclVersion = ${store.aversionOf(ref)}\n` +
-        `  ephemeralOwner = ${paddedHex(store.ownerOf(ref))}\n  ${data}\n`,
+        `  ephemeralOwner = ${formatPaddedHex(store.ownerOf(ref))}\n  ${data}\n`,
     );
   }
 
@@ -158,6 +158,6 @@ class SnapshotPrinter {
   }
 }
 
-function paddedHex(value: bigint): string {
+function formatPaddedHex(value: bigint): string {
   return `0x${BigInt.asUintN(64, value).toString(16).padStart(14, "0")}`;
 }

@@ -2,7 +2,7 @@ import type { Acl } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import type { TxnBody, TxnHeader } from "../../../src/protocol/txn.ts";
-import { typeOfTxn } from "../../../src/protocol/txn_types.ts";
+import { lookUpTxnType } from "../../../src/protocol/txn_types.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { showData, showText } from "../../lib/kit/text/show.ts";
 
@@ -41,7 +41,9 @@ function formatTxnBody(txn: TxnBody): string {
     return txn.txns.map((part) => `${formatTxnType(part.type)}:${formatTxnBody(part)}`).join(";");
   }
   const values = txn as unknown as Readonly<Record<string, Parameters<typeof formatFieldValue>[0]>>;
-  return typeOfTxn(txn.type)!.fields.map(([name]) => formatFieldValue(values[name], records.has(txn.type)))
+  return lookUpTxnType(txn.type)!.fields.map(([name]) =>
+    formatFieldValue(values[name], records.has(txn.type))
+  )
     .join(
       ",",
     );

@@ -1,5 +1,5 @@
 import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 import { planHelp, showDataHelp } from "../../lib/kit/plan_flags.ts";
 
 const more = `
@@ -31,7 +31,7 @@ export function defineUndeleteCommand() {
     .argument("<path>", "path of the deleted znode")
     .option("--to <path>", "restore it to another path; the parent must exist")
     .option("--at <time|zxid>", "use the state at this time (default: before it was deleted)")
-    .addOption(dataDirOption())
+    .addOption(createDataDirOption())
     .option("--dry-run", "only print what would be done, and the id of that plan")
     .option("--plan <id>", planHelp)
     .option("--show-data", showDataHelp)

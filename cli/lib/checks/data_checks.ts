@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { memoryShares } from "../../../src/base/memory_budget.ts";
+import { computeMemoryShares } from "../../../src/base/memory_budget.ts";
 import { DiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
@@ -86,7 +86,7 @@ function checkLimits(
   const search = new SubtreeSearch(store);
   let largestSubtree: Subtree | undefined;
   while (largestSubtree === undefined) largestSubtree = search.step();
-  const bytesMax = config.tree.bytesMax ?? memoryShares(memoryLimit(config.memoryBytesMax)).tree;
+  const bytesMax = config.tree.bytesMax ?? computeMemoryShares(memoryLimit(config.memoryBytesMax)).tree;
   const treeSize = { bytes, bytesMax, refusedWrites: 0, largestSubtree };
   const findings = collectLimitFindings([{ server: config.storage.dataDir, highestCounter, treeSize }]);
   for (const { severity, seen, advice, where } of findings) add(severity, seen, advice, where);

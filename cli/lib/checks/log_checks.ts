@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { sicknessCauses, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
+import { getSicknessRemedy, sicknessCauses } from "../../../src/admin/sickness_text.ts";
 import { sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
 import { detectForeignProtocol } from "../../../src/serving/foreign_protocol.ts";
 import { wrongUsage } from "../kit/errors.ts";
@@ -53,7 +53,7 @@ const signs: readonly {
     pattern: new RegExp(`This server is sick.*${sicknesses[cause].sign}`),
     severity: "warning" as const,
     seen: () => sicknesses[cause].seen,
-    advice: sicknessRemedy({ cause }),
+    advice: getSicknessRemedy({ cause }),
   })),
   {
     pattern: /The disk does not take writes|No space left on device/,

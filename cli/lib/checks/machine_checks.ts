@@ -21,7 +21,7 @@ const slowFsyncMs = 10;
 export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfig, add: AddFinding): void {
   const times = measureFsyncs(dataLogDir);
   if (times.length > 0) {
-    judgeDisk(
+    reportSlowFsyncs(
       times,
       statSync(findExistingAncestor(dataDir)).dev === statSync(dataLogDir).dev,
       dataLogDir,
@@ -36,7 +36,7 @@ export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfi
  * @param times Durations of small fsynced writes, in ms.
  * @param isShared True if the snapshots are on the same device as the txn log.
  */
-export function judgeDisk(
+export function reportSlowFsyncs(
   times: readonly number[],
   isShared: boolean,
   dataLogDir: string,

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { hostAndPort, isLoopback } from "../../../src/base/host.ts";
+import { formatHostAndPort, isLoopback } from "../../../src/base/host.ts";
 import { noAddress } from "../../../src/base/host_names.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { chooseListenAddress, isOwnAddress, sortAddresses } from "../../../src/io/network/address.ts";
@@ -109,7 +109,9 @@ async function checkMemberPorts(
   if (problem !== undefined) {
     return add(
       "warning",
-      `server.${id} cannot be reached at its election port ${hostAndPort(host, electionPort)}: ${problem}`,
+      `server.${id} cannot be reached at its election port ${
+        formatHostAndPort(host, electionPort)
+      }: ${problem}`,
       "start it if it is not running; open both ports of its server line between all members",
     );
   }

@@ -1,5 +1,5 @@
 import { createServer } from "node:net";
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import { noAddress } from "../../../src/base/host_names.ts";
 import { findSettingsForPort, listPortsWithSettings } from "../../../src/config/named_ports.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
@@ -74,7 +74,7 @@ export async function checkPorts(
       // A member's host name that does not resolve is left to `checkNetwork` to report.
       add(
         severity,
-        `the server cannot listen on ${hostAndPort(host, port)} (${code})`,
+        `the server cannot listen on ${formatHostAndPort(host, port)} (${code})`,
         `give ${key} an address of this machine`,
       );
     }

@@ -2,7 +2,7 @@
  * Finds a member of which this machine reaches only one of the two ports between servers. If both are closed,
  * this machine may just be outside the firewall.
  */
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { type EnsembleAddress, isWildcard, votersOf } from "../../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
@@ -58,7 +58,7 @@ export async function describeBlockedMemberPort(
     return {
       severity: "warning",
       seen: `server.${id} can be reached at its quorum port, but not at its election port ${
-        hostAndPort(host, electionPort)
+        formatHostAndPort(host, electionPort)
       }: ${electionProblem}`,
       advice: "open that port for the other servers: they may miss this server's votes in the next election",
     };
@@ -67,7 +67,7 @@ export async function describeBlockedMemberPort(
   return {
     severity: "warning",
     seen: `server.${id} can be reached at its election port, but not at its quorum port ${
-      hostAndPort(host, quorumPort)
+      formatHostAndPort(host, quorumPort)
     }: ${problem}`,
     advice: "open that port for the other servers: they cannot follow this one if it is elected",
   };

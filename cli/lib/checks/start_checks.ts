@@ -1,6 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { unlessDiskError } from "../../../src/base/disk.ts";
+import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { type FileKind, listByZxid } from "../../../src/storage/file_names.ts";
@@ -63,5 +63,5 @@ export function checkStart(config: ServerConfig, add: AddFinding): void {
 }
 
 function hasFiles(directory: string, kind: FileKind): boolean {
-  return unlessDiskError(() => listByZxid(nodeDisk, directory, kind).length > 0) === true;
+  return ignoreDiskError(() => listByZxid(nodeDisk, directory, kind).length > 0) === true;
 }

@@ -11,7 +11,7 @@ const units: readonly (readonly [names: RegExp, ms: number])[] = [
 ];
 
 /** @returns A parser for whole numbers from `min` to `max`. */
-export function wholeNumberParser(min: number, max: number, unit = ""): (text: string) => number {
+export function createWholeNumberParser(min: number, max: number, unit = ""): (text: string) => number {
   return (text) => {
     const value = /^[0-9]{1,15}$/.test(text) ? Number(text) : -1;
     if (value < min || value > max) {

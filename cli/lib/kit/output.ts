@@ -37,7 +37,7 @@ export function describeStdoutError(error: unknown): string {
 }
 
 /** Handles a failed write to stdout. Prints the cause once, unless the reader has closed the pipe. */
-export function noteLostOutput(error: unknown): void {
+export function reportStdoutFailure(error: unknown): void {
   if (isClosedPipe(error) || hasFailed) return;
   hasFailed = true;
   writeErr(`zoon: ${describeStdoutError(error)}\n`);
@@ -61,7 +61,7 @@ export function writeAll(descriptor: number, text: string): boolean {
         Bun.sleepSync(1);
         continue;
       }
-      if (descriptor === 1) noteLostOutput(error);
+      if (descriptor === 1) reportStdoutFailure(error);
       return false;
     }
   }

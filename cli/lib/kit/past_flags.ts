@@ -2,7 +2,7 @@
 import { Option } from "@commander-js/extra-typings";
 
 /** Defines the `--data-dir` flag. Its default is resolved in `target_data.ts`. */
-export function dataDirOption(use = "") {
+export function createDataDirOption(use = "") {
   return new Option(
     "--data-dir <dir>",
     `${use}data directory of a server, or its zoo.cfg (default: ./zoon-data, or that of the local ensemble or the installed server)`,

@@ -11,7 +11,7 @@ import { inheritParentFlags, refuseDash, warnOfRepeats } from "./flag_checks.ts"
 import { writeErr, writeOut } from "./output.ts";
 import { getProgramName } from "./self.ts";
 import { formatVersion } from "./version.ts";
-import { fitText, helpWidth } from "./text/wrap_text.ts";
+import { fitText, getHelpWidth } from "./text/wrap_text.ts";
 
 const more = `
 The manual:
@@ -93,13 +93,13 @@ export function buildProgram(
     .exitOverride()
     .configureOutput({
       // The version stays on one line, for scripts that read it.
-      writeOut: (text) => writeOut(text === `${version}\n` ? text : fitText(text, helpWidth())),
+      writeOut: (text) => writeOut(text === `${version}\n` ? text : fitText(text, getHelpWidth())),
       // An error stays on one line in a pipe, so that a log or grep has all of it.
       writeErr: (text) =>
         writeErr(
           text.startsWith("error:") && !process.stderr.isTTY
             ? text
-            : fitText(text, helpWidth(process.stderr)),
+            : fitText(text, getHelpWidth(process.stderr)),
         ),
       outputError: (text, write) =>
         write(hostFlag.test(text) ? `${text.split("\n")[0]}\n(${hostAdvice})\n` : text),

@@ -93,10 +93,10 @@ export class CertificateFiles {
     const until = daysFromNow(authorityDays);
     if (missing.length === 2) {
       const { Authority } = await signing();
-      const { authority, files } = await Authority.make(`Zoon CA ${randomName()}`, until);
+      const { authority, files } = await Authority.make(`Zoon CA ${makeRandomSuffix()}`, until);
       makeDirectory(directory);
-      write(keyPath, files.key, 0o600);
-      write(path, files.certificate, 0o644);
+      writeFileAtomically(keyPath, files.key, 0o600);
+      writeFileAtomically(path, files.certificate, 0o644);
       return new CertificateFiles(
         directory,
         describeCertificateFile(path, files.certificate, "new"),
@@ -107,11 +107,15 @@ export class CertificateFiles {
       throw failure(`${missing[0]} is missing: signing needs both ${path} and ${keyPath}`);
     }
     const signer = await openAuthority(path, keyPath);
-    const found = new CertificateFiles(directory, describeCertificateFile(path, read(path), "kept"), signer);
+    const found = new CertificateFiles(
+      directory,
+      describeCertificateFile(path, readPemFile(path), "kept"),
+      signer,
+    );
     if (renew && signer.expires < daysFromNow(days)) {
       const renewed = await signer.renew(until);
       if (renewed !== undefined) {
-        write(path, renewed.certificate, 0o644);
+        writeFileAtomically(path, renewed.certificate, 0o644);
         const file = describeCertificateFile(path, renewed.certificate, "renewed");
         return new CertificateFiles(directory, file, renewed.authority);
       }
@@ -146,7 +150,7 @@ export class CertificateFiles {
       { name: owner.name, ...(hosts.length === 0 ? {} : { hosts }) },
       daysFromNow(days),
     );
-    write(path, key + certificate, 0o600);
+    writeFileAtomically(path, key + certificate, 0o600);
     return describeCertificateFile(path, certificate, found === undefined ? "new" : "renewed");
   }
 
@@ -159,16 +163,16 @@ export class CertificateFiles {
     const path = this.#pathOf(name);
     if (!existsSync(path)) throw wrongUsage(`there is no ${path} to revoke`);
     const list = join(this.#directory, "revoked.pem"), away = join(this.#directory, "revoked");
-    const certificate = parseCertificate(read(path), path);
-    const before = existsSync(list) ? read(list) : undefined;
-    write(list, await this.#signer.revoke(certificate.toString(), before), 0o644);
+    const certificate = parseCertificate(readPemFile(path), path);
+    const before = existsSync(list) ? readPemFile(list) : undefined;
+    writeFileAtomically(list, await this.#signer.revoke(certificate.toString(), before), 0o644);
     makeDirectory(away);
     renameSync(path, join(away, `${toSafeFileName(name)}-${certificate.serialNumber.toLowerCase()}.pem`));
     return list;
   }
 
   #read(path: string): CertificateFile {
-    return describeCertificateFile(path, read(path), "kept");
+    return describeCertificateFile(path, readPemFile(path), "kept");
   }
 
   #pathOf(name: string): string {
@@ -177,7 +181,7 @@ export class CertificateFiles {
 }
 
 async function openAuthority(path: string, keyPath: string): Promise<Authority> {
-  const files: Issued = { certificate: read(path), key: read(keyPath) };
+  const files: Issued = { certificate: readPemFile(path), key: readPemFile(keyPath) };
   const certificate = parseCertificate(files.certificate, path);
   if (!certificate.ca) throw failure(`${path} is not a CA certificate`);
   const passphrase = process.env[passwordVariable] ?? "";
@@ -202,7 +206,7 @@ export function toSafeFileName(name: string): string {
 }
 
 /** @returns A random suffix for a CA's name, so that several CAs in one trust store can be told apart. */
-function randomName(): string {
+function makeRandomSuffix(): string {
   return crypto.randomUUID().slice(0, 4);
 }
 
@@ -244,7 +248,7 @@ function parseCertificate(text: string, path: string): X509Certificate {
 }
 
 /** Reads a PEM file. @throws {CliError} If it cannot be read. */
-function read(path: string): string {
+function readPemFile(path: string): string {
   try {
     return tidyPem(normalizeText(readFileSync(path)));
   } catch (error) {
@@ -262,7 +266,7 @@ function makeDirectory(directory: string): void {
 }
 
 /** Replaces a file atomically, so that a running server never reads half of it. @throws {CliError} */
-function write(path: string, text: string, mode: number): void {
+function writeFileAtomically(path: string, text: string, mode: number): void {
   const partial = `${path}.part`;
   try {
     rmSync(partial, { force: true });

@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import { unlessDiskError } from "../../../src/base/disk.ts";
+import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { hasTxns } from "../../../src/storage/recovery/nearby_data.ts";
@@ -37,5 +37,5 @@ export function formatNearbyDataHint(config: ServerConfig): string {
 
 function hasData(directory: string): boolean {
   const place = join(directory, "version-2");
-  return unlessDiskError(() => hasTxns(nodeDisk, { snapshots: place, logs: place })) === true;
+  return ignoreDiskError(() => hasTxns(nodeDisk, { snapshots: place, logs: place })) === true;
 }

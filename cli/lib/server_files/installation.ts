@@ -31,7 +31,7 @@ export function hasOwnConf(): boolean {
 }
 
 /** Chooses the configuration directory by the rules of `script.sh`, which may not have run. */
-export function configDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string {
+export function chooseConfigDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string {
   const { ZOOCFGDIR } = process.env;
   if (ZOOCFGDIR === "/conf" && !existsSync("/conf/zoo.cfg") && existsSync(bitnami)) return bitnami;
   const [conf, etc] = ["conf", "etc/zookeeper"].map((name) => join(findInstallationRoot(), name));
@@ -42,9 +42,9 @@ export function configDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string 
 }
 
 /** @param given A path, or the name of a file in the configuration directory. */
-export function configPath(given?: string): string {
+export function resolveConfigPath(given?: string): string {
   const file = given || process.env.ZOOCFG || "zoo.cfg";
-  return toAbsolutePath(file.includes("/") ? file : `${configDirectory(file)}/${file}`);
+  return toAbsolutePath(file.includes("/") ? file : `${chooseConfigDirectory(file)}/${file}`);
 }
 
 /** Makes a path absolute. Symbolic links are resolved only where `..` follows them. */
@@ -100,6 +100,6 @@ export function readZooCfgValues(zooCfg: string): KnownValues {
 }
 
 /** @throws {CliError} If `dataDir` is missing or wrong. */
-export function dataDirOf(zooCfg: string): string {
+export function readDataDirSetting(zooCfg: string): string {
   return readZooCfgValues(zooCfg).dataDir ?? loadZooCfg(zooCfg).storage.dataDir;
 }

@@ -9,7 +9,13 @@ import {
   MissingTxnsError,
   RecoveryError,
 } from "../../../src/storage/errors.ts";
-import { findRecoverableRange, loadPast, type Moment, type PastFiles, zxidAt } from "./look_back/past.ts";
+import {
+  findRecoverableRange,
+  findZxidAtTime,
+  loadPast,
+  type Moment,
+  type PastFiles,
+} from "./look_back/past.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { findStorage, noDataError } from "./server_storage.ts";
 import { newTree } from "../kit/new_tree.ts";
@@ -41,7 +47,7 @@ export async function loadMoment(dataDir: string | undefined, moment: string): P
   const zxid = moment === "now" ? Infinity : readZxid(moment);
   const timeMs = zxid === null ? await readTime(moment) : 0;
   const files = findPastFiles(await chooseData(dataDir));
-  return loadZxid(files, zxid ?? explainStorageErrors(files, () => zxidAt(files, timeMs)), moment);
+  return loadZxid(files, zxid ?? explainStorageErrors(files, () => findZxidAtTime(files, timeMs)), moment);
 }
 
 /**

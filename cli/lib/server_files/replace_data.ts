@@ -56,7 +56,7 @@ export interface GivenUp {
 
 /** @returns The txns that the old data had after `kept`; undefined if it had none. */
 export function findDiscardedTxns(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
-  const had = Math.max(...old.map(({ zxid, history }) => newestTxnBefore(zxid, history)));
+  const had = Math.max(...old.map(({ zxid, history }) => findLastRealTxn(zxid, history)));
   return had > kept ? formatZxidRange(kept, had) : undefined;
 }
 
@@ -64,9 +64,9 @@ export function findDiscardedTxns(kept: Zxid, old: readonly OldData[]): GivenUp 
  * @returns The zxid of the last real txn up to `zxid`. The first zxid of an operator's decision, such as a
  *   restore, is not a txn, so it maps to the last txn that the decision kept.
  */
-function newestTxnBefore(zxid: Zxid, history: History): Zxid {
+function findLastRealTxn(zxid: Zxid, history: History): Zxid {
   const decision = history.find((entry) => entry.decision?.begins === zxid)?.decision;
-  return decision === undefined || decision.from >= zxid ? zxid : newestTxnBefore(decision.from, history);
+  return decision === undefined || decision.from >= zxid ? zxid : findLastRealTxn(decision.from, history);
 }
 
 export function formatZxidRange(after: Zxid, upTo: Zxid): GivenUp {

@@ -1,4 +1,4 @@
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { findConnectionProblem } from "../kit/connect/connection_problem.ts";
 
@@ -14,7 +14,7 @@ export async function findRunningMembers({ ensemble, serverId }: ServerConfig): 
   const answers = others.flatMap(({ id, addresses }) =>
     addresses.map(async ({ host, electionPort }) => {
       const problem = await findConnectionProblem(host, electionPort, timeoutMs);
-      return problem === undefined ? [`server.${id} (${hostAndPort(host, electionPort)})`] : [];
+      return problem === undefined ? [`server.${id} (${formatHostAndPort(host, electionPort)})`] : [];
     })
   );
   return (await Promise.all(answers)).flat();

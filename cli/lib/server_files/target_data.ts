@@ -43,12 +43,12 @@ export interface TargetData {
  * @throws {CliError} `ZOON_SERVER` names servers whose data is not here.
  */
 export async function chooseData(named: string | undefined): Promise<string> {
-  if (named !== undefined) return chooseNode(named);
+  if (named !== undefined) return chooseNodeDataDir(named);
   if (namedDataDir === undefined && existsSync(singleDataDir)) return singleDataDir;
   const ensemble = await chooseEnsemble();
-  if (ensemble !== undefined) return chooseNode(ensemble);
+  if (ensemble !== undefined) return chooseNodeDataDir(ensemble);
   const servers = readServersVariable();
-  return servers === undefined ? findInstalledZooCfg() ?? singleDataDir : await findSingleServer(servers);
+  return servers === undefined ? findInstalledZooCfg() ?? singleDataDir : await findDefaultDataPath(servers);
 }
 
 /**
@@ -58,7 +58,7 @@ export async function chooseData(named: string | undefined): Promise<string> {
  */
 export async function chooseTargetData({ server, dataDir }: TargetFlags): Promise<TargetData> {
   if (dataDir !== undefined) {
-    const chosen = await chooseServers(chooseNode(dataDir), server);
+    const chosen = await chooseServers(chooseNodeDataDir(dataDir), server);
     const variable = readServersVariable();
     if (server === undefined && variable !== undefined && variable !== chosen.servers) {
       writeErr(
@@ -69,9 +69,9 @@ export async function chooseTargetData({ server, dataDir }: TargetFlags): Promis
   }
   const { servers, findEnsemble } = await chooseTarget({ server }, { isVerbose: true });
   const ensemble = await findEnsemble();
-  if (ensemble === undefined) return { servers, dataDir: await findSingleServer(servers) };
+  if (ensemble === undefined) return { servers, dataDir: await findDefaultDataPath(servers) };
   printEnsembleNotice(ensemble);
-  return { servers, dataDir: chooseNode(ensemble) };
+  return { servers, dataDir: chooseNodeDataDir(ensemble) };
 }
 
 /** Chooses the servers that belong to the given data directory. @param server The value of `-s`. */
@@ -99,7 +99,7 @@ async function chooseServers(dataDir: string, server: string | undefined): Promi
 }
 
 /** @returns The path itself, or for a local ensemble the data directory of the node that wrote last. */
-export function chooseNode(path: string): string {
+export function chooseNodeDataDir(path: string): string {
   if (!existsSync(join(path, layoutName))) return path;
   const logs = globSync("*/data/version-2/log.*", { cwd: path }).map((log) => join(path, log));
   const [newest] = logs.toSorted((one, other) => statSync(other).mtimeMs - statSync(one).mtimeMs);
@@ -107,7 +107,7 @@ export function chooseNode(path: string): string {
 }
 
 /** @returns ./zoon-data or the installed zoo.cfg. @throws {CliError} If these servers use neither. */
-async function findSingleServer(servers: string): Promise<string> {
+async function findDefaultDataPath(servers: string): Promise<string> {
   for (const path of [singleDataDir, findInstalledZooCfg()]) {
     if (path !== undefined && existsSync(path) && await isServedFrom(servers, path) === true) return path;
   }
@@ -122,7 +122,7 @@ async function findSingleServer(servers: string): Promise<string> {
  * @returns Undefined if that cannot be seen: the servers are elsewhere, or are another user's.
  */
 async function isServedFrom(servers: string, path: string): Promise<boolean | undefined> {
-  const addresses = await resolveAll(servers);
+  const addresses = await resolveServerAddresses(servers);
   const files = findStorage(path);
   const { configFile, storage } = files.config;
   const pid = findRunningServerPid(storage.dataDir);
@@ -130,7 +130,7 @@ async function isServedFrom(servers: string, path: string): Promise<boolean | un
   // Do not trust the zoo.cfg of a stopped standalone server: another server may now be using its port.
   if (configFile !== undefined && (isInUse || isMember(files))) {
     const lists = [false, true].flatMap((isTls) => readInstalledAddresses(configFile, isTls)?.all ?? []);
-    const listed = (await Promise.all(lists.map(resolveAll))).flat();
+    const listed = (await Promise.all(lists.map(resolveServerAddresses))).flat();
     if (addresses.some((one) => listed.some(({ host, port }) => host === one.host && port === one.port))) {
       return true;
     }
@@ -146,7 +146,7 @@ async function isServedFrom(servers: string, path: string): Promise<boolean | un
 const thisMachine = "localhost";
 
 /** @returns The numeric addresses of servers, with {@link thisMachine} for each address of this machine. */
-async function resolveAll(servers: string): Promise<ServerAddress[]> {
+async function resolveServerAddresses(servers: string): Promise<ServerAddress[]> {
   const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
   const named = await lookUpSrv(readConnectionString(servers).servers);
   const resolved = await Promise.all(named.map(async ({ host, port }) => {

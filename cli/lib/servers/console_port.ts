@@ -6,7 +6,7 @@ import {
   FourLetterSettings,
   fourLetterWords,
 } from "../../../src/admin/four_letter_words.ts";
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import type { Logger } from "../../../src/base/log.ts";
 import type { RunningServer } from "../../../src/io/serve.ts";
 import { openBuiltInConsole } from "../kit/built_in_console.ts";
@@ -33,7 +33,7 @@ export async function openConsolePort(
     throw wrongUsage("--console needs a port for clients without TLS: set clientPort");
   }
   const isAnywhere = server.address === undefined || server.address === "0.0.0.0" || server.address === "::";
-  const serverAddress = hostAndPort(isAnywhere ? loopback : server.address!, server.port);
+  const serverAddress = formatHostAndPort(isAnywhere ? loopback : server.address!, server.port);
   const console = await openBuiltInConsole({
     port,
     flags: [

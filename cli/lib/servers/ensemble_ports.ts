@@ -34,7 +34,7 @@ export async function findPorts(
   timeoutMs: number,
 ): Promise<EnsemblePorts> {
   const askAll = async (addresses: readonly ServerAddress[]) =>
-    (await Promise.all(addresses.map((each) => ask(each, tls, timeoutMs)))).filter((each) =>
+    (await Promise.all(addresses.map((each) => fetchSrvrAndConf(each, tls, timeoutMs)))).filter((each) =>
       each !== undefined
     );
   const named = await askAll(servers);
@@ -87,7 +87,7 @@ export function deduplicatePorts(ports: readonly ServerPort[]): ServerPort[] {
 }
 
 /** @returns Undefined if the server does not serve. */
-async function ask(
+async function fetchSrvrAndConf(
   address: ServerAddress,
   tls: TlsOptions | null,
   timeoutMs: number,

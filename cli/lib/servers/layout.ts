@@ -58,7 +58,7 @@ function computeNodePorts(basePort: number, index: number) {
 }
 
 /** @returns The console's port. It could collide only with the election port of a 100th node. */
-export function consolePortOf({ basePort }: Layout): number {
+export function computeConsolePort({ basePort }: Layout): number {
   return basePort + 3 * portStride - 1;
 }
 
@@ -67,7 +67,7 @@ export function hasDefaultPorts({ basePort }: Layout): boolean {
   return basePort === 2181;
 }
 
-export function votersOf({ nodes }: Layout): number {
+export function countLayoutVoters({ nodes }: Layout): number {
   return nodes.filter(({ role }) => role === "participant").length;
 }
 
@@ -81,7 +81,7 @@ export function connectionString(layout: Layout): string {
 
 /** @returns For example `3 servers and 1 observer`. */
 export function describeEnsembleSize(layout: Layout): string {
-  const voters = votersOf(layout);
+  const voters = countLayoutVoters(layout);
   const observers = layout.nodes.length - voters;
   const voting = formatCount(voters, "server");
   return observers === 0 ? voting : `${voting} and ${formatCount(observers, "observer")}`;

@@ -1,7 +1,7 @@
 /** Writes and edits the zoo.cfg of a node. The file is also valid for Apache ZooKeeper. */
 import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
 import { nodeHost } from "../kit/running_ensemble.ts";
-import { type Layout, type NodePlan, votersOf } from "./layout.ts";
+import { countLayoutVoters, type Layout, type NodePlan } from "./layout.ts";
 
 export type Setting = readonly [key: string, value: string];
 
@@ -55,7 +55,7 @@ export function newNodeConfig(
   settings: readonly Setting[],
 ): string {
   let text = `# Node ${node.id} of a local ensemble, made by "zoon ensemble". Edits stay until --fresh.\n`;
-  const voters = votersOf(layout);
+  const voters = countLayoutVoters(layout);
   const alone: readonly Setting[] = voters === 1 && layout.nodes.length > 1
     ? [["standaloneEnabled", "false"]]
     : [];

@@ -3,7 +3,7 @@
  * and no certificate. `zoon secure`, `doctor` and `status` all judge by this.
  */
 import { connect } from "node:net";
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { describeDialError, isRefused } from "../../../src/client/dial_problem.ts";
 import { makeDialOptions } from "../../../src/io/network/node_network.ts";
@@ -107,7 +107,7 @@ function tryConnection(
 
 /** @returns A name such as `the election port zk1:3888`. */
 export function describePort({ kind, host, port }: ServerPort): string {
-  return `the ${kind} port ${hostAndPort(host, port)}`;
+  return `the ${kind} port ${formatHostAndPort(host, port)}`;
 }
 
 /** @returns A sentence that says how an open port answers, and what the risk is. */

@@ -1,5 +1,5 @@
 import type { ServerMode } from "../../../src/admin/status_view.ts";
-import { hostAndPort, isLoopback, isNumeric } from "../../../src/base/host.ts";
+import { formatHostAndPort, isLoopback, isNumeric } from "../../../src/base/host.ts";
 import type { Logger } from "../../../src/base/log.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
@@ -233,5 +233,5 @@ function formatReadyLine(server: RunningServer, mode: string, config: ServerConf
 }
 
 function formatClientAddress({ address, port }: RunningServer): string | undefined {
-  return address === undefined || port === undefined ? undefined : hostAndPort(address, port);
+  return address === undefined || port === undefined ? undefined : formatHostAndPort(address, port);
 }

@@ -1,6 +1,6 @@
 /** The table of faults that a single server can have: each row gives a test, severity, cause and remedy. */
 import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.ts";
-import { describeSickness, hasFallenBehind, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
+import { describeSickness, getSicknessRemedy, hasFallenBehind } from "../../../src/admin/sickness_text.ts";
 import { describeDiskError } from "../kit/connect/diagnosis.ts";
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
 import { formatBytes, formatCount } from "../kit/text/quantities.ts";
@@ -59,7 +59,7 @@ const table: readonly Row[] = [
       sickness && {
         severity: sickness.cause === "port" || hasFallenBehind(sickness) ? "error" : "warning",
         seen: describeSickness(sickness),
-        advice: sicknessRemedy(sickness),
+        advice: getSicknessRemedy(sickness),
       },
   },
   {
@@ -101,7 +101,7 @@ const table: readonly Row[] = [
       return server.sickness?.cause === "disk" || recent <= slowFsyncMs ? undefined : {
         severity: "warning",
         seen: `its disk is slow: an fsync takes ${Math.round(recent)} ms`,
-        advice: sicknessRemedy({ cause: "disk" }),
+        advice: getSicknessRemedy({ cause: "disk" }),
       };
     },
   },
@@ -320,7 +320,7 @@ function describeFollowerFault(fault: FollowerFault): Fault {
   return {
     severity: "warning",
     seen: `${server} could not lead: its quorum port ${fault.blockedQuorumPort} accepts no connections`,
-    advice: sicknessRemedy({ cause: "port" }),
+    advice: getSicknessRemedy({ cause: "port" }),
   };
 }
 

@@ -13,7 +13,7 @@ export interface ServerRates {
 }
 
 /** @returns An empty object if the server restarted between the samples, or its statistics were reset. */
-export function ratesBetween(
+export function computeServerRates(
   before: ServerEvidence | undefined,
   now: ServerEvidence,
   seconds: number,
@@ -21,10 +21,10 @@ export function ratesBetween(
   if (before === undefined || (now.report?.received ?? 0) < (before.report?.received ?? 0)) return {};
   return {
     requestsPerSecond: computePerSecond(before.report?.received, now.report?.received, seconds),
-    readMs: meanBetween(before, now, ["readlatency"]),
-    writeMs: meanBetween(before, now, ["updatelatency"]),
-    latencyMs: meanBetween(before, now, ["readlatency", "updatelatency"]),
-    fsyncMs: meanBetween(before, now, ["fsynctime"]),
+    readMs: computeIntervalMean(before, now, ["readlatency"]),
+    writeMs: computeIntervalMean(before, now, ["updatelatency"]),
+    latencyMs: computeIntervalMean(before, now, ["readlatency", "updatelatency"]),
+    fsyncMs: computeIntervalMean(before, now, ["fsynctime"]),
   };
 }
 
@@ -39,7 +39,7 @@ export function computePerSecond(
 }
 
 /** Computes the mean of summary metrics between two readings. Apache's suffixes vary by metrics provider. */
-function meanBetween(
+function computeIntervalMean(
   before: ServerEvidence,
   now: ServerEvidence,
   names: readonly string[],

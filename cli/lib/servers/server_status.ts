@@ -1,5 +1,5 @@
 /** The state of a server, as `status`, `health` and the console name it. */
-import { describeSickness, sicknessRemedy } from "../../../src/admin/sickness_text.ts";
+import { describeSickness, getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
@@ -21,7 +21,7 @@ export function readMonitorReport({ report, figures }: ServerEvidence): MonitorR
 
 /** @returns A message with the cause of a server's sickness and the remedy. */
 export function explainSickness(sickness: SicknessStatus): string {
-  return `${describeSickness(sickness)}. Next: ${sicknessRemedy(sickness)}`;
+  return `${describeSickness(sickness)}. Next: ${getSicknessRemedy(sickness)}`;
 }
 
 export const frozenRemedy =

@@ -1,6 +1,6 @@
 import { ExitCode } from "../kit/errors.ts";
 import { writeErr, writeOut } from "../kit/output.ts";
-import { chooseStyler, isCursorTerminal } from "../kit/text/style.ts";
+import { chooseStyler, supportsCursorMovement } from "../kit/text/style.ts";
 import type { TableOptions } from "../kit/text/table.ts";
 
 /** The result of `status` and `ensemble`, which are commands of both `zoon` and its shell. */
@@ -18,7 +18,7 @@ export interface ServersAnswer {
 export function printAnswer({ text, json, isGood, problems = [] }: ServersAnswer, isJson: boolean): ExitCode {
   if (isJson) writeOut(`${JSON.stringify(json)}\n`);
   else {
-    const screen = isCursorTerminal();
+    const screen = supportsCursorMovement();
     writeOut(text({ paint: chooseStyler(screen), width: screen && process.stdout.columns || Infinity }));
     for (const problem of problems) writeErr(`zoon: ${problem}\n`);
   }

@@ -1,5 +1,5 @@
 import { DiskError } from "../../../src/base/disk.ts";
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import { ListenError } from "../../../src/base/network.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { findSettingsForPort } from "../../../src/config/named_ports.ts";
@@ -72,7 +72,7 @@ export function explainListenError(
   ownerOf: (port: number) => PortOwner | undefined = findPortOwner,
 ): string {
   const { host, port, purpose, remedy } = describePortPurpose(error, config);
-  const what = `cannot listen on ${hostAndPort(host === "" ? "0.0.0.0" : host, port)}${purpose}`;
+  const what = `cannot listen on ${formatHostAndPort(host === "" ? "0.0.0.0" : host, port)}${purpose}`;
   switch (error.code) {
     case "EADDRINUSE": {
       const settings = findSettingsForPort(config, port);

@@ -1,4 +1,4 @@
-import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
+import { getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { explainWaiting, readStatus, type ServerEvidence } from "./server_evidence.ts";
 import { deduplicateServers, readConnectionString } from "../kit/connect/server_addresses.ts";
 import {
@@ -27,7 +27,7 @@ export async function askStatus(
   voters?: readonly string[],
 ): Promise<ServersAnswer & { readonly nothingListens: boolean; readonly areAllLearners: boolean }> {
   const addresses = await deduplicateServers(readConnectionString(hosts).servers);
-  const servers = await askAll(addresses, timeoutMs);
+  const servers = await readAllStatuses(addresses, timeoutMs);
   const open = await findOpenPorts(addresses, servers, timeoutMs);
   return {
     text: ({ paint, width }) => formatStatus(servers, paint, width, voters) + formatOpenPorts(open ?? []),
@@ -55,7 +55,10 @@ async function findOpenPorts(
 }
 
 /** Queries all servers. Repeats if one was slow, as the others may have elected a leader meanwhile. */
-async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): Promise<ServerEvidence[]> {
+async function readAllStatuses(
+  addresses: readonly ServerAddress[],
+  timeoutMs: number,
+): Promise<ServerEvidence[]> {
   const beganMs = performance.now();
   const first = await Promise.all(addresses.map((each) => readStatus(each, timeoutMs)));
   if (performance.now() - beganMs < timeoutMs / 2) return first;
@@ -83,7 +86,7 @@ function statusToJson(servers: readonly ServerEvidence[]) {
         server,
         state: stateOf(status),
         problem: findServerProblem(status, servers) ?? undefined,
-        sickness: sickness && { ...sickness, next: sicknessRemedy(sickness) },
+        sickness: sickness && { ...sickness, next: getSicknessRemedy(sickness) },
         failedLookups,
         ...report,
         ...(monitor && { ...monitor, waiting: explainWaiting(status, servers) }),

@@ -1,5 +1,5 @@
 /** Explains why a server serves no clients, from its own `mntr` and the replies of the other servers. */
-import { sicknessRemedy } from "../../../src/admin/sickness_text.ts";
+import { getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 
 export interface Waiting {
@@ -57,7 +57,7 @@ export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered
   if (awaited === undefined) {
     const blocked = servers.find(({ sickness }) => sickness?.cause === "port");
     if (blocked?.sickness === undefined || !next.startsWith("wait")) return waiting;
-    const remedy = sicknessRemedy(blocked.sickness);
+    const remedy = getSicknessRemedy(blocked.sickness);
     return { ...waiting, next: `${blocked.server} says: ${blocked.sickness.reason}. So ${remedy}` };
   }
   const running = servers.filter(({ mode, waiting: other }) =>

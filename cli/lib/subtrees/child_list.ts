@@ -62,7 +62,7 @@ export class ChildList {
     { watch, withStats = false }: { readonly watch?: WatchListener; readonly withStats?: boolean } = {},
   ): Promise<ChildList> {
     const reply = watch !== undefined
-      ? await listByClient(client, path, watch)
+      ? await listViaClient(client, path, watch)
       : (withStats ? await listWithStats(client, path) : null) ?? await listRaw(client, path);
     const list = new ChildList(reply);
     if (list.length > 1) {
@@ -114,7 +114,7 @@ async function listRaw(client: ZooKeeper, path: string): Promise<JuteReader> {
   } catch (error) {
     // Fall back to the client: the list is too long for one reply, or the tree is being read from files.
     if (error instanceof MarshallingError || error instanceof UnimplementedError) {
-      return await listByClient(client, path);
+      return await listViaClient(client, path);
     }
     if (!(error instanceof ZkError)) throw error;
     const reason = error instanceof ConnectionLossError ? undefined : error.reason;
@@ -123,7 +123,7 @@ async function listRaw(client: ZooKeeper, path: string): Promise<JuteReader> {
 }
 
 /** Lists the children through the client, and encodes them as a reply. This takes more memory. */
-async function listByClient(client: ZooKeeper, path: string, watch?: WatchListener): Promise<JuteReader> {
+async function listViaClient(client: ZooKeeper, path: string, watch?: WatchListener): Promise<JuteReader> {
   const { children, stat } = await client.getChildren(path, watch && { watch });
   if (children.length > runLength) await pause();
   const reply = new JuteWriter(children.reduce((bytes, name) => bytes + 4 + name.length, 4 + statBytes));

@@ -35,7 +35,7 @@ export async function explainApply(
     reason,
     ...locked.map((path) => `locked  ${showPath(path)}`),
     ...extended.map((path) => `extra ACL entries  ${showPath(path)}`),
-    ...describeLeftAcls(error),
+    ...describeLeftoverAcls(error),
     describeState(error, context),
   ];
   const isUnknown = isMultiUnanswered || isOutcomeUnknown(error);
@@ -55,7 +55,7 @@ export async function describeRefusal(client: ZooKeeper, refusal: ZkError): Prom
   return `${showText(refusal.path ?? "The ensemble")}: ${race ?? refusal.reason}`;
 }
 
-function* describeLeftAcls({ state: { locked, extended } }: ApplyError): Generator<string> {
+function* describeLeftoverAcls({ state: { locked, extended } }: ApplyError): Generator<string> {
   if (locked.length > 0) {
     yield `${
       formatCount(locked.length, "znode")

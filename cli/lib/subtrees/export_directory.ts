@@ -78,7 +78,7 @@ export async function planDirectory(
     const names = new Set(znodes.map(({ relativePath }) => relativePath));
     const present = new Map(exists ? listEntries(directory, "", names, options.deleteOthers) : []);
     // An existing directory stays a directory, since it may hold hidden files such as `.gitkeep`.
-    const files = layOut(
+    const files = mapZnodesToFiles(
       root,
       znodes,
       (path) => parents.has(path) || present.get(path)?.isDirectory() === true,
@@ -174,7 +174,7 @@ export async function writeDirectory(
 }
 
 /** @returns The data of each file, and null for each directory. @throws {CliError} For a bad name. */
-function layOut(
+function mapZnodesToFiles(
   root: string,
   znodes: readonly ZnodeContent[],
   isDirectory: (relativePath: string) => boolean,

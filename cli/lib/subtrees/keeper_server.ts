@@ -30,9 +30,9 @@ const requestBody = new JuteWriter();
  * @returns How many znodes were deleted. Null: nothing was, and other requests will tell why.
  * @throws {ZkError} If the connection broke.
  */
-export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<number | null> {
+export async function deleteInOneRequest(client: ZooKeeper, path: string): Promise<number | null> {
   const serverPath = withChroot(client.chroot, path);
-  const below = await ask(
+  const below = await sendIfSupported(
     client,
     "get_children_recursive",
     OpCode.getChildrenRecursive,
@@ -41,7 +41,7 @@ export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<num
   const count = 1 + (below?.int() ?? limits.removedZnodesMax);
   if (count > limits.removedZnodesMax) return null;
   // The znode limit makes the removal fail if there are new znodes, or some that this session cannot see.
-  const reply = await ask(
+  const reply = await sendIfSupported(
     client,
     "remove_recursive",
     OpCode.removeRecursive,
@@ -58,7 +58,7 @@ export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<num
  */
 export function listWithStats(client: ZooKeeper, path: string): Promise<JuteReader | null> {
   const serverPath = withChroot(client.chroot, path);
-  return ask(
+  return sendIfSupported(
     client,
     "list_with_stat_and_data",
     OpCode.listWithStatAndData,
@@ -75,7 +75,7 @@ export async function hasKeeperFeatures(client: ZooKeeper): Promise<boolean> {
  * @returns The body of the reply; null if the server lacks the request, or refuses it.
  * @throws {ZkError} If the connection broke.
  */
-async function ask(
+async function sendIfSupported(
   client: ZooKeeper,
   feature: string,
   opCode: number,

@@ -136,7 +136,7 @@ export class LimitedParents {
   }
 
   /** @returns True if an interrupted run created an ancestor of the znode, and thus the znode too. */
-  isBelowUnfinished(path: string): Promise<boolean> {
+  hasUnfinishedAncestor(path: string): Promise<boolean> {
     const parent = parentPath(path);
     const known = this.#unfinished.get(parent) ?? this.#isUnfinished(parent);
     this.#unfinished.set(parent, known);
@@ -150,7 +150,7 @@ export class LimitedParents {
     } catch (error) {
       if (!(error instanceof NoAuthError)) throw error;
     }
-    return path !== "/" && await this.isBelowUnfinished(path);
+    return path !== "/" && await this.hasUnfinishedAncestor(path);
   }
 
   /**
@@ -159,10 +159,10 @@ export class LimitedParents {
    * @returns False if ACLs do not apply to it, as for the super user.
    */
   #logIn(): Promise<boolean> {
-    return this.#isLimited ??= this.#identify();
+    return this.#isLimited ??= this.#logInIfNeeded();
   }
 
-  async #identify(): Promise<boolean> {
+  async #logInIfNeeded(): Promise<boolean> {
     const logins = await this.#readLogins() ?? [];
     if (logins.some(({ scheme }) => scheme === "super")) return false;
     this.#hasOwnLogin = logins.length === 0;

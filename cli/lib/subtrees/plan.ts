@@ -93,7 +93,7 @@ export function placeAtTarget(target: string, znodes: readonly ZnodeContent[]): 
   }));
 }
 
-export function planCreate({ path, znode, isParent }: SourceZnode): Change {
+export function toCreateChange({ path, znode, isParent }: SourceZnode): Change {
   return { action: "create", path, znode, isParent };
 }
 
@@ -110,7 +110,7 @@ export function planCreation(
   deletes: readonly Change[] = [],
 ): Promise<Plan> {
   const sources = placeAtTarget(target, znodes);
-  const changes = sources.map(planCreate).concat(deletes);
+  const changes = sources.map(toCreateChange).concat(deletes);
   return completePlan(client, { changes, ...planCounters(sources, changes, new Map()) });
 }
 

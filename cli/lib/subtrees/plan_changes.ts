@@ -19,9 +19,9 @@ import {
   findWrittenAcl,
   placeAtTarget,
   type Plan,
-  planCreate,
   refuseAcl,
   type SourceZnode,
+  toCreateChange,
 } from "./plan.ts";
 import { formatShortList } from "./plan_text.ts";
 import { createReadBatches, type ReadBatches } from "./read_batches.ts";
@@ -148,7 +148,7 @@ class Planner {
     // A server that lags behind could show data that another client has replaced.
     if (this.#client.state !== "connectedReadOnly") await this.#client.sync(target);
     if (await this.#read(target, false) === null) {
-      return [...await this.#listMissingParents(), ...sources].map(planCreate);
+      return [...await this.#listMissingParents(), ...sources].map(toCreateChange);
     }
     if (existing === "refuse") throw createZkError(ErrorCode.nodeExists, { op: "create", path: target });
     const compared = new Array<Change[]>(sources.length);
@@ -234,9 +234,9 @@ class Planner {
         ...this.#closed.keys(),
       ].sort(),
       'These ACLs have an entry that lets nobody in. A digest needs the hash that "zoon shell digest" prints':
-        changes.filter((change) => !isRefused && findWrittenAcl(change).some(letsNobodyIn)).map(({ path }) =>
-          path
-        ),
+        changes.filter((change) => !isRefused && findWrittenAcl(change).some(isUnmatchableDigest)).map((
+          { path },
+        ) => path),
       ...Object.fromEntries([...byExposure].map(([kind, paths]) => [
         `Everybody can read the data of these znodes, since ${exposures[kind]}`,
         paths,
@@ -273,7 +273,7 @@ class Planner {
     const old = this.#childless.has(parentPath(path)) ? null : await this.#read(path, existing !== "keep");
     if (isParent && old !== null) this.#foundParents.set(path, old);
     if (isParent && pending === undefined && (old === null || old.children === 0)) this.#childless.add(path);
-    if (old === null) return [planCreate(source)];
+    if (old === null) return [toCreateChange(source)];
     this.#unmatchedChildren += old.refusal === undefined
       ? old.children - Number(path !== this.#target)
       : Infinity;
@@ -282,7 +282,7 @@ class Planner {
     }
     if (old.refusal !== undefined && existing !== "keep") {
       // An interrupted run wrote this znode, with an ACL that locks this client out.
-      if (await this.#parents.isBelowUnfinished(path)) return [{ action: "keep", path }];
+      if (await this.#parents.hasUnfinishedAncestor(path)) return [{ action: "keep", path }];
       // An import may overwrite a znode that it cannot read: it needs only the permission to write.
       if (this.#sparesForeign) throw old.refusal;
     }
@@ -395,7 +395,7 @@ class Planner {
     const listed = await listSubtree(this.#client, this.#target, { signal, onError }).catch(nullIfMissing);
     for (const path of closed) {
       if (this.#isSpared(path) || this.#isHidden(path) || this.#closed.has(path)) continue;
-      if (await this.#parents.isBelowUnfinished(path)) continue;
+      if (await this.#parents.hasUnfinishedAncestor(path)) continue;
       // Repeat the refused request, so that its error reaches the user.
       await this.#client.getChildren(path);
     }
@@ -464,7 +464,7 @@ function nullIfMissing(error: unknown): null {
   throw error;
 }
 
-function letsNobodyIn(entry: Acl): boolean {
+function isUnmatchableDigest(entry: Acl): boolean {
   return entry.scheme === "digest" && findViolatedIdSyntax(entry) === undefined &&
     findIdProblem(entry) !== undefined;
 }

@@ -26,7 +26,7 @@ const keptReasons = {
 /** @returns A line for each step, and the diff after each change of data. */
 export function* showSteps(steps: Iterable<Change | Counter>, options: ShowOptions): Generator<string> {
   for (const step of steps) {
-    const isExposed = isExposing(step, options.exposed);
+    const isExposed = exposesData(step, options.exposed);
     const details = listDetails(step, options.showsData, isExposed).filter((detail) => detail !== "");
     if (isExposed) details.push("(everybody can read it)");
     let text = `${[formatStep(step, "planned"), ...details].join("  ")}\n`;
@@ -39,7 +39,7 @@ export function* showSteps(steps: Iterable<Change | Counter>, options: ShowOptio
 }
 
 /** True if the step lets everybody read data that may be a secret. */
-export function isExposing({ action, path }: Change | Counter, exposed: Plan["exposed"]): boolean {
+export function exposesData({ action, path }: Change | Counter, exposed: Plan["exposed"]): boolean {
   return exposed?.has(path) === true && ["create", "setData", "setAcl"].includes(action);
 }
 
@@ -51,7 +51,7 @@ export function showDiff(step: Change | Counter, { showsData, exposed }: ShowOpt
   const isOpen = acl !== undefined && !isProtected(acl) && !isProtected(znode.acl);
   return showsData || isOpen
     ? diffData(data, znode.data)
-    : [diffSizes(data, znode.data, !isExposing(step, exposed))];
+    : [diffSizes(data, znode.data, !exposesData(step, exposed))];
 }
 
 function listDetails(step: Change | Counter, showsData: boolean, isExposed: boolean): string[] {

@@ -3,7 +3,7 @@ import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } f
 import { failure } from "../kit/errors.ts";
 import { formatZkError } from "../kit/error_text.ts";
 import { isReservedPath } from "../kit/explain_refusal.ts";
-import { deleteAtOnce } from "./keeper_server.ts";
+import { deleteInOneRequest } from "./keeper_server.ts";
 import { forEachPipelined, groupPaths } from "./subtree.ts";
 import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";
 import { groupDigits } from "../kit/text/quantities.ts";
@@ -43,7 +43,7 @@ export async function deleteSubtree(
   options: DeleteOptions,
 ): Promise<number> {
   const { batch = 1000, signal, onFound, onDeleted } = options;
-  const atOnce = options.batch === undefined ? await deleteAtOnce(client, root) : null;
+  const atOnce = options.batch === undefined ? await deleteInOneRequest(client, root) : null;
   if (atOnce !== null) return atOnce;
   let deleted = 0;
   for (let round = 1;; round++) {
@@ -60,7 +60,7 @@ export async function deleteSubtree(
     try {
       for await (const paths of listChildrenFirst(client, root, { signal, onFound: onListed })) {
         if (batch > 0) await deleteInBatches(client, paths, batch, signal, done);
-        else await deleteSingly(client, paths, signal, done);
+        else await deleteOneByOne(client, paths, signal, done);
       }
       return deleted;
     } catch (error) {
@@ -113,7 +113,7 @@ async function deleteInBatches(
   });
 }
 
-async function deleteSingly(
+async function deleteOneByOne(
   client: ZooKeeper,
   paths: readonly string[],
   signal: AbortSignal,

@@ -13,7 +13,7 @@
  */
 import { type Dirent, readdirSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
-import { pathProblem } from "../../../src/protocol/path.ts";
+import { findPathProblem } from "../../../src/protocol/path.ts";
 import { CliError, interrupted, wrongUsage } from "../kit/errors.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
 import { pause } from "../kit/pause.ts";
@@ -60,7 +60,7 @@ export async function readDirectory(directory: string, options: FileOptions): Pr
         continue;
       }
       file = join(directory, path);
-      const problem = pathProblem(`/${entry.name}`)?.replace(/ at \d+$/, "");
+      const problem = findPathProblem(`/${entry.name}`)?.replace(/ at \d+$/, "");
       if (problem !== undefined) throw new Error(`a znode cannot have this name (${problem}). Rename it`);
       const { real, type } = followEntry(entry, above);
       if (type.isDirectory() && entry.name !== dataFile) await read(path, [...above, real]);

@@ -25,7 +25,7 @@ import { openAcl } from "../../../mod.ts";
 import { decodeText, LineError } from "../../../src/base/text.ts";
 import { findClosestWord } from "../../../src/base/nearest.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
-import { pathProblem } from "../../../src/protocol/path.ts";
+import { findPathProblem } from "../../../src/protocol/path.ts";
 import { formatPerms, isOpenAcl, parseAclEntry } from "../kit/text/acl_text.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { findLineOfKeyPath, parseJson } from "../kit/text/json_lines.ts";
@@ -190,7 +190,7 @@ function readZnodes(root: unknown): ZnodeContent[] {
     });
     for (const [name, child] of Object.entries(znode.children ?? {})) {
       const childKeys = [...keys, "children", name];
-      if (name === "" || name.includes("/") || pathProblem(`/${name}`) !== null) {
+      if (name === "" || name.includes("/") || findPathProblem(`/${name}`) !== null) {
         throw new WrongValue(childKeys, `a znode cannot have the name ${JSON.stringify(name)}`);
       }
       waiting.push([`${relativePath}/${name}`, child, childKeys]);

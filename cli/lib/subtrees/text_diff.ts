@@ -62,7 +62,7 @@ function showLines(lines: readonly string[]): string[] {
   const partners = pairLines(lines);
   return lines.map((line, at) => {
     const [mark, text, partner] = [line[0], line.slice(1), partners.get(at)];
-    if (mark !== "-" && mark !== "+") return mark + showText(cutAround(text, 0, contextChars));
+    if (mark !== "-" && mark !== "+") return mark + showText(excerptWithContext(text, 0, contextChars));
     return mark + (partner === undefined ? escapeInvisible(text) : showChange(text, partner));
   });
 }
@@ -74,7 +74,7 @@ function showChange(text: string, partner: string): string {
   let end = text.length;
   const shift = partner.length - end;
   while (end > start && end + shift > start && text[end - 1] === partner[end + shift - 1]) end--;
-  const shown = escapeInvisible(cutAround(text, start, end));
+  const shown = escapeInvisible(excerptWithContext(text, start, end));
   return text.slice(start, end).includes("\t") ? shown.replaceAll("\t", "\\t") : shown;
 }
 
@@ -93,7 +93,7 @@ function pairLines(lines: readonly string[]): Map<number, string> {
 }
 
 /** @returns The text from `start` to `end`, with some context on both sides. */
-function cutAround(text: string, start: number, end: number): string {
+function excerptWithContext(text: string, start: number, end: number): string {
   if (text.length <= wholeChars) return text;
   const [from, to] = [Math.max(0, start - contextChars), end + contextChars];
   return `${from > 0 ? "…" : ""}${text.slice(from, to).toWellFormed()}${to < text.length ? "…" : ""}`;

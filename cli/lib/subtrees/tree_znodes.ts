@@ -1,4 +1,4 @@
-import { ownerKind, type OwnerRules, ttlMsOf } from "../../../src/protocol/create_mode.ts";
+import { classifyOwner, decodeTtlMs, type OwnerRules } from "../../../src/protocol/create_mode.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import type { ZnodeContent } from "./subtree.ts";
@@ -19,7 +19,7 @@ export function* listZnodes(tree: DataTree, path: string): Generator<ZnodeConten
     let lasting = 0;
     for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
       waiting.push(child);
-      if (ownerKind(store.ownerOf(child), ownerRules) !== "ephemeral") lasting++;
+      if (classifyOwner(store.ownerOf(child), ownerRules) !== "ephemeral") lasting++;
     }
     if (znode !== null) yield znode.sequence === lasting ? { ...znode, sequence: undefined } : znode;
   }
@@ -32,13 +32,13 @@ export function readZnodeContent(
   relativePath: string,
 ): ZnodeContent | null {
   const owner = store.ownerOf(ref);
-  const kind = ownerKind(owner, ownerRules);
+  const kind = classifyOwner(owner, ownerRules);
   if (kind === "ephemeral") return null;
   return {
     relativePath,
     data: store.copyDataOf(ref),
     acl: acls.get(store.aclKeyOf(ref)),
-    kind: kind === "ttl" ? { ttlMs: ttlMsOf(owner, ownerRules) } : kind,
+    kind: kind === "ttl" ? { ttlMs: decodeTtlMs(owner, ownerRules) } : kind,
     sequence: store.cversionOf(ref) || undefined,
   };
 }

@@ -3,7 +3,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { askOrExplain } from "../../lib/kit/connect/diagnosis.ts";
 import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
 import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { chooseStyler, isCursorTerminal, type Paint } from "../../lib/kit/text/style.ts";
+import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { checkFiles } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import { checkLog } from "../../lib/checks/log_checks.ts";
@@ -62,7 +62,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
   writeOut(
     json === true
       ? `${JSON.stringify({ findings })}\n`
-      : formatFindings(findings, chooseStyler(isCursorTerminal())),
+      : formatFindings(findings, chooseStyler(supportsCursorMovement())),
   );
   const worst = findings[0]?.severity ?? "note";
   return { note: 0, warning: 1, error: 2 }[worst];

@@ -1,5 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { createMillisecondsParser, parseDurationFlag, wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createMillisecondsParser, createWholeNumberParser, parseDurationFlag } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -26,7 +26,7 @@ export function defineTopCommand() {
           "2s",
         ),
     )
-    .option("-n, --count <n>", "exit after this many measurements", wholeNumberParser(1, 1_000_000_000))
+    .option("-n, --count <n>", "exit after this many measurements", createWholeNumberParser(1, 1_000_000_000))
     .option(
       "--timeout <time>",
       "timeout for each answer, in ms or with a unit such as 5s",

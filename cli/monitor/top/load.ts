@@ -1,6 +1,6 @@
 import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import { explainWaiting, type ServerEvidence } from "../../lib/servers/server_evidence.ts";
-import { computePerSecond, countLagTxns, ratesBetween } from "../../lib/servers/server_rates.ts";
+import { computePerSecond, computeServerRates, countLagTxns } from "../../lib/servers/server_rates.ts";
 import { formatWaitReason } from "../../lib/servers/waiting.ts";
 
 /**
@@ -70,8 +70,8 @@ export function computeEnsembleLoad(earlier: Measurement | undefined, now: Measu
   );
   return {
     writesPerSecond: computePerSecond(
-      parseZxidCounter(newestZxid(earlier?.servers ?? [])),
-      parseZxidCounter(newestZxid(now.servers)),
+      parseZxidCounter(findNewestZxid(earlier?.servers ?? [])),
+      parseZxidCounter(findNewestZxid(now.servers)),
       seconds,
     ),
     requestsPerSecond: rates.length === 0 ? undefined : rates.reduce((sum, each) => sum + each, 0),
@@ -90,7 +90,7 @@ function computeServerLoad(
   all: readonly ServerEvidence[],
 ): ServerLoad {
   const { server, report, problem, sickness, disk } = now;
-  const { latencyMs: _, ...rates } = ratesBetween(before, now, seconds);
+  const { latencyMs: _, ...rates } = computeServerRates(before, now, seconds);
   const waiting = explainWaiting(now, all);
   const watches = now.figures?.get("watch_count");
   return {
@@ -103,7 +103,7 @@ function computeServerLoad(
     connections: report?.connections,
     watches: watches === undefined ? undefined : Number(watches),
     znodes: report?.znodes,
-    lagTxns: countLagTxns(report?.zxid, newestZxid(all)),
+    lagTxns: countLagTxns(report?.zxid, findNewestZxid(all)),
     diskBytes: disk === undefined ? undefined : disk.snapshots + disk.log,
   };
 }
@@ -114,7 +114,7 @@ function describeServerState({ report, problem, isServing, figures }: ServerEvid
   return report?.mode ?? figures?.get("server_state") ?? "unknown";
 }
 
-function newestZxid(servers: readonly ServerEvidence[]): string | undefined {
+function findNewestZxid(servers: readonly ServerEvidence[]): string | undefined {
   const zxids = servers.flatMap(({ report }) => report?.zxid ?? []);
   return zxids.length === 0
     ? undefined

@@ -1,6 +1,6 @@
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { Paint } from "../../lib/kit/text/style.ts";
-import { type Column, cut, formatTableLines } from "../../lib/kit/text/table.ts";
+import { type Column, formatTableLines, truncateToWidth } from "../../lib/kit/text/table.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { explainSickness } from "../../lib/servers/server_status.ts";
@@ -41,13 +41,13 @@ export function formatLoadScreen(
     } writes/s  ` +
     `${formatCountOrDash(znodes)} znodes  ${formatCountOrDash(watches)} watches`;
   const lines = [
-    cut(head, width),
+    truncateToWidth(head, width),
     "",
-    ...formatTableLines(serverColumns, load.servers.map(serverRow), { width, paint }),
+    ...formatTableLines(serverColumns, load.servers.map(buildServerRow), { width, paint }),
     ...load.servers.flatMap(({ server, problem, sickness }) =>
       [problem, sickness && explainSickness(sickness)].filter((text) => text !== undefined)
         .flatMap((text) => wrapText(`${server}: ${showText(text)}`, width))
-    ).map((line) => cut(line, width)),
+    ).map((line) => truncateToWidth(line, width)),
   ];
   const room = rows - lines.length - 2;
   if (room < 1 || load.clients.length === 0) return lines.slice(0, rows);
@@ -63,7 +63,7 @@ export function formatLoadScreen(
   return [...lines, "", ...formatTableLines(clientColumns, clients, { width, paint })];
 }
 
-function serverRow(load: ServerLoad) {
+function buildServerRow(load: ServerLoad) {
   const isServing = load.znodes !== undefined;
   const times = [load.readMs, load.writeMs, load.fsyncMs];
   return [

@@ -5,7 +5,7 @@ import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts
 import { writeOut } from "../../lib/kit/output.ts";
 import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
-import { chooseStyler, isCursorTerminal } from "../../lib/kit/text/style.ts";
+import { chooseStyler, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { computeEnsembleLoad, type EnsembleLoad, type Measurement } from "./load.ts";
 import { formatLoadScreen } from "./load_text.ts";
 
@@ -36,7 +36,7 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
     const servers = await Promise.all(addresses.map((each) => examineServer(each, timeout, words)));
     return { atMs: performance.now(), servers };
   };
-  const isLive = json !== true && isCursorTerminal();
+  const isLive = json !== true && supportsCursorMovement();
   const times = count ?? (isLive || json === true ? Infinity : 1);
   const stopped = Promise.withResolvers<"stopped">();
   const pause = () => Promise.race([stopped.promise, Bun.sleep(Math.max(interval, shortestIntervalMs))]);

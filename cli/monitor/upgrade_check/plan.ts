@@ -5,7 +5,7 @@ import type { Finding } from "../../lib/servers/finding.ts";
 import { checkHealth } from "../../lib/checks/server_checks.ts";
 import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
 import type { ServerReport } from "../../lib/servers/server_report.ts";
-import { checkRunningTreeFit, describeNewTreeLimit } from "./tree_fit.ts";
+import { checkRunningTreeFitsLimit, describeNewTreeLimit } from "./tree_fit.ts";
 
 /** The result of the check: whether the upgrade can start, and in which order. */
 export interface UpgradePlan {
@@ -91,7 +91,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
       advice: "upgrade Apache's servers to one of those first",
     });
   }
-  obstacles.push(...checkFollowersSynced(servers), ...servers.flatMap(checkRunningTreeFit));
+  obstacles.push(...checkFollowersSynced(servers), ...servers.flatMap(checkRunningTreeFitsLimit));
   const order = servers.flatMap(({ server, report }) =>
     report === undefined || isThisBuild(report) ? [] : [{
       server,

@@ -19,7 +19,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
-import { checkTreeFit } from "./tree_fit.ts";
+import { checkTreeFitsLimit } from "./tree_fit.ts";
 
 /** Values of the flags of `zoon upgrade-check`. */
 export interface UpgradeCheckFlags {
@@ -92,7 +92,7 @@ function planForFiles(path: string): UpgradePlan {
     }
   }
   if (obstacles.length > 0) return { obstacles, order: [], changes };
-  if (servesObserversByPort(config)) {
+  if (isObserverMaster(config)) {
     const advice = `${observerMasterAdvice}. Then remove it here`;
     return {
       obstacles: [{ severity: "error", where: zooCfg, seen: "observerMasterPort is set", advice }],
@@ -126,7 +126,7 @@ function planForFiles(path: string): UpgradePlan {
     };
   }
   if (config.tree.bytesMax === undefined) {
-    obstacles.push(...checkTreeFit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax)));
+    obstacles.push(...checkTreeFitsLimit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax)));
   }
   return {
     obstacles,
@@ -141,7 +141,7 @@ function planForFiles(path: string): UpgradePlan {
  * True for a voter that observers may expect at its `observerMasterPort`. They need not be on the list of
  * members.
  */
-function servesObserversByPort({ settings, ensemble, serverId }: ServerConfig): boolean {
+function isObserverMaster({ settings, ensemble, serverId }: ServerConfig): boolean {
   const isVoter =
     ensemble?.membership.servers.some(({ id, observer }) => id === serverId && !observer) === true;
   return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;

@@ -1,5 +1,5 @@
 /** Checks that a tree is within this version's default of `maxTreeBytes`. */
-import { memoryShares } from "../../../src/base/memory_budget.ts";
+import { computeMemoryShares } from "../../../src/base/memory_budget.ts";
 import { znodeOverheadBytes } from "../../../src/tree/tree_bytes.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
@@ -12,13 +12,13 @@ const stepMib = 256;
 /** @returns The memory, in MiB, that a server needs for its default limit to allow this tree. */
 function computeRequiredMemoryMib(treeBytes: number): number {
   let mib = stepMib;
-  while (memoryShares(mib * mebibyte).tree < treeBytes) mib += stepMib;
+  while (computeMemoryShares(mib * mebibyte).tree < treeBytes) mib += stepMib;
   return mib;
 }
 
 /** @returns An error if the tree exceeds the default `maxTreeBytes` for this amount of memory. */
-export function checkTreeFit(where: string, treeBytes: number, memoryBytes: number): Finding[] {
-  const bytesMax = memoryShares(memoryBytes).tree;
+export function checkTreeFitsLimit(where: string, treeBytes: number, memoryBytes: number): Finding[] {
+  const bytesMax = computeMemoryShares(memoryBytes).tree;
   if (treeBytes <= bytesMax) return [];
   return [{
     severity: "error",
@@ -33,14 +33,14 @@ export function checkTreeFit(where: string, treeBytes: number, memoryBytes: numb
 }
 
 /** Zoon 0.3 does not report its memory, so derive it from the default limit: 95 % of (memory - 150 MiB). */
-export function checkRunningTreeFit({ server, report, figures }: ServerEvidence): Finding[] {
+export function checkRunningTreeFitsLimit({ server, report, figures }: ServerEvidence): Finding[] {
   const size = figures && parseTreeSize(figures);
   if (size === undefined || size.bytesMax === 0 || !report?.version.includes("-zoon-0.3.")) return [];
   const memoryBytes = Math.min(size.bytesMax / 0.95 + 150 * mebibyte, 4 * size.bytesMax);
   // A configured limit is usually a round number. The default derives from memory, which is in whole KiB.
   const isRound = size.bytesMax % 1024 === 0 || size.bytesMax % 1000 === 0;
   const isConfigured = isRound && (size.bytesMax / 0.95 + 2) % 1024 > 4;
-  return isConfigured ? [] : checkTreeFit(server, size.bytes, memoryBytes);
+  return isConfigured ? [] : checkTreeFitsLimit(server, size.bytes, memoryBytes);
 }
 
 /** @returns A note about a large tree on servers that report neither a limit nor their memory. */

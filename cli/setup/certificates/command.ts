@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { collect, wholeNumberParser } from "../../lib/kit/flags.ts";
+import { collect, createWholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Creates an authority in DIR (ca.pem, ca.key), and for each host and client a file with its key and
@@ -24,7 +24,11 @@ export function defineCertificatesCommand() {
     .argument("<dir>", "directory of the certificates")
     .argument("[hosts...]", "servers by host name or address")
     .option("--client <name>", "name of a client; may be repeated (default: client)", collect)
-    .option("--days <n>", "days until a new certificate expires (default: 365)", wholeNumberParser(1, 3650))
+    .option(
+      "--days <n>",
+      "days until a new certificate expires (default: 365)",
+      createWholeNumberParser(1, 3650),
+    )
     .option("--renew", "replace existing certificates")
     .option("--revoke <name>", "revoke the certificate of a client or host; may be repeated", collect)
     .addHelpText("after", more)

@@ -4,7 +4,7 @@ import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { getProgramName } from "../../lib/kit/self.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { chooseStyler, isCursorTerminal } from "../../lib/kit/text/style.ts";
+import { chooseStyler, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { formatTableLines } from "../../lib/kit/text/table.ts";
 import type { Owner } from "../../lib/server_files/authority.ts";
 import {
@@ -103,7 +103,7 @@ function formatCertificateReport(
         ? "signing certificates"
         : file.owner.hosts?.join(", ") ?? `client CN=${file.owner.name}`,
     ]),
-    { paint: chooseStyler(isCursorTerminal()) },
+    { paint: chooseStyler(supportsCursorMovement()) },
   );
   if (server !== undefined) {
     lines.push(

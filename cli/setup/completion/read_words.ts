@@ -43,17 +43,17 @@ export async function readWords(
       const option = command.options.find(({ short, long }) => [short, long, long?.slice(1)].includes(name));
       if (option === undefined) continue;
       const value = option.required ? attached ?? before[++at] : "true";
-      if (value === undefined) return { expected: expectValue(option), flags };
+      if (value === undefined) return { expected: findValueCompletions(option), flags };
       (flags[option.attributeName()] ??= []).push(value);
     }
   }
   if (command.name() === "shell" && (operands.length > 0 || !isFlag)) {
     return { expected: await expectInShell(operands, isFlag), flags };
   }
-  return { expected: isFlag ? listFlags(command) : expectOperand(command, operands.length), flags };
+  return { expected: isFlag ? listFlags(command) : findOperandCompletions(command, operands.length), flags };
 }
 
-function expectValue({ argChoices, flags }: Option): Expected {
+function findValueCompletions({ argChoices, flags }: Option): Expected {
   if (argChoices !== undefined) return offerWords(argChoices);
   return /<(?:hosts?|time|ms|n|port|credentials)\b/.test(flags) ? [] : "file";
 }
@@ -63,7 +63,7 @@ function listFlags(command: CommandUnknownOpts): Offer[] {
     .flatMap(({ long, description }) => long ? [{ word: long, about: description }] : []);
 }
 
-function expectOperand(command: CommandUnknownOpts, index: number): Expected {
+function findOperandCompletions(command: CommandUnknownOpts, index: number): Expected {
   const children = command.createHelp().visibleCommands(command).filter((each) =>
     command.commands.includes(each)
   );

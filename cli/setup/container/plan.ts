@@ -5,7 +5,11 @@ import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
-import { dataDirOf, readEnvFileVariable, readZooCfgValues } from "../../lib/server_files/installation.ts";
+import {
+  readDataDirSetting,
+  readEnvFileVariable,
+  readZooCfgValues,
+} from "../../lib/server_files/installation.ts";
 import { chooseConfig, chooseDataDirs, type DataDirs, findVolume, type Mounts } from "./layout.ts";
 import { VariableError, Variables } from "./variable_reader.ts";
 import { buildContainerFiles, type ContainerFiles } from "./variables.ts";
@@ -28,7 +32,7 @@ export interface Plan extends DataDirs {
 export function makePlan(namedFile: string | undefined): Plan {
   const { config: { zooCfg, isSupplied, ignored }, file, data, volume, files } = readVariables(namedFile);
   const { dataDir, dataLogDir } = isSupplied
-    ? { ...readZooCfgValues(zooCfg), dataDir: dataDirOf(zooCfg) }
+    ? { ...readZooCfgValues(zooCfg), dataDir: readDataDirSetting(zooCfg) }
     : data;
   const warnings = isSupplied
     ? ignored.map((path) => `${path} is ignored, since ${zooCfg} exists`)

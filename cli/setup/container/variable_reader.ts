@@ -63,7 +63,7 @@ export class Variables {
    * @throws {VariableError} If that file cannot be read, or the value is in quotes.
    */
   get(name: string): string | undefined {
-    const text = normalizeText(this.#values.get(name) || this.#fromFile(`${name}_FILE`)).trim();
+    const text = normalizeText(this.#values.get(name) || this.#readValueFromFile(`${name}_FILE`)).trim();
     this.#unread.delete(name);
     if (/^(["']).*\1$/s.test(text) && !isSecret(name)) {
       throw new VariableError(
@@ -93,7 +93,7 @@ export class Variables {
     return /^[yt1]/i.test(value);
   }
 
-  #fromFile(name: string): Uint8Array | string {
+  #readValueFromFile(name: string): Uint8Array | string {
     const path = this.#values.get(name) ?? "";
     this.#unread.delete(name);
     try {

@@ -114,19 +114,21 @@ export function buildContainerFiles(
   const hasPort = [...servers, ...extra].some((line) => /^server\.\d.*;/.test(line)) ||
     (port === undefined && variables.get("ZOOKEEPER_SECURE_CLIENT_PORT") !== undefined);
   const userKeys = new Set(
-    [...flagKeys, ...[...given, ...extra].map(keyOf)].map((key) => findKnownKey(key) ?? key),
+    [...flagKeys, ...[...given, ...extra].map(parseConfigKey)].map((key) => findKnownKey(key) ?? key),
   );
   const lines = [
     `dataDir=${dataDir}`,
     ...(dataLogDir === undefined ? [] : [`dataLogDir=${dataLogDir}`]),
     ...given,
     ...[...defaults, ...protection.defaults, ...(hasPort ? [] : [`clientPort=${port ?? 2181}`])]
-      .filter((line) => !userKeys.has(keyOf(line))),
+      .filter((line) => !userKeys.has(parseConfigKey(line))),
     ...servers,
     ...extra,
   ];
   const broken = lines.find((line) => line.includes("\n"));
-  if (broken !== undefined) throw new VariableError(keyOf(broken), "its value has more than one line");
+  if (broken !== undefined) {
+    throw new VariableError(parseConfigKey(broken), "its value has more than one line");
+  }
 
   const warnings: string[] = [];
   const level = variables.getFirstValue("ZOO_LOG_LEVEL", "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL")?.toUpperCase() ??
@@ -143,7 +145,7 @@ export function buildContainerFiles(
   return { zooCfg: `${lines.join("\n")}\n`, ...id, logins: protection.logins, logLevel, warnings };
 }
 
-function keyOf(line: string): string {
+function parseConfigKey(line: string): string {
   return line.split("=")[0];
 }
 

@@ -31,7 +31,7 @@ export function defineGuideCommand() {
  * @param words The arguments after `zoon help`. The first is not the name of a command.
  * @returns The arguments that run the command above; null if the words do not ask for the manual.
  */
-export function toGuideCall(words: readonly string[]): string[] | null {
+export function toGuideArguments(words: readonly string[]): string[] | null {
   if (words[0] === "guide") return ["help guide", ...words.slice(1)];
   return pageNames.includes(words[0]) ? ["help guide", ...words] : null;
 }

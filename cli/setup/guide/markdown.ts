@@ -38,7 +38,7 @@ export function extractText(content: Content): string {
 }
 
 /** @returns 1 to 6 for a heading; Infinity for another block. */
-function getLevel({ type }: Element): number {
+function getHeadingLevel({ type }: Element): number {
   return /^h\d$/.test(type) ? Number(type[1]) : Infinity;
 }
 
@@ -53,17 +53,19 @@ export function selectBlocks(blocks: readonly Element[], terms: readonly string[
     return wanted.every((term) => text.includes(term));
   };
   const findEnd = (start: number, level: number) => {
-    const end = blocks.findIndex((block, at) => at > start && getLevel(block) <= level);
+    const end = blocks.findIndex((block, at) => at > start && getHeadingLevel(block) <= level);
     return end < 0 ? blocks.length : end;
   };
-  const linked = blocks.findIndex((block) => getLevel(block) > 1 && block.props.id === wanted.join("-"));
-  if (linked >= 0) return blocks.slice(linked, findEnd(linked, getLevel(blocks[linked])));
+  const linked = blocks.findIndex((block) =>
+    getHeadingLevel(block) > 1 && block.props.id === wanted.join("-")
+  );
+  if (linked >= 0) return blocks.slice(linked, findEnd(linked, getHeadingLevel(blocks[linked])));
 
   const selected: Element[] = [];
   for (let start = 0, end = 0; start < blocks.length; start = end) {
     const heading = blocks[start];
-    const isWhole = getLevel(heading) > 1 && hasTerms(heading);
-    end = findEnd(start, isWhole ? getLevel(heading) : 6);
+    const isWhole = getHeadingLevel(heading) > 1 && hasTerms(heading);
+    end = findEnd(start, isWhole ? getHeadingLevel(heading) : 6);
     const body = blocks.slice(start + 1, end);
     const hasText = hasTerms(...body.filter(({ type }) => type !== "table"));
     const kept = isWhole

@@ -1,8 +1,8 @@
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { chooseStyler, isCursorTerminal, type Paint } from "../../lib/kit/text/style.ts";
-import { fitText, helpWidth, wrapText } from "../../lib/kit/text/wrap_text.ts";
+import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
+import { fitText, getHelpWidth, wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { extractText, listElements, listRows, parsePage, selectBlocks } from "./markdown.ts";
 import { guideCommand, PageRenderer } from "./page_renderer.ts";
 import type { Manual } from "./read_pages.ts";
@@ -16,10 +16,10 @@ const widthMax = 110;
 
 /** Prints a page of the manual, or the list of pages if no name is given. */
 export async function runGuide(name: string | undefined, terms: readonly string[]): Promise<void> {
-  const width = Math.min(helpWidth(), widthMax);
-  const paint = chooseStyler(isCursorTerminal());
+  const width = Math.min(getHelpWidth(), widthMax);
+  const paint = chooseStyler(supportsCursorMovement());
   const text = name === undefined ? renderContents(width, paint) : renderPage(name, terms, width, paint);
-  const isLong = isCursorTerminal() && text.split("\n").length > process.stdout.rows;
+  const isLong = supportsCursorMovement() && text.split("\n").length > process.stdout.rows;
   if (!isLong || !await showInPager(text)) writeOut(text);
 }
 
@@ -51,7 +51,7 @@ Examples:
  */
 export function renderPage(name: string, terms: readonly string[], width: number, paint: Paint): string {
   if (!Object.hasOwn(pages, name)) {
-    const advice = adviseOtherPages([name, ...terms]);
+    const advice = suggestOtherPages([name, ...terms]);
     throw wrongUsage(
       `the manual has no page ${quoteForShell(name)}. "${guideCommand}" lists the pages${advice}`,
     );
@@ -60,13 +60,13 @@ export function renderPage(name: string, terms: readonly string[], width: number
   const page = parsePage(pages[name]).filter(({ props }) => props.language !== "mermaid");
   const blocks = terms.length === 0 ? page : selectBlocks(page, terms);
   if (blocks.length === 0) {
-    throw failure(`the page ${name} does not contain "${terms.join(" ")}"${adviseOtherPages(terms)}`);
+    throw failure(`the page ${name} does not contain "${terms.join(" ")}"${suggestOtherPages(terms)}`);
   }
   return new PageRenderer(name, paint).render(blocks, width);
 }
 
 /** @returns A message suffix listing the commands for other pages that contain the terms; "" if none does. */
-function adviseOtherPages(terms: readonly string[]): string {
+function suggestOtherPages(terms: readonly string[]): string {
   const calls = Object.keys(pages).filter((name) => selectBlocks(parsePage(pages[name]), terms).length > 0)
     .map((name) => `\n  ${guideCommand} ${name} ${terms.map(quoteForShell).join(" ")}`);
   return calls.length === 0 ? "" : `. Found in:${calls.join("")}`;

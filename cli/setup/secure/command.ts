@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
@@ -31,9 +31,9 @@ export function defineSecureCommand() {
     .description("Switch a running ensemble to TLS without downtime.")
     .argument("<dir>", "directory of the certificates")
     .option("-s, --server <hosts>", "all servers: host:port,host:port…")
-    .option("--secure-port <port>", "client port for TLS", wholeNumberParser(1, 65_535), 2281)
+    .option("--secure-port <port>", "client port for TLS", createWholeNumberParser(1, 65_535), 2281)
     .option("--path <dir>", "where the certificates will be stored on the servers", "/etc/zookeeper")
-    .option("--step <n>", "begin with this step", wholeNumberParser(1, 3))
+    .option("--step <n>", "begin with this step", createWholeNumberParser(1, 3))
     .addHelpText("after", more)
     .action(async (directory, flags) => {
       const { runSecure } = await import("./run.ts");

@@ -10,12 +10,12 @@ import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 export interface Step {
   readonly title: string;
   /** @returns Instructions for editing zoo.cfg. @param file The server's own certificate. */
-  advice(file: string): readonly string[];
+  listInstructions(file: string): readonly string[];
   /**
    * @returns What the server still lacks; null if nothing. Undefined if that cannot be seen: then a restart
    *   counts as proof.
    */
-  lacks(server: ServerAddress): Promise<string | null | undefined>;
+  findMissingSetting(server: ServerAddress): Promise<string | null | undefined>;
 }
 
 const pollMs = 300;
@@ -77,7 +77,7 @@ export class RestartedServers {
       .sort((one, other) => Number(one.mode === "leader") - Number(other.mode === "leader"));
     for (const { server, mode } of leaderLast) {
       const name = formatServer(server);
-      if (await step.lacks(server) === null) {
+      if (await step.findMissingSetting(server) === null) {
         writeOut(`  ${name} is done\n`);
         continue;
       }
@@ -87,7 +87,7 @@ export class RestartedServers {
         writeOut(`  ${request}\n`);
         await restart.done;
         await this.#waitUntilAllServe();
-        const lack = await step.lacks(server);
+        const lack = await step.findMissingSetting(server);
         if (typeof lack !== "string") break;
         request = `${name} is back, but ${lack}. Correct its zoo.cfg, and restart it again …`;
       }

@@ -46,7 +46,9 @@ export async function runSecure(directory: string, flags: SecureFlags): Promise<
     writeOut(`\nStep ${at + 1} of ${steps.length}: ${step.title}\n`);
     for (const name of names) {
       const file = join(flags.path, basename(certificates.ofHosts.get(name) ?? `${name}.pem`));
-      writeOut(`\n  zoo.cfg of ${name}:\n${step.advice(file).map((line) => `    ${line}\n`).join("")}`);
+      writeOut(
+        `\n  zoo.cfg of ${name}:\n${step.listInstructions(file).map((line) => `    ${line}\n`).join("")}`,
+      );
     }
     writeOut("\n");
     await ensemble.restartEach(step);
@@ -72,7 +74,7 @@ async function findFirstStep(
   asked: number,
 ): Promise<number> {
   for (const [at, step] of steps.entries()) {
-    const lacks = await Promise.all(servers.map((server) => step.lacks(server)));
+    const lacks = await Promise.all(servers.map((server) => step.findMissingSetting(server)));
     if (lacks.some((lack) => at + 1 < asked ? typeof lack === "string" : lack !== null)) return at + 1;
   }
   return steps.length + 1;

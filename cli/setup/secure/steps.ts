@@ -18,7 +18,7 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
   return [
     {
       title: "each server understands TLS. Add these lines:",
-      advice: (file) => [
+      listInstructions: (file) => [
         `secureClientPort=${securePort}`,
         `ssl.keyStore.location=${file}`,
         `ssl.trustStore.location=${ca}`,
@@ -26,7 +26,7 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
         `ssl.quorum.keyStore.location=${file}`,
         `ssl.quorum.trustStore.location=${ca}`,
       ],
-      async lacks(server) {
+      async findMissingSetting(server) {
         const finding = parseSrvrAnswer(await ensemble.askSrvrOverTls(server));
         if (finding.kind === "unreachable") return `its port ${securePort}: ${finding.problem}`;
         const plain = (await tryPortsOf(server))
@@ -38,8 +38,8 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
     },
     {
       title: "the servers connect to each other by TLS. Add this line:",
-      advice: () => ["sslQuorum=true"],
-      async lacks(server) {
+      listInstructions: () => ["sslQuorum=true"],
+      async findMissingSetting(server) {
         const answer = await ensemble.askSrvrOverTls(server);
         const srvr = parsePairs(answer.kind === "text" ? answer.text : "", ": ");
         const dials = srvr.get(tlsLineNames.dialsByTls);
@@ -52,11 +52,11 @@ export function buildSteps(ensemble: RestartedServers, securePort: number, path:
     },
     {
       title: `the ports without TLS are closed. First move all clients to port ${securePort}. Then remove:`,
-      advice: () => [
+      listInstructions: () => [
         "portUnification=true",
         "clientPort=… and clientPortAddress=…, or what follows ; in the server.N lines",
       ],
-      async lacks(server) {
+      async findMissingSetting(server) {
         const open = (await tryPortsOf(server)).filter((port) => port.open !== undefined);
         return open.length === 0 ? null : `${describeOpenPort(open[0])}; ${adviseOnOpenPort(open[0])}`;
       },

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { wholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 import { scriptNames } from "./names.ts";
 
 const linksHelp = `
@@ -44,7 +44,7 @@ export function defineInitializeCommand() {
   return new Command("zk-server-initialize")
     .description("Create the data directories of a new server, as zkServer-initialize.sh does.")
     .option("--configfile <file>", "the server's zoo.cfg")
-    .option("--myid <n>", "the server's id in the ensemble", wholeNumberParser(0, 1e15 - 1))
+    .option("--myid <n>", "the server's id in the ensemble", createWholeNumberParser(0, 1e15 - 1))
     .option("--force", "delete existing data")
     .action(async (flags) => (await import("./initialize.ts")).initialize(flags));
 }

@@ -9,7 +9,11 @@ import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 import { lockDataDirs } from "../../../src/storage/data_lock.ts";
 import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
-import { configPath, dataDirOf, readZooCfgValues } from "../../lib/server_files/installation.ts";
+import {
+  readDataDirSetting,
+  readZooCfgValues,
+  resolveConfigPath,
+} from "../../lib/server_files/installation.ts";
 
 interface InitializeFlags {
   readonly configfile?: string;
@@ -23,9 +27,9 @@ interface InitializeFlags {
  *
  * @throws {CliError}
  */
-export function initialize({ configfile: zooCfg = configPath(), myid, force }: InitializeFlags): void {
+export function initialize({ configfile: zooCfg = resolveConfigPath(), myid, force }: InitializeFlags): void {
   if (!existsSync(zooCfg)) throw failure(`${zooCfg} does not exist: name the zoo.cfg with --configfile`);
-  const dataDir = dataDirOf(zooCfg);
+  const dataDir = readDataDirSetting(zooCfg);
   const directories = [...new Set([dataDir, readZooCfgValues(zooCfg).dataLogDir ?? dataDir])];
   const used = directories.filter((each) => existsSync(join(each, "version-2")));
   if (used.length > 0 && !force) {

@@ -27,7 +27,7 @@ import { generateScript, scriptHead } from "./script_text.ts";
 export function installLinks(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true });
-    const foreign = scriptNames.filter((name) => isForeign(join(directory, name)));
+    const foreign = scriptNames.filter((name) => isThirdPartyFile(join(directory, name)));
     if (foreign.length > 0) {
       throw failure(
         `${directory} has files that Zoon did not write. Move them elsewhere first: ${foreign.join(" ")}`,
@@ -67,7 +67,7 @@ function installSample(directory: string): string {
   return `${path} is a sample zoo.cfg`;
 }
 
-function isForeign(path: string): boolean {
+function isThirdPartyFile(path: string): boolean {
   const present = lstatSync(path, { throwIfNoEntry: false });
   if (present === undefined || present.isSymbolicLink()) return false;
   return !present.isFile() || !readFileSync(path, "utf8").startsWith(scriptHead);

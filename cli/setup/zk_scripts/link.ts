@@ -6,7 +6,7 @@ import { basename, dirname, resolve } from "node:path";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { flagVariables } from "../../lib/kit/connect/apache_client_settings.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
-import { configDirectory, readEnvFileVariable } from "../../lib/server_files/installation.ts";
+import { chooseConfigDirectory, readEnvFileVariable } from "../../lib/server_files/installation.ts";
 import { generateScript } from "./script_text.ts";
 
 /**
@@ -32,7 +32,7 @@ export function translateLinkInvocation(calledAs: string, words: readonly string
   const at = all.slice(0, isServer ? -1 : 1).indexOf("--config");
   const rest = at < 0 ? all : all.toSpliced(at, 2);
   env.ZOOBINDIR = resolve(dirname(link));
-  env.ZOOCFGDIR = (at >= 0 && all[at + 1]) || configDirectory(isServer ? rest[1] : undefined);
+  env.ZOOCFGDIR = (at >= 0 && all[at + 1]) || chooseConfigDirectory(isServer ? rest[1] : undefined);
   env[envFilesVariable] = "unread";
   // Only the client needs its JVM flags loaded here: a server reads them itself.
   for (const each of name === "zkCli.sh" ? flagVariables : ["ZOOCFG"]) {

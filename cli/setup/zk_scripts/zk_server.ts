@@ -10,7 +10,7 @@ import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { apacheVariables } from "../../../src/config/java_flags.ts";
 import type { KnownValues } from "../../../src/config/keys.ts";
 import { readStoreSettings } from "../../../src/config/tls_config.ts";
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import { normalizeText } from "../../../src/base/text.ts";
 import { getClientTls, readClientKey } from "../../lib/kit/connect/client_tls.ts";
 import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
@@ -22,13 +22,13 @@ import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
 import { findRunningServerPid } from "../../lib/server_files/data_user.ts";
 import {
-  configPath,
-  dataDirOf,
   findInstallationRoot,
   hasOwnConf,
   loadZooCfg,
+  readDataDirSetting,
   readEnvFileVariable,
   readZooCfgValues,
+  resolveConfigPath,
   toAbsolutePath,
 } from "../../lib/server_files/installation.ts";
 
@@ -48,12 +48,12 @@ export async function runZkServer(
   file: string | undefined,
 ): Promise<ExitCode> {
   if (action === "version") return printAndSucceed(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
-  const zooCfg = configPath(file);
+  const zooCfg = resolveConfigPath(file);
   writeErr(`Using config: ${zooCfg}\n`);
   switch (action) {
     case "start-foreground":
       if (process.platform !== "win32") {
-        process.execve?.(process.execPath, serverCommand(zooCfg), process.env as Record<string, string>);
+        process.execve?.(process.execPath, buildServerCommand(zooCfg), process.env as Record<string, string>);
       }
       await (await import("../../lib/servers/run_server.ts")).runServer(zooCfg, logging);
       return ExitCode.done;
@@ -67,7 +67,7 @@ export async function runZkServer(
       await stop(zooCfg);
       return await start(zooCfg);
     case "status":
-      return await status(zooCfg);
+      return await printStatus(zooCfg);
     case "print-cmd":
       return printAndSucceed(formatStartCommand(zooCfg));
     default:
@@ -77,7 +77,7 @@ export async function runZkServer(
 }
 
 /** Watchdogs look for Apache's main class in the list of processes. */
-function serverCommand(zooCfg: string): string[] {
+function buildServerCommand(zooCfg: string): string[] {
   return [
     ...getOwnCommand(),
     "server",
@@ -97,9 +97,9 @@ function formatStartCommand(zooCfg: string): string {
   return `${(flags.length === 0 ? command : ["env", ...variables, ...command]).join(" ")}\n`;
 }
 
-function pidFile(zooCfg: string): string {
+function resolvePidFilePath(zooCfg: string): string {
   return toAbsolutePath(
-    readEnvFileVariable("ZOOPIDFILE", zooCfg) ?? join(dataDirOf(zooCfg), "zookeeper_server.pid"),
+    readEnvFileVariable("ZOOPIDFILE", zooCfg) ?? join(readDataDirSetting(zooCfg), "zookeeper_server.pid"),
   );
 }
 
@@ -131,7 +131,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
         "Correct the path, or for a new server run zkServer-initialize.sh",
     );
   }
-  const path = pidFile(zooCfg);
+  const path = resolvePidFilePath(zooCfg);
   writeOut("Starting zookeeper ... ");
   const running = findRunningPid(path);
   if (running !== undefined) {
@@ -142,7 +142,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
   // Create the pid file before the server starts, so that "stop" can always find a running server.
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, "");
-  const child = spawn(process.execPath, serverCommand(zooCfg).slice(1), {
+  const child = spawn(process.execPath, buildServerCommand(zooCfg).slice(1), {
     env: process.env,
     detached: true,
     stdio: ["ignore", output, output],
@@ -191,7 +191,7 @@ function openLog(
 }
 
 async function stop(zooCfg: string): Promise<ExitCode> {
-  const path = pidFile(zooCfg);
+  const path = resolvePidFilePath(zooCfg);
   writeOut("Stopping zookeeper ... ");
   if (!existsSync(path)) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
   const pid = findRunningPid(path);
@@ -209,7 +209,7 @@ async function stop(zooCfg: string): Promise<ExitCode> {
   return printAndSucceed("STOPPED\n");
 }
 
-async function status(zooCfg: string): Promise<ExitCode> {
+async function printStatus(zooCfg: string): Promise<ExitCode> {
   const values = readZooCfgValues(zooCfg);
   const { listening: address, isSecure } = readInstalledAddresses(zooCfg, false) ??
     chooseClientPort(loadZooCfg(zooCfg));
@@ -227,7 +227,9 @@ async function status(zooCfg: string): Promise<ExitCode> {
   // Omit the server's own reason, since scripts search this output for "Mode", "leader" and "follower".
   const pid = values.dataDir === undefined ? undefined : findRunningServerPid(values.dataDir);
   const state = finding.kind === "looking"
-    ? `It is running, and waits for a quorum. For details: zoon status -s ${hostAndPort(host, address.port)}`
+    ? `It is running, and waits for a quorum. For details: zoon status -s ${
+      formatHostAndPort(host, address.port)
+    }`
     : pid === undefined
     ? "It is probably not running."
     : `It is running as process ${pid}, but does not answer. It may still be loading its data: see its log.`;

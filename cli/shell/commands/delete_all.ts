@@ -42,8 +42,9 @@ export const deleteAllCommand = defineCommand({
     for (const path of dropNestedPaths(paths)) {
       if (signal.aborted) throw interrupted();
       try {
-        const deleted =
-          await (isDry ? list(path, call.json, shell) : deleteOneSubtree(path, call.flags.batch, shell));
+        const deleted = await (isDry
+          ? printSubtreePaths(path, call.json, shell)
+          : deleteOneSubtree(path, call.flags.batch, shell));
         done.push({ path, deleted });
       } catch (error) {
         if (!(error instanceof NoNodeError)) throw error;
@@ -79,7 +80,7 @@ function deleteOneSubtree(path: string, batch: number | undefined, shell: Shell)
 }
 
 /** Prints the paths of a subtree, unless the result is JSON. @returns The number of paths. */
-async function list(root: string, isJson: boolean, shell: Shell): Promise<number> {
+async function printSubtreePaths(root: string, isJson: boolean, shell: Shell): Promise<number> {
   let count = 0;
   await shell.printAll(async function* () {
     for await (const batch of walk(shell.client, root, { signal: shell.signal })) {

@@ -34,7 +34,7 @@ export const editCommand = defineCommand({
     try {
       await writeFile(file, before, { mode: 0o600 });
       await shell.lendTerminal(() => runEditor(file));
-      const after = withoutAddedLineEnd(await readFile(file), before);
+      const after = stripAddedNewline(await readFile(file), before);
       if (after.equals(before)) return { text: "Nothing changed", json: () => ({ path, changed: false }) };
       const written = await client.setData(path, after, stat.version).catch((error) => {
         isKept = true;
@@ -56,7 +56,7 @@ export const editCommand = defineCommand({
 });
 
 /** Editors add a final newline, which would become part of a value such as a password or address. */
-function withoutAddedLineEnd(after: Buffer, before: Uint8Array): Buffer {
+function stripAddedNewline(after: Buffer, before: Uint8Array): Buffer {
   const [lineFeed, carriageReturn] = [10, 13];
   if (before.at(-1) === lineFeed || after.at(-1) !== lineFeed) return after;
   const isWindows = after.at(-2) === carriageReturn && before.at(-1) !== carriageReturn;

@@ -1,6 +1,6 @@
 import { type Answer, defineCommand, families, type ShellCommand } from "../shell_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { helpWidth, wrapIndented } from "../../lib/kit/text/wrap_text.ts";
+import { getHelpWidth, wrapIndented } from "../../lib/kit/text/wrap_text.ts";
 import { describeUnknownCommand, findCommand } from "../find_command.ts";
 import { formatCommandHelp } from "../help_text.ts";
 import { formatUsage } from "../parse_call.ts";
@@ -24,7 +24,7 @@ export const helpCommand = defineCommand({
     if (call.operands.length === 0) {
       return ({
         text: (shell.screen === null || call.flags.all ? formatFullHelp : formatShortHelp)(shell.commands)
-          .flatMap((line) => wrapIndented(line, helpWidth())).join("\n"),
+          .flatMap((line) => wrapIndented(line, getHelpWidth())).join("\n"),
         json: () => (shell.commands.map(helpToJson)),
       });
     }

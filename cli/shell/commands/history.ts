@@ -1,5 +1,5 @@
 import { defineCommand } from "../shell_command.ts";
-import { withoutSecret } from "../find_command.ts";
+import { redactSecret } from "../find_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 
 /** Number of lines that `history` prints, including the `history` command itself. */
@@ -18,7 +18,7 @@ export const historyCommand = defineCommand({
     const from = Math.max(0, shell.history.length - shownLines);
     const lines = shell.history.slice(from).map((line, at) => ({
       number: from + at,
-      line: withoutSecret(shell.commands, line),
+      line: redactSecret(shell.commands, line),
     }));
     return ({
       text: lines.map(({ number, line }) => `${number} - ${line}`).join("\n"),

@@ -165,7 +165,7 @@ async function makePlan(
   if (call.flags.delete && isReservedPath(withChroot(shell.client.chroot, path))) {
     throw wrongUsage(`${path} belongs to the servers, and --delete never touches it`);
   }
-  const plan = await compare(call, source, shell, more).catch((error: unknown) => {
+  const plan = await planAgainstTarget(call, source, shell, more).catch((error: unknown) => {
     throw error instanceof NodeExistsError ? alreadyExistsError(path) : error;
   });
   const reviewed = call.flags.plan;
@@ -177,7 +177,12 @@ async function makePlan(
   return plan;
 }
 
-function compare(call: ImportCall, source: Source, shell: Shell, more: Partial<PlanOptions>): Promise<Plan> {
+function planAgainstTarget(
+  call: ImportCall,
+  source: Source,
+  shell: Shell,
+  more: Partial<PlanOptions>,
+): Promise<Plan> {
   const { force, "if-different": ifDifferent, acls, "no-acls": noAcls } = call.flags;
   const progress = shell.progress();
   return planChanges(shell.client, call.text(0), source.znodes, {
@@ -243,7 +248,7 @@ async function planRemainingChanges(
   const allowed = new Set(unwritten.filter(({ path }) => path !== cause.cause.path).map(identify));
   if (allowed.size === unwritten.length) return null;
   // If this comparison fails, the original error is the more useful one to report.
-  const rest = await compare(call, source, shell, { existing: "update" }).catch(() => null);
+  const rest = await planAgainstTarget(call, source, shell, { existing: "update" }).catch(() => null);
   return rest?.changes.filter(isWrite).every((change) => allowed.has(identify(change))) ? rest : null;
 }
 
@@ -300,17 +305,18 @@ function describeSteps(call: ImportCall, steps: readonly Step[]) {
 async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise<Answer> {
   const { "exit-code": isQuestion, "show-data": showsData } = call.flags;
   const fail = async (error: unknown): Promise<never> => {
-    throw isQuestion ? toUnansweredError(await explainRefusal(error, shell.session.ready)) : error;
+    throw isQuestion ? withUnknownExitCode(await explainRefusal(error, shell.session.ready)) : error;
   };
   await shell.connect().catch(fail);
   printDryRunNotice(shell);
   const plan = await makePlan(call, source, shell, { isShown: true }).catch(fail);
   const refused = await findRefusal(plan, shell).catch(fail);
   if (refused === undefined) warnIfNotAtomic(plan, shell);
-  const [{ isExposing, showDiff, showSteps }, { formatPlanId, identifyPlan }] = await Promise.all([
-    loadPlanText(),
-    loadPlanId(),
-  ]);
+  const [{ exposesData: isExposing, showDiff, showSteps }, { formatPlanId, identifyPlan }] = await Promise
+    .all([
+      loadPlanText(),
+      loadPlanId(),
+    ]);
   const id = identifyPlan(plan);
   const options = { showsData, exposed: plan.exposed, paint: shell.screen?.paint };
   const drift = plan.changes.filter(isDrift);
@@ -352,7 +358,7 @@ async function findRefusal(plan: Plan, shell: Shell): Promise<string | undefined
 }
 
 /** With `--exit-code`, 1 means that something differs, so a failure needs another exit code. */
-function toUnansweredError(error: unknown): unknown {
+function withUnknownExitCode(error: unknown): unknown {
   const { exitCode, json: { code, path, message: sentence } } = describeFailure(error);
   if (exitCode !== ExitCode.failed || !(error instanceof CliError || error instanceof ZkError)) return error;
   const message = error instanceof CliError ? error.message : sentence;

@@ -47,7 +47,7 @@ export const lsCommand = defineCommand({
     const path = call.text(0);
     const { flags, json } = call;
     const watch = makeWatchListener(call, shell);
-    if (flags.recursive) return await listAll(path, watch, json, shell);
+    if (flags.recursive) return await listRecursively(path, watch, json, shell);
     const withStats = flags.long &&
       ((await shell.client.exists(path))?.numChildren ?? 0) <= childrenWithStatsMax;
     const children = await ChildList.read(shell.client, path, { watch, withStats });
@@ -102,7 +102,12 @@ function* walkDescendantPaths(batch: readonly Visited[]): Generator<string> {
   }
 }
 
-async function listAll(root: string, watch: WatchListener | undefined, isJson: boolean, shell: Shell) {
+async function listRecursively(
+  root: string,
+  watch: WatchListener | undefined,
+  isJson: boolean,
+  shell: Shell,
+) {
   const progress = shell.progress();
   const forbidden: string[] = [];
   const options: WalkOptions = {

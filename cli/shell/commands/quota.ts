@@ -122,7 +122,7 @@ export const delQuotaCommand = defineCommand({
     if (await client.exists(quotaLimitsPath(path)) === null) {
       return { text: `Quota does not exist for ${path}`, json: () => ({ path, existed: false }) };
     }
-    if (chosen.length === 0) await removeAll(client, path);
+    if (chosen.length === 0) await removeQuotaZnodes(client, path);
     else await removeLimit(client, path, chosen[0][1]);
     return { text: null, json: () => ({ path, existed: true }) } satisfies Answer;
   },
@@ -170,7 +170,7 @@ async function checkNoQuotaBelow(client: ZooKeeper, path: string, shell: Shell):
 
 /** @throws {CliError} If an ancestor has a quota. */
 async function checkNoQuotaAbove(client: ZooKeeper, path: string): Promise<void> {
-  const parents = ancestorsOf(path);
+  const parents = listAncestorPaths(path);
   const found = await Promise.all(parents.map((parent) => client.exists(quotaLimitsPath(parent))));
   const at = found.findIndex((stat) => stat !== null);
   if (at >= 0) {
@@ -198,7 +198,7 @@ async function writeLimit(
 }
 
 async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack): Promise<void> {
-  const nodes = ["", ...ancestorsOf(path), path].map((each) => `${quotaRoot}${each}`);
+  const nodes = ["", ...listAncestorPaths(path), path].map((each) => `${quotaRoot}${each}`);
   const missing = (await Promise.all(nodes.map((node) => client.exists(node))))
     .map((stat, at) => stat === null ? nodes[at] : null).filter((node) => node !== null);
   // The server starts counting when the limits znode is created, and writes the usage to the stats znode.
@@ -218,10 +218,10 @@ async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack):
 export async function moveQuota(shell: Shell, from: string, to: string): Promise<void> {
   const { client } = shell;
   const limits = await readRecord(client, quotaLimitsPath(from));
-  await removeAll(client, from);
+  await removeQuotaZnodes(client, from);
   await checkNoQuotaAbove(client, to);
   await checkNoQuotaBelow(client, to, shell);
-  if (await client.exists(quotaLimitsPath(to)) !== null) await removeAll(client, to);
+  if (await client.exists(quotaLimitsPath(to)) !== null) await removeQuotaZnodes(client, to);
   await createQuota(client, to, limits);
 }
 
@@ -232,7 +232,7 @@ async function removeLimit(client: ZooKeeper, path: string, key: QuotaKey): Prom
 }
 
 /** Deletes a quota's limits and stats znodes, then those parents that have no other quota below them. */
-async function removeAll(client: ZooKeeper, path: string): Promise<void> {
+async function removeQuotaZnodes(client: ZooKeeper, path: string): Promise<void> {
   const own = `${quotaRoot}${path}`;
   const multi = client.multi();
   for (const name of [limitsName, statsName]) {
@@ -274,7 +274,7 @@ async function readRecord(client: ZooKeeper, path: string): Promise<StatsTrack> 
 }
 
 /** @returns The znodes strictly between the root and `path`, topmost first. */
-function ancestorsOf(path: string): string[] {
+function listAncestorPaths(path: string): string[] {
   const parents: string[] = [];
   for (let at = path.indexOf("/", 1); at > 0; at = path.indexOf("/", at + 1)) parents.push(path.slice(0, at));
   return parents;

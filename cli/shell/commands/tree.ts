@@ -35,7 +35,7 @@ export const treeCommand = defineCommand({
     });
     const below = groupByParent(paths.slice(1));
     const lines = [showText(path)];
-    draw(path, "", below, lines);
+    drawBranches(path, "", below, lines);
     lines.push("", formatCount(paths.length, "znode"));
     return {
       text: lines.join("\n"),
@@ -65,11 +65,16 @@ function groupByParent(paths: readonly string[]): Map<string, string[]> {
   return below;
 }
 
-function draw(path: string, indent: string, below: ReadonlyMap<string, string[]>, lines: string[]): void {
+function drawBranches(
+  path: string,
+  indent: string,
+  below: ReadonlyMap<string, string[]>,
+  lines: string[],
+): void {
   const names = below.get(path)?.sort() ?? [];
   for (const [at, name] of names.entries()) {
     const isLast = at === names.length - 1;
     lines.push(`${indent}${isLast ? "└── " : "├── "}${showText(name)}`);
-    draw(childPath(path, name), `${indent}${isLast ? "    " : "│   "}`, below, lines);
+    drawBranches(childPath(path, name), `${indent}${isLast ? "    " : "│   "}`, below, lines);
   }
 }

@@ -9,10 +9,10 @@ import { showText } from "../../lib/kit/text/show.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import { lastCloseMs } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
-import { withoutSecret } from "../find_command.ts";
+import { redactSecret } from "../find_command.ts";
 import type { LineRunner } from "../line_runner.ts";
 import type { ShellOutput } from "../output.ts";
-import { currentScreen } from "../screen.ts";
+import { getStdoutScreen } from "../screen.ts";
 import { Interpreter } from "../script/interpreter.ts";
 import type { ShellOptions } from "../shell_options.ts";
 import { ShellSession } from "../shell_session.ts";
@@ -94,7 +94,7 @@ class Terminal implements ShellOutput {
     this.#shell = new ShellState(commandTable, this.#session, {
       source: "prompt",
       output: this,
-      screen: currentScreen(),
+      screen: getStdoutScreen(),
       showsProgress: isatty(2),
       json,
       isZkCli,
@@ -181,7 +181,7 @@ class Terminal implements ShellOutput {
 
   async #onLine(line: string): Promise<void> {
     this.#busy = true;
-    if (withoutSecret(commandTable, line) === line) this.#history.append(line);
+    if (redactSecret(commandTable, line) === line) this.#history.append(line);
     const { exitCode } = await this.#runner.runLine({ number: this.#shell.history.length, text: line });
     if (this.#endsInLine) this.print("\n");
     if (exitCode !== 0 && this.#stopsAtFailure && await this.#keys.drop()) {
@@ -277,14 +277,14 @@ class Terminal implements ShellOutput {
 
   #prompt(keepLine: boolean): void {
     if (this.#ended) return;
-    this.#readline.setPrompt(this.#keys.prompt ?? this.#usualPrompt());
+    this.#readline.setPrompt(this.#keys.prompt ?? this.#formatDefaultPrompt());
     this.#readline.prompt(keepLine);
   }
 
   /**
    * @returns Apache's prompt, with the place unless that is the root, and a star while a transaction is open.
    */
-  #usualPrompt(): string {
+  #formatDefaultPrompt(): string {
     const { servers, stateName } = this.#session;
     const { place, history } = this.#shell;
     const where = place === null || place === "/" ? "" : ` ${showText(place)}`;

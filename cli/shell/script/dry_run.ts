@@ -40,7 +40,7 @@ export class DryRunShell extends ShellState implements DryRun {
       throw failure("Not connected: an earlier line closes the session, and connect opens another");
     }
     if (command.dryRun === "runs") return await command.run!(call, this);
-    return this.#answer(command, call);
+    return this.#makePlaceholderAnswer(command, call);
   }
 
   /** Assumes that a failed `cd` went to the root, so that later relative paths are not reported too. */
@@ -49,7 +49,7 @@ export class DryRunShell extends ShellState implements DryRun {
   }
 
   override commit(steps: readonly Step[]): Promise<Answer[]> {
-    return Promise.resolve(steps.map(({ command, call }) => this.#answer(command, call)));
+    return Promise.resolve(steps.map(({ command, call }) => this.#makePlaceholderAnswer(command, call)));
   }
 
   /** Unlike `run`, this method is also called for the steps of a transaction. */
@@ -118,12 +118,12 @@ export class DryRunShell extends ShellState implements DryRun {
     this.warnings.push(`${problem}. The script fails here unless that changes while it runs`);
   }
 
-  #answer(command: ShellCommand, call: Call): Answer {
-    return { text: null, value: this.#placeholder(command, call) };
+  #makePlaceholderAnswer(command: ShellCommand, call: Call): Answer {
+    return { text: null, value: this.#makePlaceholder(command, call) };
   }
 
   /** Each result gets a unique placeholder, so that no two compare as equal. */
-  #placeholder({ keeps }: ShellCommand, call: Call): Kept {
+  #makePlaceholder({ keeps }: ShellCommand, call: Call): Kept {
     const unknown = `<value ${++this.#placeholders}>`;
     if (keeps !== "path") {
       return { data: unknown, stat: keeps === "data" ? null : undefined, isPending: true };

@@ -11,7 +11,7 @@ import { type Mistake, readLine, readWords, type Scope, type Statement } from ".
 import { OpenTransaction, StepError } from "./transaction.ts";
 import { Variables } from "./variables.ts";
 import { nounFor } from "../../lib/kit/text/quantities.ts";
-import { isLarge } from "../../lib/kit/connect/large_requests.ts";
+import { needsRaisedMaxBuffer } from "../../lib/kit/connect/large_requests.ts";
 
 export interface InterpreterOptions {
   /** The values of `--var`. */
@@ -75,7 +75,7 @@ export class Interpreter implements LineRunner {
     const statement = readLine(text, this.#variables.lookup, this.#scope(true));
     if (statement === null) return null;
     this.shell.history.push(text);
-    this.#variables.use(statement.words);
+    this.#variables.markVariablesUsed(statement.words);
     return statement;
   }
 
@@ -92,7 +92,7 @@ export class Interpreter implements LineRunner {
       outcome = this.#fail(statement, line, error);
     }
     await this.shell.host.output.keepUp();
-    if (!this.#isOutputNewlyLost()) return outcome;
+    if (!this.#reportOutputFailureOnce()) return outcome;
     return { exitCode: statement.command?.isQuestion === true ? ExitCode.unknown : 1, line };
   }
 
@@ -111,7 +111,7 @@ export class Interpreter implements LineRunner {
     if (call.flags.file !== undefined || command.sendsAtOnce?.(call, shell.isPipeline) !== true) {
       return null;
     }
-    if (isLarge(call.data?.length)) return null;
+    if (needsRaisedMaxBuffer(call.data?.length)) return null;
     const warned = (report: Report) => () => {
       this.#warn(statement, line);
       return report();
@@ -152,7 +152,7 @@ export class Interpreter implements LineRunner {
       this.shell.warn(describeFailure(error).message);
       return 1;
     }
-    return this.#isOutputNewlyLost() ? 1 : 0;
+    return this.#reportOutputFailureOnce() ? 1 : 0;
   }
 
   #scope(isLine: boolean): Scope {
@@ -276,7 +276,7 @@ export class Interpreter implements LineRunner {
   }
 
   /** Reports, only once, that results could not be written. @returns True if this call reported it. */
-  #isOutputNewlyLost(): boolean {
+  #reportOutputFailureOnce(): boolean {
     const { problem } = this.shell.host.output;
     if (problem === null || this.#hasToldOfOutput) return false;
     this.shell.warn(`zoon: ${problem}`);

@@ -1,6 +1,6 @@
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
-import { cut } from "../../lib/kit/text/table.ts";
-import { withoutSecret } from "../find_command.ts";
+import { truncateToWidth } from "../../lib/kit/text/table.ts";
+import { redactSecret } from "../find_command.ts";
 import type { Line, Outcome } from "../line_runner.ts";
 import type { Shell } from "../shell_command.ts";
 import type { Interpreter, Report } from "./interpreter.ts";
@@ -131,7 +131,9 @@ function formatLineLocation({ number }: Line, name: string | undefined): string 
 
 /** @returns Text such as `line 3 of a.zk: get /a`, without secrets. */
 function describeScriptLine({ commands }: Shell, line: Line, name: string | undefined): string {
-  return `${formatLineLocation(line, name)}: ${cut(withoutSecret(commands, line.text).trim(), 100)}`;
+  return `${formatLineLocation(line, name)}: ${
+    truncateToWidth(redactSecret(commands, line.text).trim(), 100)
+  }`;
 }
 
 /** Prints the results of pipelined lines, in order. */

@@ -64,7 +64,7 @@ export class Variables {
   }
 
   /** Marks the variables that occur in a line's words as used. */
-  use(words: readonly Word[]): void {
+  markVariablesUsed(words: readonly Word[]): void {
     if (this.#unused.size === 0) return;
     for (const { name } of words.flatMap(({ source }) => source.uses)) {
       this.#unused.delete(this.#entries.get(name));

@@ -55,8 +55,8 @@ export function findWordWarnings({ source }: Word, names: Iterable<string>): str
   const { quoted, unquoted, unset } = source;
   const isJson = /^(?:\{["}]|\[)/.test(unquoted);
   const others = [
-    firstWarning(isJson ? jsonRules : unquotedRules, withoutEscapes(unquoted)),
-    firstWarning(quotedRules, quoted.replace(/\\[\\"]/g, "_").replace(variables, "_")),
+    findFirstWarning(isJson ? jsonRules : unquotedRules, withoutEscapes(unquoted)),
+    findFirstWarning(quotedRules, quoted.replace(/\\[\\"]/g, "_").replace(variables, "_")),
     findUnintendedEscape(quoted),
   ];
   return [
@@ -70,7 +70,7 @@ function withoutEscapes(unquoted: string): string {
   return unquoted.replaceAll("\\\\", "\\_").replace(/^\\["']|\\[ \t]/g, "_").replace(variables, "_");
 }
 
-function firstWarning(rules: readonly Rule[], typed: string): string | undefined {
+function findFirstWarning(rules: readonly Rule[], typed: string): string | undefined {
   for (const [pattern, warning] of rules) {
     const found = pattern.exec(typed);
     if (found !== null) return warning(found[0]);

@@ -103,7 +103,7 @@ export const apacheCommands: ReadonlyMap<string, ApacheCommand> = new Map(Object
 ));
 
 /** @returns The usage text that Apache's shell prints for an unknown command. */
-export function apacheUsage(): string {
+export function formatApacheUsage(): string {
   const lines = Array.from(apacheCommands, ([name, { usage }]) => `\t${name} ${usage}`);
   return ["ZooKeeper -server host:port -client-configuration properties-file cmd args", ...lines].join("\n");
 }

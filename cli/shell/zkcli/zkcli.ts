@@ -15,7 +15,7 @@ import type { ShellState } from "../shell_state.ts";
 import { formatStat } from "../stat_text.ts";
 import { formatWatchEvent } from "../watch_text.ts";
 import { parseApacheCall, parseAsZoonCall, parseJavaInt, Uncaught } from "./apache_call.ts";
-import { type ApacheCommand, apacheCommands, apacheUsage } from "./apache_commands.ts";
+import { type ApacheCommand, apacheCommands, formatApacheUsage } from "./apache_commands.ts";
 import { splitAsApache } from "./apache_syntax.ts";
 
 const notFound = 127;
@@ -49,7 +49,7 @@ export class ZkCli implements LineRunner {
 
   /** Waits for the first connection. Failing to connect is an error only with `-waitforconnection`. */
   async start(): Promise<void> {
-    await this.#guard(null, () => this.#awaitConnection(this.shell.session.client()));
+    await this.#runAndReportErrors(null, () => this.#awaitConnection(this.shell.session.client()));
   }
 
   async runLine(line: Line): Promise<Outcome> {
@@ -66,13 +66,13 @@ export class ZkCli implements LineRunner {
     const apache = apacheCommands.get(name);
     const command = findCommand(shell.commands, name);
     if (command === null || (apache === undefined && !isExtension(command, name))) {
-      shell.warn(`${apacheUsage()}\nCommand not found: Command not found ${name}`);
+      shell.warn(`${formatApacheUsage()}\nCommand not found: Command not found ${name}`);
       this.exitCode = notFound;
     } else if (command.name === "quit") {
       await this.#close();
       shell.quit();
     } else {
-      await this.#guard(apache ?? null, async () => {
+      await this.#runAndReportErrors(apache ?? null, async () => {
         const isClosed = shell.session.closed && name !== "connect";
         if (!isClosed || withoutSession.includes(name)) await this.#run(command, apache, words);
         if (isClosed) shell.printLine("Not connected");
@@ -152,7 +152,7 @@ export class ZkCli implements LineRunner {
   }
 
   /** Runs `work`, prints its error if it fails, and sets the exit code. */
-  async #guard(apache: ApacheCommand | null, work: () => Promise<void>): Promise<void> {
+  async #runAndReportErrors(apache: ApacheCommand | null, work: () => Promise<void>): Promise<void> {
     const { shell } = this;
     try {
       await work();

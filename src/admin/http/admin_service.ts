@@ -91,7 +91,7 @@ export class AdminService {
     if (path === "/health") return done(makeTextReply(200, "ok\n"));
     if (path === "/ready") return status(undefined, (view) => done(answerReadiness(view)));
     if (path === "/metrics") {
-      if (method !== "GET" && method !== "HEAD") return done(methodNotAllowedReply("GET, HEAD"));
+      if (method !== "GET" && method !== "HEAD") return done(makeMethodNotAllowedReply("GET, HEAD"));
       return status("mntr", (view) => done(makeReply(200, prometheusType, formatPrometheus(view))));
     }
     const isCommand = path === commandPath || path.startsWith(`${commandPath}/`);
@@ -108,7 +108,7 @@ export class AdminService {
     const command = commandsByName.get(name);
     if (command === undefined) return done(makeCommandReply({}, name, `Unknown command: ${name}`));
     if (method !== "GET" && method !== "HEAD" && !(method === "POST" && command.changes)) {
-      return done(methodNotAllowedReply(command.changes ? "GET, HEAD, POST" : "GET, HEAD"));
+      return done(makeMethodNotAllowedReply(command.changes ? "GET, HEAD, POST" : "GET, HEAD"));
     }
     // Browsers send the origin of the page that makes a request. Only pages of this server may change
     // anything.
@@ -141,14 +141,14 @@ export class AdminService {
   }
 
   async #answerShedConnections(request: AdminRequest): Promise<AdminReply> {
-    if (request.method !== "POST") return methodNotAllowedReply("POST");
+    if (request.method !== "POST") return makeMethodNotAllowedReply("POST");
     const outcome = await shedConnections(this.#server.admin.shedding, readCaller(request), request.body);
     const { status, fields = {}, error = null } = outcome;
     return { ...makeCommandReply(fields, "shed_connections", error), status };
   }
 
   async #answerRestore(name: string, request: AdminRequest): Promise<AdminReply> {
-    if (request.method !== "POST") return methodNotAllowedReply("POST");
+    if (request.method !== "POST") return makeMethodNotAllowedReply("POST");
     const outcome = await this.#restore.run(this.#server.admin.restore, readCaller(request), request.body);
     const { status, zxid, error = null } = outcome;
     return { ...makeCommandReply(zxid === undefined ? {} : { last_zxid: zxid }, name, error), status };
@@ -189,7 +189,7 @@ function makeFileReply(command: string, { status, headers, error, stream }: File
   return { ...base, status, headers: { ...base.headers, ...headers } };
 }
 
-function methodNotAllowedReply(allowed: string): AdminReply {
+function makeMethodNotAllowedReply(allowed: string): AdminReply {
   return { status: 405, headers: { allow: allowed }, body: "" };
 }
 

@@ -19,7 +19,7 @@ export function conf(view: StatusView): string {
     `maxSessionTimeout=${config.maxSessionTimeoutMs}`,
     `clientPortListenBacklog=${config.listenBacklog}`,
     `serverId=${config.serverId ?? 0}`,
-    ...Object.entries(memberSettings(view)).map(([key, value]) => `${key}=${value}`),
+    ...Object.entries(collectMemberSettings(view)).map(([key, value]) => `${key}=${value}`),
     membership === undefined ? "" : `membership: \n${formatMembership(membership)}`,
   ];
   return lines.join("\n");
@@ -42,13 +42,13 @@ export function configuration({ view }: CommandContext): CommandFields {
     server_id: config.serverId ?? 0,
     client_port_listen_backlog: config.listenBacklog,
     ...Object.fromEntries(
-      Object.entries(memberSettings(view)).map(([key, value]) => [snakeCase(key), value]),
+      Object.entries(collectMemberSettings(view)).map(([key, value]) => [snakeCase(key), value]),
     ),
   };
 }
 
 /** @returns The extra settings that `conf` reports for an ensemble member, both as text and over HTTP. */
-function memberSettings({ config, ensemble }: StatusView): Record<string, number> {
+function collectMemberSettings({ config, ensemble }: StatusView): Record<string, number> {
   if (ensemble?.member === undefined) return {};
   const own = findMember(ensemble.member.membership, config.serverId!);
   return {

@@ -1,4 +1,4 @@
-import { hostAndPort } from "../../base/host.ts";
+import { formatHostAndPort } from "../../base/host.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { sessionIdToHex } from "../../protocol/session_id.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
@@ -53,7 +53,7 @@ export function formatLastOp({ lastOp }: ConnectionStatus): string {
 
 /** @returns `/127.0.0.1:44844`, like Java's socket addresses; IPv6 in brackets. */
 export function formatRemoteAddress({ remoteAddress, remotePort }: ConnectionStatus): string {
-  return `/${hostAndPort(remoteAddress, remotePort)}`;
+  return `/${formatHostAndPort(remoteAddress, remotePort)}`;
 }
 
 /**

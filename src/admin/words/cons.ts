@@ -1,4 +1,4 @@
-import { hostAndPort } from "../../base/host.ts";
+import { formatHostAndPort } from "../../base/host.ts";
 import type { CommandFields } from "../command.ts";
 import type { ConnectionStatus, StatusView } from "../status_view.ts";
 import { formatConnection, formatLastOp } from "./connection_text.ts";
@@ -22,7 +22,7 @@ export function makeConnectionFields(view: StatusView, isFull: boolean): Command
 
 function describeConnection(connection: ConnectionStatus, isFull: boolean): CommandFields {
   const brief = {
-    remote_socket_address: hostAndPort(connection.remoteAddress, connection.remotePort),
+    remote_socket_address: formatHostAndPort(connection.remoteAddress, connection.remotePort),
     interest_ops: connection.reading ? 1 : 0,
     outstanding_requests: connection.queued,
     packets_received: connection.received,

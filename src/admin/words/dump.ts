@@ -9,7 +9,7 @@ import { formatRemoteAddress } from "./connection_text.ts";
  * LeaderSessionTracker, LearnerSessionTracker).
  */
 export function* dump(view: StatusView): Iterable<string> {
-  yield `SessionTracker dump:\n${sessions(view)}`;
+  yield `SessionTracker dump:\n${formatSessions(view)}`;
   yield "ephemeral nodes dump:\n";
   yield* listEphemerals(view);
   yield `Connections dump:\nConnections ${
@@ -17,16 +17,16 @@ export function* dump(view: StatusView): Iterable<string> {
   }`;
 }
 
-function sessions(view: StatusView): string {
+function formatSessions(view: StatusView): string {
   const local = view.localSessionExpirySets();
   const localText = local === undefined ? "" : `Local Session ${formatExpirySets(local, sessionIdToHex)}`;
   // Only the leader knows when a global session expires.
-  if (view.mode !== "leader" && view.mode !== "standalone") return localText + globalSessions(view);
+  if (view.mode !== "leader" && view.mode !== "standalone") return localText + formatGlobalSessions(view);
   const globalText = `Session ${formatExpirySets(view.sessionExpirySets(), sessionIdToHex)}`;
   return local === undefined ? globalText : `${localText}Global ${globalText}`;
 }
 
-function globalSessions(view: StatusView): string {
+function formatGlobalSessions(view: StatusView): string {
   const all = [...view.globalSessions()].sort(([one], [other]) => one < other ? -1 : 1);
   let text = `Global Sessions(${all.length}):\n`;
   for (const [id, timeoutMs] of all) text += `${sessionIdToHex(id)}\t${timeoutMs}ms\n`;

@@ -1,12 +1,12 @@
 /** Four-letter words of ClickHouse Keeper. ClickHouse's table system.zookeeper_info uses some of them. */
-import { keeperApiVersion } from "../../protocol/keeper_features.ts";
+import { computeKeeperApiVersion } from "../../protocol/keeper_features.ts";
 import { epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { FourLetterSettings } from "../command.ts";
 import type { StatusView } from "../status_view.ts";
 
 /** @returns The reply to `apiv`: the data of /keeper/api_version. */
 export function apiv(view: StatusView): string {
-  return String(keeperApiVersion(view.keeperFeatures()));
+  return String(computeKeeperApiVersion(view.keeperFeatures()));
 }
 
 /** @returns The reply to `ftfl`: a line for each feature, with 1 if the server has it. */

@@ -9,7 +9,7 @@ import type { StatusView } from "../status_view.ts";
 import { formatConnection } from "./connection_text.ts";
 
 /** @returns The znode count as Apache reports it, with the root counted twice: as "" and as "/". */
-export function nodeCount(view: StatusView): number {
+export function countNodesLikeApache(view: StatusView): number {
   return view.znodeCount + 1;
 }
 
@@ -56,7 +56,7 @@ function formatSummary(view: StatusView): string {
     `Outstanding: ${view.outstandingRequests}`,
     `Zxid: 0x${zxidToHex(view.lastZxid)}`,
     `Mode: ${view.mode}`,
-    `Node count: ${nodeCount(view)}`,
+    `Node count: ${countNodesLikeApache(view)}`,
   ];
   if (view.mode === "leader") {
     lines.push(
@@ -95,7 +95,7 @@ export function serverStats(view: StatusView): CommandFields {
     },
     client_response: response,
     ...proposal,
-    node_count: nodeCount(view),
+    node_count: countNodesLikeApache(view),
     ...makeSicknessFields(view.sickness),
   };
 }

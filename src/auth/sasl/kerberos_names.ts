@@ -10,7 +10,7 @@ export type KerberosNames = Pick<KerberosConfig, "removesHost" | "removesRealm" 
  *
  * @param ownRealm The realm of this server.
  */
-export function userOfPrincipal(
+export function mapPrincipalToUser(
   principal: string,
   ownRealm: string,
   { removesHost, removesRealm, rules }: KerberosNames,

@@ -5,7 +5,7 @@ import type { AuthId } from "../../protocol/acl.ts";
 import { AuthProvider } from "../auth_provider.ts";
 import { clientRealm, DigestServer } from "../../protocol/sasl/digest_md5.ts";
 import { GssapiServer, type GssContext } from "../../protocol/sasl/gssapi.ts";
-import { type KerberosNames, userOfPrincipal } from "./kerberos_names.ts";
+import { type KerberosNames, mapPrincipalToUser } from "./kerberos_names.ts";
 
 /** The server's reply to one token of a login. */
 export type SaslStep =
@@ -51,7 +51,7 @@ export class SaslAuth extends AuthProvider {
       step: (token) => {
         const step = server.step(token);
         if (step.kind !== "done") return step;
-        const user = userOfPrincipal(step.principal, context.ownRealm ?? "", names);
+        const user = mapPrincipalToUser(step.principal, context.ownRealm ?? "", names);
         return { kind: "done", token: null, ids: this.#makeIds(user) };
       },
     };

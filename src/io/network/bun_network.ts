@@ -9,7 +9,7 @@ import {
   type SocketEvents,
   type TlsUse,
 } from "../../base/network.ts";
-import { hostAndPort } from "../../base/host.ts";
+import { formatHostAndPort } from "../../base/host.ts";
 import { type HostNames, noAddress } from "../../base/host_names.ts";
 import { chooseListenAddress, normalizeAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
@@ -164,7 +164,7 @@ function listenOn(
     });
   } catch (error) {
     const code = readErrorCode(error);
-    const where = hostAndPort(address, port);
+    const where = formatHostAndPort(address, port);
     throw new ListenError(code, `Cannot listen on ${where}: ${reasons.get(code) ?? code}`, {
       host: address,
       port,
@@ -193,7 +193,9 @@ export async function chooseBindAddress(host: string, port: number): Promise<str
   } catch {
     throw new ListenError(
       noAddress,
-      `Cannot listen on ${hostAndPort(host, port)}: the DNS lookup failed: ${systemNames.findProblem(host)}`,
+      `Cannot listen on ${formatHostAndPort(host, port)}: the DNS lookup failed: ${
+        systemNames.findProblem(host)
+      }`,
       { host, port },
     );
   }
@@ -219,7 +221,7 @@ function connectTo(
     };
     const fail = (why: string, cause?: unknown) => {
       disarm();
-      reject(new Error(`Cannot connect to ${hostAndPort(address, port)}: ${why}`, { cause }));
+      reject(new Error(`Cannot connect to ${formatHostAndPort(address, port)}: ${why}`, { cause }));
     };
     const giveUp = (why: string) => {
       late = true;

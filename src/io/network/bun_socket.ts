@@ -34,12 +34,12 @@ const peerEnded = new Deque<() => void>();
 const endsPerTurnMax = 500;
 
 /** Closes connections that the peer has ended, after a full event-loop turn, a limited number per turn. */
-function endSoon(): void {
+function scheduleCloseOfEndedConnections(): void {
   setImmediate(() => {
     const count = Math.min(peerEnded.length, endsPerTurnMax);
     setImmediate(() => {
       for (let left = count; left > 0; left--) peerEnded.shift()!();
-      if (peerEnded.length > 0) endSoon();
+      if (peerEnded.length > 0) scheduleCloseOfEndedConnections();
     });
   });
 }
@@ -212,7 +212,7 @@ export class BunSocket implements Socket, RawEvents {
     peerEnded.push(() => {
       if (this.#events?.answersLater !== true) this.end();
     });
-    if (peerEnded.length === 1) endSoon();
+    if (peerEnded.length === 1) scheduleCloseOfEndedConnections();
   }
 
   /** Bun has closed the connection. */

@@ -42,7 +42,9 @@ export const nodeDialer: Required<ClientNetwork> = {
         timer.cancel();
         socket.destroy();
         // For a name with several addresses, Node's own message does not give the reasons.
-        reject(error instanceof AggregateError ? new Error(error.errors.map(messageOf).join("; ")) : error);
+        reject(
+          error instanceof AggregateError ? new Error(error.errors.map(getErrorMessage).join("; ")) : error,
+        );
       };
       socket.on("error", fail);
       signal?.addEventListener("abort", () => fail(new Error("given up")), { once: true });
@@ -124,7 +126,7 @@ function findTrustProblem(socket: TLSSocket, anchors: readonly string[], host: s
       : Object.assign(new Error(`the server's certificate is not trusted: ${code}`), { code }));
 }
 
-function messageOf(error: unknown): string {
+function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 

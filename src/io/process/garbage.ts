@@ -26,7 +26,7 @@ export function limitGarbage({ memoryBytes, garbageBytesMax }: MemoryBudget): vo
   fromBytes = memoryBytes - garbageBytesMax;
   stepBytes = garbageBytesMax / 4;
   chunks.freeBytesMax = Math.min(stepBytes, 16 * 2 ** 20);
-  check();
+  checkMemoryUse();
 }
 
 /**
@@ -34,10 +34,10 @@ export function limitGarbage({ memoryBytes, garbageBytesMax }: MemoryBudget): vo
  * memory before any timer runs.
  */
 export function countTraffic(bytes: number): void {
-  if ((trafficBytesLeft -= bytes) < 0) check();
+  if ((trafficBytesLeft -= bytes) < 0) checkMemoryUse();
 }
 
-function check(): void {
+function checkMemoryUse(): void {
   const bytes = residentBytes();
   leastBytes = Math.min(leastBytes, bytes);
   let roomBytes = Math.max(fromBytes, leastBytes + stepBytes) - bytes;
@@ -48,7 +48,7 @@ function check(): void {
   roomBytes = Math.max(roomBytes, stepBytes);
   trafficBytesLeft = roomBytes / growthPerTrafficByte;
   clearTimeout(timer);
-  timer = setTimeout(check, roomBytes / growthPerMs).unref();
+  timer = setTimeout(checkMemoryUse, roomBytes / growthPerMs).unref();
 }
 
 function residentBytes(): number {

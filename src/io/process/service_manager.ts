@@ -18,7 +18,7 @@ export function openServiceManager(socketPath: string, logger: Logger): Notify {
   if (socketPath === "" || process.platform !== "linux") return () => {};
   // Bun has no Unix datagram sockets, so this calls the C library.
   const libc = openLibc();
-  if (libc === undefined) return notifyByProgram(logger);
+  if (libc === undefined) return createCommandNotifier(logger);
   const address = encodeAddress(socketPath);
   return (...lines) => {
     const message = new TextEncoder().encode(lines.join("\n"));
@@ -49,7 +49,7 @@ function openLibc() {
 }
 
 /** Runs `systemd-notify`, one call after the other. The unit needs `NotifyAccess=all` for that. */
-function notifyByProgram(logger: Logger): Notify {
+function createCommandNotifier(logger: Logger): Notify {
   let last = Promise.resolve();
   return (...lines) => {
     last = last.then(async () => {

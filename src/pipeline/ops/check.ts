@@ -1,7 +1,7 @@
 import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
-import { missingZnodeError } from "../keeper_znodes.ts";
+import { chooseMissingZnodeError } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import { skipPathAndFields } from "./_skim.ts";
 import { nextVersion } from "./set_data.ts";
@@ -17,7 +17,7 @@ export const check: WriteOp = {
     const expected = body.int();
     if (!isNamed || !path.isValid) return ErrorCode.badArguments;
     const znode = preparation.pending.find(path);
-    if (znode === null) return missingZnodeError(path);
+    if (znode === null) return chooseMissingZnodeError(path);
     if (!preparation.access.allows(znode.acl, Perms.read, preparation.authIds)) return ErrorCode.noAuth;
     if (expected !== -1 && expected !== znode.version) return ErrorCode.badVersion;
     path.write(preparation.txn);

@@ -1,13 +1,13 @@
 import { JuteError, type JuteReader } from "../../jute/reader.ts";
 import { decodeAcl, openAcl, Perms } from "../../protocol/acl.ts";
 import {
+  classifyOwner,
   CreateFlag,
+  encodeTtlOwner,
   isEphemeralFlag,
   isSequentialFlag,
   isTtlFlag,
-  ownerKind,
   ttlMsMax,
-  ttlOwner,
 } from "../../protocol/create_mode.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
@@ -15,7 +15,7 @@ import { containerOwner } from "../../protocol/session_id.ts";
 import { skipAcl, skipBuffer, skipOpenAcl } from "../../protocol/txn_fields.ts";
 import { createdVersion } from "../../protocol/txn_types.ts";
 import { sequenceEnd, sequenceNumbersLeft } from "../../protocol/sequence_counter.ts";
-import { isReserved, missingZnodeError } from "../keeper_znodes.ts";
+import { chooseMissingZnodeError, isReserved } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import type { Preparation } from "../preparation.ts";
 
@@ -26,13 +26,13 @@ type CreateCode =
   | typeof OpCode.createTTL;
 
 /** create: returns the path. */
-export const create = createOp(OpCode.create);
+export const create = makeCreateOp(OpCode.create);
 /** create2: returns path and Stat. */
-export const create2 = createOp(OpCode.create2);
+export const create2 = makeCreateOp(OpCode.create2);
 /** createContainer: creates a container and ignores the flags. Returns path and Stat. */
-export const createContainer = createOp(OpCode.createContainer);
+export const createContainer = makeCreateOp(OpCode.createContainer);
 /** createTTL: the request has a time to live in ms after the flags. Returns path and Stat. */
-export const createTTL = createOp(OpCode.createTTL);
+export const createTTL = makeCreateOp(OpCode.createTTL);
 
 /**
  * createIfNotExists: a create that also succeeds if the znode exists, and then changes nothing. Returns the
@@ -51,7 +51,7 @@ export const createIfNotExists: WriteOp = {
   },
 };
 
-function createOp(code: CreateCode): WriteOp {
+function makeCreateOp(code: CreateCode): WriteOp {
   return {
     kind: "write",
     code,
@@ -101,7 +101,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   if (typeof stored === "number") return stored;
 
   const parent = pending.findParent(path);
-  if (parent === null) return missingZnodeError(path);
+  if (parent === null) return chooseMissingZnodeError(path);
   if (!preparation.access.allows(parent.acl, Perms.create, preparation.authIds)) return ErrorCode.noAuth;
   const hasNumbers = sequenceNumbersLeft(parent.cversion) > 0;
   if (isSequentialFlag(flags)) {
@@ -111,7 +111,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   if (!path.isValid) return ErrorCode.badArguments;
   if (pending.find(path) !== null) return ErrorCode.nodeExists;
   if (isReserved(path)) return ErrorCode.badArguments;
-  if (ownerKind(parent.owner, preparation.settings.ownerRules) === "ephemeral") {
+  if (classifyOwner(parent.owner, preparation.settings.ownerRules) === "ephemeral") {
     return ErrorCode.noChildrenForEphemerals;
   }
   if (preparation.isInvalidQuota(body.bytes, dataStart, dataLength)) return ErrorCode.badArguments;
@@ -146,7 +146,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
 
 function chooseOwner(type: CreateCode, flags: number, ttlMs: number, preparation: Preparation): bigint {
   if (type === OpCode.createContainer) return containerOwner;
-  if (type === OpCode.createTTL) return ttlOwner(ttlMs);
+  if (type === OpCode.createTTL) return encodeTtlOwner(ttlMs);
   return isEphemeralFlag(flags) ? preparation.sessionId : 0n;
 }
 

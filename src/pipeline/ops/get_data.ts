@@ -2,7 +2,7 @@ import { hasPrefix } from "../../base/bytes.ts";
 import type { JuteReader } from "../../jute/reader.ts";
 import type { JuteWriter } from "../../jute/writer.ts";
 import { Perms } from "../../protocol/acl.ts";
-import { kindFolder, ownerKind, ttlMsOf } from "../../protocol/create_mode.ts";
+import { classifyOwner, decodeTtlMs, kindFolder } from "../../protocol/create_mode.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { emptyStat, encodeStat } from "../../protocol/stat.ts";
@@ -83,6 +83,6 @@ function readZnodeKind(
   const ref = store.find(bytes, start + kindFolder.length, length - kindFolder.length);
   if (ref === noZnode || !mayRead(context, ref, Perms.read)) return null;
   const owner = store.ownerOf(ref);
-  const kind = ownerKind(owner, store.ownerRules);
-  return textEncoder.encode(kind === "ttl" ? `ttl ${ttlMsOf(owner, store.ownerRules)}` : kind);
+  const kind = classifyOwner(owner, store.ownerRules);
+  return textEncoder.encode(kind === "ttl" ? `ttl ${decodeTtlMs(owner, store.ownerRules)}` : kind);
 }

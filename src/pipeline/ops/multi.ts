@@ -66,14 +66,14 @@ export const multi: WriteOp = {
       firstGrowingAt = position;
       parts.mark();
     }
-    if (treeLimit.refuses(preparation.sessionId)) {
+    if (treeLimit.shouldRefuse(preparation.sessionId)) {
       body.position = firstGrowingAt;
       readMultiHeader(body);
       preparation.path.read(body);
       abortMulti(preparation, preparation.refuseGrowth(), count - firstGrowing - 1);
     }
     parts.end();
-    pending.keep();
+    pending.commitMulti();
     preparation.txnType = OpCode.multi;
     return ErrorCode.ok;
   },

@@ -90,7 +90,7 @@ function collectSubtree(
   }
   if (error !== ErrorCode.ok) return error;
   // Add the descendants that pending txns create. Sorting by path length puts parents before children.
-  const changed = [...pending.changedZnodes()].filter((znode) => znode.isBelow(top));
+  const changed = [...pending.listChangedZnodes()].filter((znode) => znode.isBelow(top));
   if (changed.length === 0) return znodes;
   const known = new Set(znodes);
   changed.sort((one, other) => one.pathLength - other.pathLength).every((znode) =>

@@ -1,7 +1,7 @@
 import { decodeAcl, Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
-import { missingZnodeError } from "../keeper_znodes.ts";
+import { chooseMissingZnodeError } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import { nextVersion } from "./set_data.ts";
 
@@ -19,7 +19,7 @@ export const setACL: WriteOp = {
     const stored = preparation.access.resolveAcl(acl, preparation.authIds);
     if (typeof stored === "number") return stored;
     const znode = pending.find(path);
-    if (znode === null) return missingZnodeError(path);
+    if (znode === null) return chooseMissingZnodeError(path);
     if (!preparation.access.allows(znode.acl, Perms.admin, preparation.authIds)) return ErrorCode.noAuth;
     if (expected !== -1 && expected !== znode.aversion) return ErrorCode.badVersion;
 

@@ -2,7 +2,7 @@ import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { skipBuffer } from "../../protocol/txn_fields.ts";
-import { missingZnodeError } from "../keeper_znodes.ts";
+import { chooseMissingZnodeError } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import { skipPathAndFields } from "./_skim.ts";
 
@@ -24,7 +24,7 @@ export const setData: WriteOp = {
     if (!isNamed || path.length === 0) return ErrorCode.badArguments;
     const znode = pending.find(path);
     // The path is validated only if the znode is missing: the path of an existing znode is valid.
-    if (znode === null) return path.isValid ? missingZnodeError(path) : ErrorCode.badArguments;
+    if (znode === null) return path.isValid ? chooseMissingZnodeError(path) : ErrorCode.badArguments;
     if (!preparation.access.allows(znode.acl, Perms.write, preparation.authIds)) return ErrorCode.noAuth;
     if (preparation.isInvalidQuota(body.bytes, dataStart, dataLength)) return ErrorCode.badArguments;
     const growth = Math.max(dataLength, 0) - Math.max(znode.dataLength, 0);

@@ -61,7 +61,7 @@ export class DigestServer {
     this.#hasher = hasher;
     this.#realm = realm;
     this.#passwords = passwords;
-    this.#nonce = randomText(random);
+    this.#nonce = generateNonce(random);
   }
 
   /** Processes the client's next token. */
@@ -133,7 +133,7 @@ export class DigestClient implements LoginExchange {
     this.#realm = realm;
     this.#user = user;
     this.#password = password;
-    this.#cnonce = randomText(random);
+    this.#cnonce = generateNonce(random);
   }
 
   get description(): string {
@@ -244,7 +244,7 @@ function encodeLatin1OrUtf8(text: string): Uint8Array {
   return Uint8Array.from(text, (letter) => letter.charCodeAt(0));
 }
 
-function randomText(random: Random): string {
+function generateNonce(random: Random): string {
   const numbers = Uint32Array.from({ length: Math.ceil(nonceBytes / 4) }, () => random.uint32());
   return encodeBase64(new Uint8Array(numbers.buffer, 0, nonceBytes));
 }

@@ -88,7 +88,7 @@ export class IncomingElectionLink extends Opening {
     this.#port = port;
   }
 
-  giveUpAfter(clock: Clock, delayMs: number): void {
+  setHandshakeTimeout(clock: Clock, delayMs: number): void {
     this.setDeadline(clock, delayMs, () => this.#refuse(`no handshake within ${delayMs} ms`));
   }
 

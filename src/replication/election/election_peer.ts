@@ -66,13 +66,13 @@ export class ElectionPeer {
   }
 
   /** Resets the retry counters once the connection works, so that it is redialed at once if it breaks. */
-  onGoodLink(): void {
+  resetRetryCounters(): void {
     this.redials = 0;
     this.earlyCloses = 0;
   }
 
   /** Resets the silence timeout: the peer has answered, or no answer is expected any more. */
-  onHeard(): void {
+  resetSilenceTimeout(): void {
     this.setSilenceTimer(null);
     this.silentLink = null;
     this.#silences = 0;

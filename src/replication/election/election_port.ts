@@ -139,7 +139,7 @@ export class ElectionPort {
     for (const peer of this.#peers.values()) {
       peer.lastMessage = null;
       peer.setTimer(null);
-      peer.onHeard();
+      peer.resetSilenceTimeout();
       this.#forgetUnknown(peer);
     }
   }
@@ -151,7 +151,7 @@ export class ElectionPort {
     for (const incoming of this.#incoming) incoming.drop();
     for (const peer of this.#peers.values()) {
       peer.setTimer(null);
-      peer.onHeard();
+      peer.resetSilenceTimeout();
       peer.link?.drop();
       peer.link = null;
     }
@@ -167,7 +167,7 @@ export class ElectionPort {
         const from = `server ${handshake.sid ?? "without an id"} at ${socket.remoteAddress}`;
         return logins === undefined ? open() : logins.accept(socket, from, open);
       },
-      refused: (reason) => this.#warnClosed({ from: socket.remoteAddress, reason }),
+      refused: (reason) => this.#logClosedConnection({ from: socket.remoteAddress, reason }),
     });
     if (this.#closed) {
       socket.destroy();
@@ -180,7 +180,7 @@ export class ElectionPort {
       const [oldest] = this.#incoming;
       oldest.drop();
     }
-    incoming.giveUpAfter(this.#host.clock, this.#options.handshakeMs);
+    incoming.setHandshakeTimeout(this.#host.clock, this.#options.handshakeMs);
     return incoming;
   }
 
@@ -189,7 +189,10 @@ export class ElectionPort {
     const sid = given ?? this.#nextAnonymous--;
     const isSelf = sid === this.#options.self;
     if (isSelf) {
-      this.#warnClosed({ from: socket.remoteAddress, reason: `it claims this server's own id ${sid}` });
+      this.#logClosedConnection({
+        from: socket.remoteAddress,
+        reason: `it claims this server's own id ${sid}`,
+      });
     }
     const peer = isSelf ? undefined : this.#getOrAddPeer(sid);
     if (peer === undefined) {
@@ -284,13 +287,13 @@ export class ElectionPort {
     const link: ElectionLink = new ElectionLink(socket, bytesMax, {
       onMessage: (bytes) => {
         if (peer.link === link) {
-          peer.onHeard();
-          peer.onGoodLink();
+          peer.resetSilenceTimeout();
+          peer.resetRetryCounters();
         }
         this.#events.onMessage(peer.sid, bytes);
       },
       onBadLength: (length) =>
-        this.#warnClosed({ server: peer.sid, reason: `invalid message length ${length}` }),
+        this.#logClosedConnection({ server: peer.sid, reason: `invalid message length ${length}` }),
       onClose: () => {
         if (peer.link === link) this.#onBroken(peer);
       },
@@ -331,7 +334,7 @@ export class ElectionPort {
     peer.link = null;
     this.#host.log.debug("An election connection broke", { server: peer.sid });
     if (this.#host.clock.monotonicMs() - peer.linkedAtMs >= timeouts.electionPort.refusedMs) {
-      peer.onGoodLink();
+      peer.resetRetryCounters();
     } else if (peer.earlyCloses === earlyClosesMax) {
       this.#host.log.warn(
         "A server closes every election connection immediately: see its log for the reason",
@@ -375,7 +378,7 @@ export class ElectionPort {
     }
   }
 
-  #warnClosed(fields: Record<string, string | number>): void {
+  #logClosedConnection(fields: Record<string, string | number>): void {
     this.#log.warn("Closed an election connection", fields);
   }
 

@@ -41,8 +41,8 @@ export class LeaderFollowers {
   /** Sends a heartbeat at once. @returns True if the heartbeat carries a timeout. */
   sendHeartbeat(heartbeatTimeoutMs: number): boolean {
     // A heartbeat timeout is useless if the followers that time out must then wait for one that does not.
-    const quick = this.#voters(LearnerFeature.heartbeats);
-    const hasTimeout = this.#isQuorum(quick) || this.#voters(null).length === quick.length;
+    const quick = this.#listSyncedVoters(LearnerFeature.heartbeats);
+    const hasTimeout = this.#isQuorum(quick) || this.#listSyncedVoters(null).length === quick.length;
     for (const learner of this.#options.learners()) {
       if (learner.has(LearnerFeature.heartbeats)) {
         learner.link.sendNow(PacketType.heartbeat, hasTimeout ? heartbeatTimeoutMs : noTimeout);
@@ -53,12 +53,12 @@ export class LeaderFollowers {
 
   get all(): Follower[] {
     const { self, role, quorums, mayLead, host: { turn } } = this.#options;
-    const voters = this.#voters(LearnerFeature.handOver).filter(({ progress }) =>
+    const voters = this.#listSyncedVoters(LearnerFeature.handOver).filter(({ progress }) =>
       turn.nowMs - progress.heardMs <= progress.heartbeatTimeoutMs
     );
     const isPossible = quorums().length === 1 && this.#isQuorum(voters, self);
     const quickestMs = Math.min(...voters.map(({ progress }) => progress.ackLatencyMs(turn.nowMs)));
-    return this.#voters(null).map((learner) => {
+    return this.#listSyncedVoters(null).map((learner) => {
       const { serverId: id, isSick, heardMs } = learner.progress;
       const keepsUp = learner.progress.ackLatencyMs(turn.nowMs) <= quickestMs + timeouts.handOver.lagMs;
       return {
@@ -78,7 +78,7 @@ export class LeaderFollowers {
    * are left out.
    */
   findLateAcks(nowMs: number): Map<ServerId, number> {
-    const lags = this.#voters(null).filter(({ progress }) => !progress.isSick)
+    const lags = this.#listSyncedVoters(null).filter(({ progress }) => !progress.isSick)
       .map(({ progress }) => [progress.serverId, progress.ackLagMs(nowMs)] as const);
     return new Map(lags.filter(([, ms]) => ms >= timeouts.health.lateAckMs));
   }
@@ -98,11 +98,12 @@ export class LeaderFollowers {
     const { role } = this.#options;
     const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>
       serverId === follower && Math.max(syncedUpTo, role.ackedBy(serverId)) >= role.lastSent;
-    return [...role.unapplied()].length === 0 && (follower === null || this.#voters(null).some(hasAll));
+    return [...role.listUnapplied()].length === 0 &&
+      (follower === null || this.#listSyncedVoters(null).some(hasAll));
   }
 
   /** Tells one learner, or all, which server leads next. They then disconnect. */
-  nameLeader(leader: ServerId, to: ServerId | "all"): void {
+  announceNextLeader(leader: ServerId, to: ServerId | "all"): void {
     for (const { link, progress } of this.#takingHandOvers) {
       if (to === "all" || to === progress.serverId) link.send(PacketType.handOver, leader, null);
     }
@@ -117,7 +118,7 @@ export class LeaderFollowers {
   }
 
   /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */
-  #voters(feature: number | null): LearnerLink[] {
+  #listSyncedVoters(feature: number | null): LearnerLink[] {
     return [...this.#options.learners()].filter((learner) => {
       const { phase, isObserver, serverId } = learner.progress;
       return phase === "broadcast" && !isObserver && votesInAny(this.#options.quorums(), serverId) &&

@@ -237,12 +237,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     }
   }
 
-  onIntroduced(learner: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void {
+  onLearnerInfo(learner: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void {
     const { link, progress } = learner;
     this.#sendEarlyHeartbeat(learner);
     const { serverId, isObserver, acceptedEpoch } = info;
     const { logger, trace, host } = this.#options;
-    logger[this.#logLevelOf(serverId)]("Learner connected", {
+    logger[this.#chooseLogLevel(serverId)]("Learner connected", {
       server: serverId,
       role: isObserver ? "observer" : "follower",
       address: link.address,
@@ -275,7 +275,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#options.trace?.({ kind: "learnerLeft", peer: progress.serverId, link: progress.link });
     if (!this.hasEnded) this.#protocol.onClosed(progress);
     const { serverId, phase } = progress;
-    const level = this.#logLevelOf(serverId);
+    const level = this.#chooseLogLevel(serverId);
     if (phase === "synced" || phase === "broadcast") this.#refused.delete(serverId);
     else if (this.#refused.size < refusedMax) this.#refused.add(serverId);
     this.#options.logger[level]("Learner disconnected", { server: serverId, reason });
@@ -413,7 +413,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       (vote.peerEpoch === this.epoch && vote.zxid <= (this.role?.lastProposed ?? this.#lastZxid));
   }
 
-  #logLevelOf(server: ServerId): "info" | "debug" {
+  #chooseLogLevel(server: ServerId): "info" | "debug" {
     return this.#refused.has(server) ? "debug" : "info";
   }
 

@@ -137,7 +137,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /**
    * Proposals that are sent and not applied, oldest first. Those up to {@link lastCommitted} are committed.
    */
-  *unapplied(): Iterable<Proposal> {
+  *listUnapplied(): Iterable<Proposal> {
     const count = this.#proposals.length - this.#batchCount;
     for (let index = 0; index < count; index++) yield this.#proposals.at(index)!;
   }
@@ -203,7 +203,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /** Proposes the session of a learner's client. */
-  createForwarded(sessionId: SessionId, timeoutMs: number, from: unknown): void {
+  createForwardedSession(sessionId: SessionId, timeoutMs: number, from: unknown): void {
     const { host, preparation } = this.#options;
     if (this.#isEnding()) return;
     if (this.#isRollingBack) {
@@ -228,11 +228,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   closeSession(session: Session): boolean {
-    return this.#proposeOwn(closeSession, session.id, noBody, session);
+    return this.#proposeInternalWrite(closeSession, session.id, noBody, session);
   }
 
   submitInternalWrite(op: WriteOp, body: JuteReader): boolean {
-    return this.#proposeOwn(op, 0n, body, null);
+    return this.#proposeInternalWrite(op, 0n, body, null);
   }
 
   /** Proposes an error txn without a session. It changes nothing, and its acks show which disks work. */
@@ -472,7 +472,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#propose(new Proposal(preparation, connection, null, null, session, host.turn.nowMs, from));
   }
 
-  #proposeOwn(op: WriteOp, sessionId: SessionId, body: JuteReader, session: Session | null): boolean {
+  #proposeInternalWrite(
+    op: WriteOp,
+    sessionId: SessionId,
+    body: JuteReader,
+    session: Session | null,
+  ): boolean {
     if (!this.#mayPropose()) return false;
     const { preparation, host } = this.#options;
     preparation.prepare(op, { sessionId, authIds: [] }, 0, body, host.turn.wallMs);

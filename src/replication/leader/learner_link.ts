@@ -113,7 +113,7 @@ export class LearnerLink implements QuorumLinkEffects {
     if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;
     const acceptedEpoch = Math.max(0, epochOf(packet.zxid));
     const isApache = fieldBytesMax === undefined;
-    this.#leader.onIntroduced(this, { serverId, isObserver, isApache, acceptedEpoch, configVersion });
+    this.#leader.onLearnerInfo(this, { serverId, isObserver, isApache, acceptedEpoch, configVersion });
   }
 
   #onPacketAfterInfo(packet: QuorumPacket): void {

@@ -53,7 +53,7 @@ export class LearnerRequests {
     const request = decodeForwardedRequest(learner.sessionOwner, packet, this.#options.host.clients.global);
     const { code, sessionId, body } = request;
     if (code === OpCode.sync) return this.#onSync(learner, role);
-    if (code === OpCode.createSession) role.createForwarded(sessionId, body.int(), request.from);
+    if (code === OpCode.createSession) role.createForwardedSession(sessionId, body.int(), request.from);
     else role.submitForwarded(request);
     if (learner.progress.isMember || role.lastProposed === role.lastCommitted) return;
     this.#limits.onProposed(learner.link, role.lastProposed, packet.dataLength);

@@ -89,7 +89,7 @@ export function sendMissingHistory(
   if (!isSnapshot) sendNewLeader();
 
   function sendUnapplied(after: Zxid): void {
-    for (const { zxid, bytes, start, end } of role?.unapplied() ?? []) {
+    for (const { zxid, bytes, start, end } of role?.listUnapplied() ?? []) {
       if (zxid <= after) continue;
       const isCommitted = zxid <= role!.lastCommitted;
       // Observers get committed txns only.

@@ -284,7 +284,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   onLinkClosed(reason: string): void {
     const isUnanswered = !this.#hasEnded && this.epoch === 0;
-    if (isUnanswered && this.#connector.retryClosed(reason)) this.#link = null;
+    if (isUnanswered && this.#connector.retryAfterEarlyClose(reason)) this.#link = null;
     else this.#end(reason);
   }
 

@@ -334,7 +334,7 @@ export class FollowerSync implements LearnerSyncEffects {
 
   persistSnapshot(leader: ToldData, then: () => void): void {
     this.#enter({ name: "replacing" });
-    this.#changeFiles((done) => this.#options.database.replaceByTree(leader, done), then);
+    this.#changeFiles((done) => this.#options.database.replaceWithLeaderTree(leader, done), then);
   }
 
   /**

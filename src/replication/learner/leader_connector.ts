@@ -67,7 +67,7 @@ export class LeaderConnector {
    *
    * @returns False if the leader's port should be open by now. Otherwise this counts as a refused attempt.
    */
-  retryClosed(reason: string): boolean {
+  retryAfterEarlyClose(reason: string): boolean {
     const { opensPortLate, clock } = this.#options;
     if (!opensPortLate || clock.monotonicMs() - this.#beganMs >= timeouts.join.openPortMs) return false;
     this.#isDone = false;

@@ -5,7 +5,7 @@
  * A failure is only reported, as the fault may be on the leader's side. A success shows a follower that was
  * unreachable that its port works again.
  */
-import { sicknessRemedy } from "../../admin/sickness_text.ts";
+import { getSicknessRemedy } from "../../admin/sickness_text.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Network } from "../../base/network.ts";
@@ -13,7 +13,7 @@ import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { Follower } from "../../replication/leader/leader_followers.ts";
-import { findOpenAddress, formatQuorumAddresses, quorumAddresses } from "./port_probes.ts";
+import { findOpenAddress, formatQuorumAddresses, listQuorumAddresses } from "./port_probes.ts";
 
 export interface FollowerPortsOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -70,12 +70,13 @@ export class FollowerPorts {
     port.dueMs = Infinity;
     const member = find(server);
     // Try twice, so that one lost packet or a pause of this process is not mistaken for a firewall.
-    const attempt = () => findOpenAddress(network, quorumAddresses(member), timeouts.report.followerDialMs);
+    const attempt = () =>
+      findOpenAddress(network, listQuorumAddresses(member), timeouts.report.followerDialMs);
     const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);
     // Connect again with TLS and login: the follower notices a connection only after both succeed.
     if (isOpen && !port.isOpen && peerNetwork !== network) {
-      void findOpenAddress(peerNetwork, quorumAddresses(member), timeouts.handOver.probeMs);
+      void findOpenAddress(peerNetwork, listQuorumAddresses(member), timeouts.handOver.probeMs);
     }
     port.isOpen = isOpen;
     // If the follower was silent during the last attempt, its whole network may be down, not just the port.
@@ -87,7 +88,7 @@ export class FollowerPorts {
     const address = formatQuorumAddresses(member);
     port.blocked = isOpen ? undefined : address;
     if (isOpen) return logger.info("A follower's quorum port is open again", { server, address });
-    const remedy = sicknessRemedy({ cause: "port" });
+    const remedy = getSicknessRemedy({ cause: "port" });
     logger.warn("A follower could not lead: its quorum port is blocked", { server, address, remedy });
   }
 }

@@ -10,7 +10,7 @@ import type { LeaveCause } from "../../consensus/learner_protocol.ts";
 import type { Vote } from "../../consensus/vote.ts";
 import type { PeerState } from "../../protocol/notification.ts";
 import { LearnerFeature } from "../../protocol/peer_features.ts";
-import { type Zxid, zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
+import { formatZxidOrNone, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { formatMembership, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionBackoff } from "./election_backoff.ts";
@@ -30,7 +30,7 @@ import type { DesignatedLeader, Effect, Event } from "./lifecycle_events.ts";
 import { MemberElection, type MemberElectionHost } from "./member_election.ts";
 import { collectFacts } from "./member_facts.ts";
 import { MemberPorts } from "./member_ports.ts";
-import { findOpenAddress, formatQuorumAddresses, quorumAddresses } from "./port_probes.ts";
+import { findOpenAddress, formatQuorumAddresses, listQuorumAddresses } from "./port_probes.ts";
 import { Replica, type ReplicaOptions, type ScheduledEnd } from "./replica.ts";
 import { Waiting } from "./waiting.ts";
 
@@ -220,7 +220,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
         leader!.followers!.pauseWrites();
         return this.#checkSoon();
       case "name leader":
-        leader!.followers!.nameLeader(effect.leader, effect.recipient);
+        leader!.followers!.announceNextLeader(effect.leader, effect.recipient);
         return this.#checkSoon();
       case "abort hand-over":
         logger.warn("The hand-over was aborted", { to: effect.to, reason: effect.reason });
@@ -259,7 +259,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     world.trace?.({ kind: "state", state: "LOOKING" });
     this.#availability.onLooking(world.clock.monotonicMs());
     this.#logStep("Now looking for a leader", {
-      zxid: zxidOrNone(tree.lastProcessedZxid),
+      zxid: formatZxidOrNone(tree.lastProcessedZxid),
       epoch: database.currentEpoch,
     });
     this.readOnly.onLooking();
@@ -489,7 +489,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const member = this.members.find(server);
     const open = await findOpenAddress(
       this.network.withLogins,
-      quorumAddresses(member),
+      listQuorumAddresses(member),
       timeouts.handOver.probeMs,
     );
     const problem = open === null

@@ -22,7 +22,7 @@ import type { Database } from "../../storage/database.ts";
 
 type Data = Pick<
   Database,
-  "summary" | "damage" | "tree" | "recallAcceptedEpoch" | "highestZxidSeen" | "noteZxidSeen"
+  "summary" | "damage" | "tree" | "recordPeerAcceptedEpoch" | "highestZxidSeen" | "recordZxidSeen"
 >;
 
 export interface MemberElectionHost {
@@ -81,7 +81,11 @@ export class MemberElection {
     this.#members = members;
     this.#host = host;
     const startWaitMs = Math.min(timeouts.election.startWaitMs, 2 * ensemble.tickMs);
-    this.#voter = new Voter(members.toElectionMembership(), { ...ensemble, startWaitMs }, this.#voterHost());
+    this.#voter = new Voter(
+      members.toElectionMembership(),
+      { ...ensemble, startWaitMs },
+      this.#makeVoterHost(),
+    );
     this.port = new ElectionPort(portHost, {
       self,
       connectMs: ensemble.electionConnectMs,
@@ -226,7 +230,7 @@ export class MemberElection {
     }
   }
 
-  #self(): Self {
+  #describeSelf(): Self {
     const { summary: data, damage, tree, highestZxidSeen } = this.#database;
     return {
       data: data.state === "empty" ? { ...data, hadAtLeast: highestZxidSeen } : data,
@@ -269,7 +273,7 @@ export class MemberElection {
     this.#result = null;
     if (result !== null) {
       if (this.#mayHaveForgottenEpoch(result)) {
-        this.#database.recallAcceptedEpoch(this.#voter.newestAcceptedEpoch);
+        this.#database.recordPeerAcceptedEpoch(this.#voter.newestAcceptedEpoch);
       }
       this.#host.onElected(result.leader);
       // A voter that was ineligible may have committed txns that this server lacks.
@@ -287,10 +291,10 @@ export class MemberElection {
     return !isAcceptedKnown || (state === "empty" && result.zxid > 0 && this.hasVouched);
   }
 
-  #voterHost(): VoterHost {
+  #makeVoterHost(): VoterHost {
     return {
-      self: () => this.#self(),
-      noteZxidSeen: (zxid) => this.#database.noteZxidSeen(zxid),
+      self: () => this.#describeSelf(),
+      noteZxidSeen: (zxid) => this.#database.recordZxidSeen(zxid),
       isMember: (server) => this.#members.find(server) !== undefined,
       stepDown: (candidacy) =>
         this.#host.scheduleEnd(

@@ -1,6 +1,6 @@
 import type { EnsembleStatus, MirrorStatus } from "../../admin/status_view.ts";
 import { backoffMs } from "../../base/backoff.ts";
-import { hostAndPort } from "../../base/host.ts";
+import { formatHostAndPort } from "../../base/host.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import { type LeaveCause, snapshotOnlyFlag } from "../../consensus/learner_protocol.ts";
 import { type EnsembleMember, votersOf } from "../../quorum/membership.ts";
@@ -256,5 +256,5 @@ export class Mirror extends Replica<FollowerPeer> {
 
 /** @returns For example `server 2 (zk2:2888)`. */
 function formatMember({ id, addresses: [{ host, quorumPort }] }: EnsembleMember): string {
-  return `server ${id} (${hostAndPort(host, quorumPort)})`;
+  return `server ${id} (${formatHostAndPort(host, quorumPort)})`;
 }

@@ -3,7 +3,7 @@
  * connection. Advice to go on without them would give up data, when only a firewall is in the way.
  */
 import type { Clock } from "../../base/clock.ts";
-import { hostAndPort, isLoopback } from "../../base/host.ts";
+import { formatHostAndPort, isLoopback } from "../../base/host.ts";
 import { ignoringEvents, type Network } from "../../base/network.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import { type EnsembleMember, isWildcard } from "../../quorum/membership.ts";
@@ -73,12 +73,12 @@ export class PortProbes {
   }
 }
 
-export function quorumAddresses(member: EnsembleMember | undefined): { host: string; port: number }[] {
+export function listQuorumAddresses(member: EnsembleMember | undefined): { host: string; port: number }[] {
   return (member?.addresses ?? []).map(({ host, quorumPort }) => ({ host, port: quorumPort }));
 }
 
 export function formatQuorumAddresses(member: EnsembleMember | undefined): string {
-  return quorumAddresses(member).map(({ host, port }) => hostAndPort(host, port)).join(" or ");
+  return listQuorumAddresses(member).map(({ host, port }) => formatHostAndPort(host, port)).join(" or ");
 }
 
 /**
@@ -96,7 +96,7 @@ export function findOpenAddress(
     network.dial(host, port, timeoutMs, () => ignoringEvents).then((socket) => socket.end(), (error) => {
       // Zoon 0.2 resets the connection at once, so a reset also means that the port is open.
       if (!String(error).includes("ECONNRESET")) throw error;
-    }).then(() => hostAndPort(host, port))
+    }).then(() => formatHostAndPort(host, port))
   );
   return Promise.any(dials).catch(() => null);
 }

@@ -6,10 +6,10 @@ import { makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import {
   type EnsembleMember,
   formatMembership,
+  haveSameQuorumAddresses,
   isWildcard,
   mayBeSameQuorumAddresses,
   type Membership,
-  sameQuorumAddresses,
   votersOf,
 } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -20,7 +20,7 @@ import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Proposal } from "../../replication/proposal.ts";
 import type { ServerCore } from "../server_core.ts";
 import type { Replica } from "./replica.ts";
-import { bestSuccessor } from "./successors.ts";
+import { findBestSuccessor } from "./successors.ts";
 
 export interface ReconfigurationOptions {
   readonly self: ServerId;
@@ -158,7 +158,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#commit(this.#members.lastSeen);
     const own = this.#members.own;
     if (own === undefined || own.observer || before === undefined) return this.#handOver();
-    if (sameQuorumAddresses(before, own)) return this.#options.self;
+    if (haveSameQuorumAddresses(before, own)) return this.#options.self;
     if (!mayBeSameQuorumAddresses(before, own)) return this.#handOver();
     void this.#stepDownIfMoved(before, own);
     return this.#options.self;
@@ -187,7 +187,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     const { self } = this.#options;
     const followers = this.#host.leader?.followers?.all ?? [];
     const newest = Math.max(...followers.map(({ ackedZxid }) => ackedZxid));
-    const leader = bestSuccessor(followers.filter(({ ackedZxid }) => ackedZxid === newest));
+    const leader = findBestSuccessor(followers.filter(({ ackedZxid }) => ackedZxid === newest));
     if (leader === undefined) this.#host.scheduleEnd("after the reconfiguration this server cannot lead");
     else this.#host.scheduleEnd(`the reconfiguration makes server ${leader} the leader`, { leader });
     return leader ?? self;

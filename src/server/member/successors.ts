@@ -9,7 +9,7 @@ import type { Follower } from "../../replication/leader/leader_followers.ts";
  *
  * @param penaltyMs For how much longer a failed hand-over counts against a server.
  */
-export function bestSuccessor(
+export function findBestSuccessor(
   followers: readonly Follower[],
   penaltyMs: (server: ServerId) => number = () => 0,
 ): ServerId | undefined {
@@ -28,16 +28,17 @@ export class Successors {
   #lastPreferred: { readonly to: ServerId; readonly atMs: number } | null = null;
 
   choose(followers: readonly Follower[], nowMs: number): ServerId | undefined {
-    return bestSuccessor(
+    return findBestSuccessor(
       followers.filter(({ canTakeOver }) => canTakeOver),
-      (id) => this.#penaltyMs(id, nowMs),
+      (id) => this.#computePenaltyMs(id, nowMs),
     );
   }
 
   /** @returns A healthy, preferred server that has followed for long enough. */
   choosePreferred(followers: readonly Follower[], nowMs: number): ServerId | undefined {
     const due = followers.filter(({ id, isPreferred, isSick, sinceMs }) =>
-      isPreferred && !isSick && nowMs - sinceMs >= this.#delayMs(id) && this.#penaltyMs(id, nowMs) === 0
+      isPreferred && !isSick && nowMs - sinceMs >= this.#computeDelayMs(id) &&
+      this.#computePenaltyMs(id, nowMs) === 0
     );
     const to = this.choose(due, nowMs);
     if (to !== undefined) this.#lastPreferred = { to, atMs: nowMs };
@@ -58,11 +59,14 @@ export class Successors {
     else this.onFailed(to, nowMs);
   }
 
-  #delayMs(server: ServerId): number {
+  #computeDelayMs(server: ServerId): number {
     return backoffMs(timeouts.handOver.preferred, this.#failures.get(server)?.count ?? 0);
   }
 
-  #penaltyMs(server: ServerId, nowMs: number): number {
-    return Math.max(0, (this.#failures.get(server)?.atMs ?? -Infinity) + this.#delayMs(server) - nowMs);
+  #computePenaltyMs(server: ServerId, nowMs: number): number {
+    return Math.max(
+      0,
+      (this.#failures.get(server)?.atMs ?? -Infinity) + this.#computeDelayMs(server) - nowMs,
+    );
   }
 }

@@ -1,4 +1,4 @@
-import { sicknessRemedy } from "../../admin/sickness_text.ts";
+import { getSicknessRemedy } from "../../admin/sickness_text.ts";
 import type { HealedStatus, WaitingStatus } from "../../admin/status_view.ts";
 import { isDiskFull } from "../../base/disk.ts";
 import { timeouts } from "../../base/timeouts.ts";
@@ -73,7 +73,7 @@ export class Waiting {
     const common = { has: describeData(data, damage), damage, awaited: next.action === "start" ? about : [] };
     const { diskError } = database;
     if (diskError !== null && isDiskFull(diskError)) {
-      const old = database.replacedDirectories();
+      const old = database.listReplacedDirectories();
       const remove = old.length === 0
         ? ""
         : `. Old data, replaced by a leader's data, is in ${old.map(quoteForShell).join(" ")}`;
@@ -87,11 +87,16 @@ export class Waiting {
     // An earlier refusal is outdated once the sync has run for a while: a refusal comes at its start.
     const isSyncing = clock.monotonicMs() - this.#electedMs >= timeouts.report.waitingMs;
     if (cause === "election" && this.#refused !== null && !isSyncing) {
-      return { ...common, ...this.#explain(this.#refused) };
+      return { ...common, ...this.#explainRefusal(this.#refused) };
     }
     const { status: sickness } = this.#core.sickness;
     if (cause === "election" && sickness?.cause === "disk") {
-      return { ...common, cause, reason: "it is waiting for its slow disk", next: sicknessRemedy(sickness) };
+      return {
+        ...common,
+        cause,
+        reason: "it is waiting for its slow disk",
+        next: getSicknessRemedy(sickness),
+      };
     }
     return {
       ...common,
@@ -103,7 +108,7 @@ export class Waiting {
     };
   }
 
-  #explain({ leader, cause }: RefusedLeader): Pick<WaitingStatus, "cause" | "reason" | "next"> {
+  #explainRefusal({ leader, cause }: RefusedLeader): Pick<WaitingStatus, "cause" | "reason" | "next"> {
     const server = formatServers([leader]);
     const moveAway = this.#formatStep({ action: "move away", servers: [this.#core.config.serverId!] });
     if (cause === "other history") return { cause, reason: reasons[cause](server), next: moveAway };

@@ -30,7 +30,7 @@ export class PeriodicTasks {
     this.#clock = clock;
     const nowMs = clock.monotonicMs();
     this.#tasks = tasks.map((task) => ({ task, dueMs: nowMs + task.everyMs }));
-    this.#arm(nowMs);
+    this.#scheduleNextRun(nowMs);
   }
 
   stop(): void {
@@ -38,7 +38,7 @@ export class PeriodicTasks {
     this.#timer = null;
   }
 
-  #arm(nowMs: number): void {
+  #scheduleNextRun(nowMs: number): void {
     const nextMs = Math.min(...this.#tasks.map((entry) => entry.dueMs), nowMs + roundMsMax);
     this.#timer = this.#clock.setTimer(Math.max(1, nextMs - nowMs), () => this.#runDueTasks());
   }
@@ -52,6 +52,6 @@ export class PeriodicTasks {
       entry.task.run(nowMs);
     }
     // A task may have stopped the server.
-    if (this.#timer !== null) this.#arm(nowMs);
+    if (this.#timer !== null) this.#scheduleNextRun(nowMs);
   }
 }

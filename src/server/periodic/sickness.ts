@@ -2,7 +2,7 @@
  * Reports in the log and in `mntr` that this server is sick: its disk is slow, its process was paused, or it
  * was elected and could not be reached. `member/lifecycle.ts` decides what a member does about it.
  */
-import { sicknessRemedy } from "../../admin/sickness_text.ts";
+import { getSicknessRemedy } from "../../admin/sickness_text.ts";
 import type { SicknessStatus } from "../../admin/status_view.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import type { Database } from "../../storage/database.ts";
@@ -110,7 +110,7 @@ export class Sickness {
     this.#logged = status?.cause;
     const { logger } = this.#options.world;
     if (status === undefined) logger.info("This server is healthy again");
-    else logger.warn("This server is sick", { reason: status.reason, remedy: sicknessRemedy(status) });
+    else logger.warn("This server is sick", { reason: status.reason, remedy: getSicknessRemedy(status) });
   }
 }
 

@@ -1,7 +1,7 @@
 import type { FileCall, FileHandle } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
-import { logHeader, logHeaderBytes, paddedLogBytes, zxidBeforeOffset } from "./txn_log_format.ts";
+import { computePaddedLogBytes, logHeader, logHeaderBytes, zxidBeforeOffset } from "./txn_log_format.ts";
 import { attempt, type DiskWork, fileCall } from "../disk_work.ts";
 import type { LogBatch } from "./log_entry_buffer.ts";
 
@@ -31,7 +31,7 @@ export class LogFile {
   /** @param file A file that {@link createLog} created. */
   constructor(file: FileHandle, preallocBytes: number) {
     this.#file = file;
-    this.#fileBytes = initialLogBytes(preallocBytes);
+    this.#fileBytes = computeInitialLogBytes(preallocBytes);
     this.#preallocBytes = preallocBytes;
   }
 
@@ -64,7 +64,7 @@ export class LogFile {
     }
     const position = this.#endBytes;
     const end = position + bytes;
-    const padded = paddedLogBytes(end, this.#fileBytes, this.#preallocBytes);
+    const padded = computePaddedLogBytes(end, this.#fileBytes, this.#preallocBytes);
     if (padded > this.#fileBytes) {
       yield extendFile(file, padded);
       this.#fileBytes = padded;
@@ -106,14 +106,14 @@ export class LogFile {
 export function* createLog(path: string, preallocBytes: number, forceSync: boolean): DiskWork {
   using file = yield* fileCall({ op: "open", path, mode: "create" });
   yield { op: "write", file, chunks: [logHeader as Uint8Array], position: 0 };
-  if (preallocBytes > 0) yield extendFile(file, initialLogBytes(preallocBytes));
+  if (preallocBytes > 0) yield extendFile(file, computeInitialLogBytes(preallocBytes));
   if (forceSync) yield { op: "fsync", file };
   // Windows cannot rename an open file.
   yield { op: "close", file };
 }
 
-function initialLogBytes(preallocBytes: number): number {
-  return paddedLogBytes(logHeaderBytes, logHeaderBytes, preallocBytes);
+function computeInitialLogBytes(preallocBytes: number): number {
+  return computePaddedLogBytes(logHeaderBytes, logHeaderBytes, preallocBytes);
 }
 
 function extendFile(file: FileHandle, bytes: number): FileCall {

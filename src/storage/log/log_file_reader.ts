@@ -249,7 +249,12 @@ export class LogFileReader {
         return true;
       case "checksum": {
         const { bytes, view, at, offset } = this.#window;
-        return !lacksSector(bytes, at, at + logEntryContentOffset + view.getInt32(at + 8), offset - at);
+        return !hasUnwrittenSector(
+          bytes,
+          at,
+          at + logEntryContentOffset + view.getInt32(at + 8),
+          offset - at,
+        );
       }
       default:
         return this.#isOnlyFramingDamaged();
@@ -310,7 +315,7 @@ export class LogFileReader {
  * @param end Where its end byte is, which is no zero.
  * @param offset Where `bytes[0]` is in the file.
  */
-function lacksSector(bytes: Uint8Array, start: number, end: number, offset: number): boolean {
+function hasUnwrittenSector(bytes: Uint8Array, start: number, end: number, offset: number): boolean {
   for (let at = start + 4; at < end;) {
     const sectorEnd = at + sectorBytes - ((offset + at) % sectorBytes);
     const until = Math.min(sectorEnd, end + 1);

@@ -1,4 +1,4 @@
-import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
+import { type DiskReader, ignoreDiskError } from "../../base/disk.ts";
 import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { MissingTxnsError } from "../errors.ts";
 import { type DatedFile, listByZxid } from "../file_names.ts";
@@ -127,6 +127,6 @@ export function listLogsFrom(disk: DiskReader, directory: string, zxid: Zxid): D
  */
 export function sumLogBytesFrom(disk: DiskReader, directory: string, zxid: Zxid): number {
   // A log may have been purged since the directory was listed.
-  const sizeOf = ({ path }: DatedFile) => unlessDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;
+  const sizeOf = ({ path }: DatedFile) => ignoreDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;
   return listLogsFrom(disk, directory, zxid).reduce((bytes, log) => bytes + sizeOf(log), 0);
 }

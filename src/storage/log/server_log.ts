@@ -118,13 +118,13 @@ export class ServerLog implements LogEffects {
 
   /** Adds a copy of the txn `bytes[start, end)`. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
-    this.#noteTxn(bytes, start, zxid);
+    this.#recordAppendedTxn(bytes, start, zxid);
     if (this.#queue.length === 0) return this.#pacer.append(bytes, start, end, zxid);
     this.#queue.push({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
     this.#queuedBytes += end - start;
   }
 
-  #noteTxn(bytes: Uint8Array, start: number, zxid: Zxid): void {
+  #recordAppendedTxn(bytes: Uint8Array, start: number, zxid: Zxid): void {
     this.#options.trace?.({ kind: "log", zxid });
     if (counterOf(zxid) === 1) this.#effects.onFirstTxn(zxid, bytes, start);
     this.lastZxid = zxid;
@@ -132,7 +132,7 @@ export class ServerLog implements LogEffects {
 
   /** Records the next txn, which other code has already made durable. */
   recordDurableTxn({ bytes, start, zxid }: LoggedEntry): void {
-    this.#noteTxn(bytes, start, zxid);
+    this.#recordAppendedTxn(bytes, start, zxid);
     this.durableZxid = zxid;
   }
 

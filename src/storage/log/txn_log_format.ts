@@ -101,7 +101,7 @@ export const logHeader: Readonly<Uint8Array> = Uint8Array.of(
  * @param fileBytes The present length.
  * @param preallocBytes 0 or less for no padding.
  */
-export function paddedLogBytes(endBytes: number, fileBytes: number, preallocBytes: number): number {
+export function computePaddedLogBytes(endBytes: number, fileBytes: number, preallocBytes: number): number {
   if (preallocBytes <= 0 || endBytes + 4096 < fileBytes) return fileBytes;
   if (endBytes <= fileBytes) return fileBytes + preallocBytes;
   const reached = endBytes + preallocBytes;

@@ -101,7 +101,7 @@ export class EpochRecord {
   }
 
   /** Records an epoch that a peer accepted. This server may have accepted it too, before it lost its file. */
-  recallAccepted(epoch: number): void {
+  recordPeerAccepted(epoch: number): void {
     if (epoch <= Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch)) return;
     this.#accepted = { name: this.#accepted.name === "lost" ? "lost" : "recalled", epoch };
   }
@@ -201,7 +201,7 @@ export class EpochRecord {
    * start notices if the end of the log is missing. A standalone server needs the epochs only if it joins an
    * ensemble later.
    */
-  *noteLogEnd(lastZxid: Zxid): DiskWork {
+  *recordLogEnd(lastZxid: Zxid): DiskWork {
     if (lastZxid <= this.#loggedZxid || this.#logEnd === "moving" || this.acceptedState === "lost") return;
     const error = yield* attempt(this.#writeLogEnd(lastZxid));
     if (error === null) return;

@@ -34,7 +34,7 @@
  * ignore the other words.
  */
 import { crc32 } from "../../base/crc32.ts";
-import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
+import { type DiskReader, ignoreDiskError } from "../../base/disk.ts";
 import { decisionKinds, type History, type HistoryEntry } from "../../protocol/data_summary.ts";
 import { makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DiskWork } from "../disk_work.ts";
@@ -60,7 +60,7 @@ export interface HistoryFile {
 export function readHistoryFiles(disk: DiskReader, directory: string): [HistoryFile, HistoryFile] {
   const read = (name: string): HistoryFile => {
     const path = joinPath(directory, name);
-    const text = unlessDiskError(() => readText(disk, path));
+    const text = ignoreDiskError(() => readText(disk, path));
     return { path, content: text === null ? "missing" : parseHistoryFile(text ?? "") };
   };
   return [read(historyName), read(historyCopyName)];

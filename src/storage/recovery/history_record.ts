@@ -139,7 +139,7 @@ export class HistoryRecord {
   }
 
   /** Records a zxid that a client or a member has reported to this empty server. */
-  noteZxidSeen(zxid: Zxid): void {
+  recordZxidSeen(zxid: Zxid): void {
     this.#highestZxidSeen = zxid;
     this.#queue.add(
       writeZxidSeen(this.#options.dirs, zxid),
@@ -190,7 +190,7 @@ export class HistoryRecord {
   }
 
   /** Updates the newest committed txn in memory. */
-  noteCommitted(): void {
+  updateCommittedZxid(): void {
     const committed = this.#source.findCommittedZxid();
     if (committed <= this.#stored.committed) return;
     const { history, zxid } = cutHistoryAt(this.#stored.history, committed);
@@ -203,16 +203,16 @@ export class HistoryRecord {
 
   /** Called when serving begins. Delays the next write, so that the first client does not wait for it. */
   onServing(): void {
-    this.#waitForTimer("paused");
+    this.#setPaceAndStartTimer("paused");
   }
 
   /** Records the newest committed txn, now or after a delay. Call it after each fsync of the log. */
   onProgress(): void {
     if (this.#pace.name === "paused" || this.#pace.name === "closed") return;
-    this.noteCommitted();
+    this.updateCommittedZxid();
     const hasNews = this.#stored !== this.#written;
     if (hasNews && this.#mayWrite) this.#queue.add(this.#update());
-    this.#waitForTimer(hasNews ? "paused" : "watching");
+    this.#setPaceAndStartTimer(hasNews ? "paused" : "watching");
   }
 
   get #mayWrite(): boolean {
@@ -221,7 +221,7 @@ export class HistoryRecord {
   }
 
   /** Switches to the given pace, and starts the timer unless it is already running. */
-  #waitForTimer(name: "watching" | "paused"): void {
+  #setPaceAndStartTimer(name: "watching" | "paused"): void {
     const pace = this.#pace;
     if (pace.name === "closed" || pace.name === name) return;
     const timer = "timer" in pace
@@ -232,7 +232,7 @@ export class HistoryRecord {
 
   #onTimer(): void {
     this.#pace = { name: "idle" };
-    this.noteCommitted();
+    this.updateCommittedZxid();
     if (this.#stored !== this.#written && this.#files !== "failed") this.onProgress();
   }
 
@@ -248,7 +248,7 @@ export class HistoryRecord {
     try {
       this.#writtenBytes = yield* overwriteHistory(
         directory,
-        this.#clearCommittedWithoutFsync(stored),
+        this.#clearCommittedIfFsyncOff(stored),
         this.#writtenBytes,
       );
       this.#written = stored;
@@ -262,7 +262,7 @@ export class HistoryRecord {
 
   /** @throws {DiskError} */
   *#writeBackupCopy(stored = this.#stored): DiskWork {
-    yield* writeHistoryCopy(this.#options.dirs.snapshots, this.#clearCommittedWithoutFsync(stored));
+    yield* writeHistoryCopy(this.#options.dirs.snapshots, this.#clearCommittedIfFsyncOff(stored));
     this.#copied = stored.history;
   }
 
@@ -270,7 +270,7 @@ export class HistoryRecord {
    * With `forceSync=no`, stores no committed zxid: a power cut may lose committed txns, and that must not
    * count as damage.
    */
-  #clearCommittedWithoutFsync(stored: StoredHistory): StoredHistory {
+  #clearCommittedIfFsyncOff(stored: StoredHistory): StoredHistory {
     return this.#options.config.storage.forceSync ? stored : { ...stored, committed: 0 };
   }
 
@@ -330,7 +330,7 @@ export class HistoryRecord {
   }
 
   /** Records that the server is stopping. @param loggedZxid The txn recorded in `currentEpoch`. */
-  *noteStop(loggedZxid: Zxid): DiskWork {
+  *recordShutdown(loggedZxid: Zxid): DiskWork {
     assert(this.#pace.name === "closed", "background writes must be stopped before the final history write");
     if (this.#stored.isStopped && this.#stored === this.#written) return;
     yield* this.#overwrite(this.#stored.committed <= loggedZxid);

@@ -113,7 +113,7 @@ export function inspect(
     snapshotEnd: snapshot === null ? undefined : { path: snapshot.path, zxid: snapshot.endZxid },
     marker,
     epochFiles: options.isMember ? small : null,
-    logEnd: () => readLogEnd(disk, dirs, fieldBytesMax, hadZxid),
+    findLogEnd: () => readLogEnd(disk, dirs, fieldBytesMax, hadZxid),
   });
   return { verdict, damages, snapshot, history: judgeHistory(small, verdict.had) };
 }

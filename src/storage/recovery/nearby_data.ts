@@ -1,4 +1,4 @@
-import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
+import { type DiskReader, ignoreDiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import { type DataDirs, versionDirectory } from "../data_dirs.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -145,7 +145,7 @@ function hasData(disk: DiskReader, directory: string): boolean {
 
 /** @returns The names in a directory; an empty list if it cannot be read. */
 function listIfReadable(disk: DiskReader, directory: string): string[] {
-  return unlessDiskError(() => disk.list(directory)) ?? [];
+  return ignoreDiskError(() => disk.list(directory)) ?? [];
 }
 
 /** True if two paths differ only in letter case, blanks, quotes and the like. */

@@ -37,7 +37,7 @@ export interface PrepareOptions extends DataFiles {
  * @throws {DiskError}
  */
 export function prepareDataDirectory(options: PrepareOptions): boolean {
-  removeUnfinished(options);
+  removeUnfinishedFiles(options);
   removeEmptyLastLog(options);
   const ignored = [...new Set([options.dirs.logs, options.dirs.snapshots])]
     .flatMap((directory) => listCopies(options.disk, directory).map((name) => joinPath(directory, name)))
@@ -69,7 +69,7 @@ export function* fsyncDataDirectory(disk: DiskReader, dirs: DataDirs, zxid: Zxid
 }
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */
-function removeUnfinished({ disk, dirs, logger }: PrepareOptions): void {
+function removeUnfinishedFiles({ disk, dirs, logger }: PrepareOptions): void {
   const error = catchDiskError(() => {
     for (const directory of new Set([dirs.snapshots, dirs.logs])) {
       const names = disk.list(directory).filter((name) => isPartialName(name) || name === nextLogName);

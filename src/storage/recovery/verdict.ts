@@ -63,7 +63,7 @@ export interface Findings {
   /** Null for a standalone server, which needs no epochs. */
   readonly epochFiles: { readonly current: EpochFile; readonly accepted: EpochFile } | null;
   /** Finds the end of the log. Called only for damaged data, because it reads the newest log again. */
-  logEnd(): LogEnd;
+  findLogEnd(): LogEnd;
 }
 
 export interface LogEnd {
@@ -99,7 +99,7 @@ export function reachVerdict(findings: Findings): DataVerdict {
     const state = loadedZxid === 0 && epochs.currentEpoch === 0 ? "empty" : "whole";
     return { state, problems, zxid: loadedZxid, had: loadedZxid, isExact: true, ...epochs };
   }
-  const end = findings.logEnd();
+  const end = findings.findLogEnd();
   const ending = marker === null ? (end.isReadable ? end.zxid : null) : marker.acknowledgedMax;
   // Newer snapshots and logs are the leader's, and were not acknowledged. A newer small file shows that the
   // marker is out of date.
@@ -231,7 +231,7 @@ function findProblems(findings: Findings, epochProblem: string | null): string[]
         zxidToHex(loadedZxid)
       }. ` +
       `So txn logs are missing, as ${newest.path} shows. If another directory has them, set dataLogDir to it. ` +
-      adviseOnCopy(findings),
+      formatCopyAdvice(findings),
     ];
   }
   if (epochFiles === null) return [];
@@ -245,7 +245,7 @@ function findProblems(findings: Findings, epochProblem: string | null): string[]
 }
 
 /** @returns Advice for txn logs that are missing because the files were copied by hand. */
-function adviseOnCopy({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings): string {
+function formatCopyAdvice({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings): string {
   if (hasLogs || snapshotEnd === undefined) {
     return "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last";
   }

@@ -11,7 +11,7 @@ import type { PurgeConfig } from "../../config/server_config.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { joinPath, parentOf } from "../file_names.ts";
 import { overwriteFile, readTextInSteps } from "../small_files.ts";
-import { findPurgeable, type PurgeRules } from "./purge.ts";
+import { findPurgeableFiles, type PurgeRules } from "./purge.ts";
 import type { DiskWork } from "../disk_work.ts";
 
 /** A short delay, so that the server finishes starting first. */
@@ -26,7 +26,7 @@ export function* computeFirstPurgeDelay(
 ): DiskWork<number> {
   if (config.isConfigured) return soonMs;
   try {
-    const files = yield* findPurgeable(dirs, rules);
+    const files = yield* findPurgeableFiles(dirs, rules);
     if (files.length === 0) return graceMs;
     const inMs = Math.min(graceMs, (yield* findGracePeriodEnd(dirs, rules.nowMs)) - rules.nowMs);
     if (inMs <= soonMs) return soonMs;

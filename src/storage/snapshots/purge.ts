@@ -30,12 +30,12 @@ export interface PurgeRules {
  * @returns Their paths.
  * @throws {DiskError} If a directory cannot be listed, or a file not read.
  */
-export function* findPurgeable(dirs: DataDirs, rules: PurgeRules): ReadWork<string[]> {
-  const unneeded = yield* findUnneeded(dirs, rules);
+export function* findPurgeableFiles(dirs: DataDirs, rules: PurgeRules): ReadWork<string[]> {
+  const unneeded = yield* findUnneededFiles(dirs, rules);
   return [...unneeded, ...yield* findExpiredReplacedDirectories(dirs, rules.nowMs, rules.sinceMs)];
 }
 
-function* findUnneeded(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWork<string[]> {
+function* findUnneededFiles(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWork<string[]> {
   const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
   const whole = yield* listCompleteSnapshotsInSteps(dirs.snapshots);
   if (whole.length === 0) return [];
@@ -64,8 +64,8 @@ function* findSnapshotAt(
 }
 
 /**
- * Removes the files that {@link findPurgeable} finds. The server may be running, so unfinished files stay:
- * it may be writing them.
+ * Removes the files that {@link findPurgeableFiles} finds. The server may be running, so unfinished files
+ * stay: it may be writing them.
  *
  * @param isWanted Asked before each removal. False ends the purge.
  * @returns Paths that were removed.
@@ -73,7 +73,7 @@ function* findSnapshotAt(
  */
 export function* purgeFiles(dirs: DataDirs, rules: PurgeRules, isWanted = () => true): DiskWork<string[]> {
   const removed: string[] = [];
-  for (const path of yield* findPurgeable(dirs, rules)) {
+  for (const path of yield* findPurgeableFiles(dirs, rules)) {
     if (!isWanted()) break;
     yield* removeOldFile(path);
     removed.push(path);

@@ -4,7 +4,7 @@ import { JuteWriter } from "../../jute/writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { Adler32 } from "../adler32.ts";
 import { DiskQueue, type DiskWork, type StorageError, type WorkDone } from "../disk_work.ts";
-import { encodeTrailerParts, type SnapshotSource, writeEnd } from "./snapshot_bytes.ts";
+import { encodeTrailerParts, type SnapshotSource, writeTrailer } from "./snapshot_bytes.ts";
 import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 import { snapshotHeader } from "./snapshot_format.ts";
 import type { MemoryBudget } from "../../base/memory_budget.ts";
@@ -77,7 +77,7 @@ export class ReceivedSnapshot {
    */
   *complete(): DiskWork {
     const end = new JuteWriter();
-    writeEnd(end, this.#sum, encodeTrailerParts(this.#options));
+    writeTrailer(end, this.#sum, encodeTrailerParts(this.#options));
     yield* this.#options.queue.drainInSteps();
     if (this.#error !== null) throw this.#error;
     this.#file.collect(end.view());

@@ -54,7 +54,7 @@ export class SnapshotBytes {
     this.#isFirst = false;
     this.#isDone = this.#cursor.writeSome(chunk, chunkBytes);
     this.#sum.update(chunk.bytes, 0, chunk.length);
-    if (this.#isDone) writeEnd(chunk, this.#sum, this.#partsAfterTree());
+    if (this.#isDone) writeTrailer(chunk, this.#sum, this.#partsAfterTree());
     return chunk.view();
   }
 
@@ -69,7 +69,7 @@ export class SnapshotBytes {
  *
  * @param sum Of all bytes up to the tree's end.
  */
-export function writeEnd(out: JuteWriter, sum: Adler32, parts: readonly Uint8Array[]): void {
+export function writeTrailer(out: JuteWriter, sum: Adler32, parts: readonly Uint8Array[]): void {
   for (const part of [noBytes, ...parts]) {
     const start = out.length;
     out.raw(part);

@@ -1,4 +1,4 @@
-import { ownerKind } from "../../protocol/create_mode.ts";
+import { classifyOwner } from "../../protocol/create_mode.ts";
 import { statPersistedBytes } from "../../protocol/stat.ts";
 import { digestVersion } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -66,8 +66,8 @@ export class SnapshotCheck {
       for (let entries = this.#readInt(); entries > 0; entries--) {
         // Skip the entry's permissions, scheme and id.
         input.consumeBytes(4);
-        input.consumeBytes(4 + this.#lengthAt(0));
-        input.consumeBytes(4 + this.#lengthAt(0));
+        input.consumeBytes(4 + this.#peekFieldLength(0));
+        input.consumeBytes(4 + this.#peekFieldLength(0));
       }
     }
   }
@@ -75,16 +75,16 @@ export class SnapshotCheck {
   /** Reads the next znode. @returns False if there is none. */
   nextZnode(onZnode?: OnZnode): boolean {
     const input = this.#input;
-    const pathLength = this.#lengthAt(0);
+    const pathLength = this.#peekFieldLength(0);
     input.ensureBuffered(4 + pathLength);
     if (pathLength === 1 && input.bytes[input.at + 4] === slash) return false;
-    const dataLength = this.#lengthAt(4 + pathLength);
+    const dataLength = this.#peekFieldLength(4 + pathLength);
     const size = 8 + pathLength + dataLength + 8 + statPersistedBytes;
     input.ensureBuffered(size);
     const path = input.at + 4;
     const data = path + pathLength + 4;
     onZnode?.(input.bytes, path, pathLength, data, dataLength);
-    this.#add(path, pathLength, data, dataLength);
+    this.#addZnode(path, pathLength, data, dataLength);
     input.consumeBytes(size);
     return true;
   }
@@ -94,7 +94,7 @@ export class SnapshotCheck {
     while (this.nextZnode());
     // Skip the end marker of the znodes: the string "/".
     this.#input.consumeBytes(5);
-    const end = this.#input.readEnd();
+    const end = this.#input.readTrailer();
     const digest = end.digest?.version === digestVersion ? end.digest : null;
     // A zxid of 0 means that there was no txn since the server started. The snapshot then has no digest, but
     // it is exact.
@@ -103,7 +103,7 @@ export class SnapshotCheck {
     return { ...this.#found, zxid, isExact: this.#lacksAcl ? false : agrees };
   }
 
-  #add(path: number, pathLength: number, data: number, dataLength: number): void {
+  #addZnode(path: number, pathLength: number, data: number, dataLength: number): void {
     const input = this.#input;
     const { bytes, view } = input;
     const found = this.#found;
@@ -115,7 +115,9 @@ export class SnapshotCheck {
     // The ACL was set after the snapshot's list of ACLs had been written.
     if (!this.#aclKeys.has(input.longAt(stat - 8))) this.#lacksAcl = true;
     const hasOwner = view.getInt32(stat + 44) !== 0 || view.getInt32(stat + 48) !== 0;
-    if (hasOwner && ownerKind(view.getBigInt64(stat + 44), ownerRules) === "ephemeral") found.ephemerals++;
+    if (hasOwner && classifyOwner(view.getBigInt64(stat + 44), ownerRules) === "ephemeral") {
+      found.ephemerals++;
+    }
     if (!isDigested(bytes, path, pathLength)) return;
     const content = contentCrc(pathCrc(view, path, pathLength), view, data, dataLength);
     this.#digest.add(znodeDigest(content, view, stat));
@@ -127,7 +129,7 @@ export class SnapshotCheck {
   }
 
   /** @returns The length of the field `offset` bytes ahead; 0 for null. */
-  #lengthAt(offset: number): number {
+  #peekFieldLength(offset: number): number {
     const input = this.#input;
     input.ensureBuffered(offset + 4);
     const length = input.view.getInt32(input.at + offset);

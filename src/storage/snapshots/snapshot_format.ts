@@ -39,7 +39,7 @@ const others: readonly (readonly [at: number, bytes: string, what: string])[] = 
 
 /** @returns A description of the file that begins with `bytes[start, end)`, if its format is recognized. */
 export function detectOtherFormat(bytes: Uint8Array, start: number, end: number): string | undefined {
-  return others.find(([at, text]) => has(bytes.subarray(start, end), at, text))?.[2];
+  return others.find(([at, text]) => hasSignatureAt(bytes.subarray(start, end), at, text))?.[2];
 }
 
 /**
@@ -47,14 +47,14 @@ export function detectOtherFormat(bytes: Uint8Array, start: number, end: number)
  * @throws {BadSnapshotError}
  */
 export function checkMagic(bytes: Uint8Array, start: number, end: number): void {
-  if (has(bytes.subarray(start, end), 0, "ZKSN")) return;
+  if (hasSignatureAt(bytes.subarray(start, end), 0, "ZKSN")) return;
   const other = detectOtherFormat(bytes, start, end);
   throw other === undefined
     ? new BadSnapshotError("it does not begin with ZKSN")
     : new OtherFormatError(other);
 }
 
-function has(bytes: Uint8Array, at: number, text: string): boolean {
+function hasSignatureAt(bytes: Uint8Array, at: number, text: string): boolean {
   return at + text.length <= bytes.length &&
     [...text].every((char, i) => bytes[at + i] === char.charCodeAt(0));
 }

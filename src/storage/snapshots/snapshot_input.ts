@@ -71,7 +71,7 @@ export class SnapshotInput extends FileWindow {
   }
 
   /** Reads everything after the body. */
-  readEnd(): SnapshotEnd {
+  readTrailer(): SnapshotEnd {
     this.#checkSeal();
     // With digests turned off, the part with the last zxid comes first. It is shorter than that with a
     // digest.

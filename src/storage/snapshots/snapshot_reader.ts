@@ -47,7 +47,7 @@ export function loadSnapshot(
     throw error instanceof JuteError ? new BadSnapshotError(error.message) : error;
   }
   store.setExpectedCount(0);
-  const end = input.readEnd();
+  const end = input.readTrailer();
   tree.lastProcessedZxid = snapshot.zxid;
   if (end.digest !== null && tree.digestEnabled) {
     tree.digestAudit.expectSnapshotDigest(end.digest, snapshot.zxid);

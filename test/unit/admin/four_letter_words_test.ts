@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import {
   answerFourLetter,
-  enabledFourLetterWords,
   findFourLetterCommand,
   FourLetterSettings,
   type FourLetterWord,
   fourLetterWords,
+  parseFourLetterWhitelist,
 } from "../../../src/admin/four_letter_words.ts";
 import type { StatusView } from "../../../src/admin/status_view.ts";
 import { load } from "../../kit/load_config.ts";
@@ -13,7 +13,7 @@ import { connectionOf, statusOf, strangerOf } from "../../kit/status.ts";
 
 let connectionResets = 0;
 const settingsOf = (whitelist: string) =>
-  new FourLetterSettings(enabledFourLetterWords(whitelist, false), {
+  new FourLetterSettings(parseFourLetterWhitelist(whitelist, false), {
     resetConnectionStats: () => void (connectionResets += 1),
   });
 const ask = (word: FourLetterWord, view: StatusView = statusOf()) =>
@@ -46,22 +46,22 @@ describe("fourLetterCommand()", () => {
 
 describe("the whitelist", () => {
   test("has srvr alone unless configured", () => {
-    expect([...enabledFourLetterWords("", false)]).toEqual(["srvr"]);
-    expect([...enabledFourLetterWords("", false)]).toEqual(["srvr"]);
+    expect([...parseFourLetterWhitelist("", false)]).toEqual(["srvr"]);
+    expect([...parseFourLetterWhitelist("", false)]).toEqual(["srvr"]);
   });
 
   test("adds isro where clients look for a server that is not read-only", () => {
-    expect([...enabledFourLetterWords("", true)].sort()).toEqual(["isro", "srvr"]);
+    expect([...parseFourLetterWhitelist("", true)].sort()).toEqual(["isro", "srvr"]);
   });
 
   test("is a list between commas, or a star for all", () => {
-    expect([...enabledFourLetterWords(" ruok ,stat,, nope", false)].sort()).toEqual([
+    expect([...parseFourLetterWhitelist(" ruok ,stat,, nope", false)].sort()).toEqual([
       "nope",
       "ruok",
       "srvr",
       "stat",
     ]);
-    expect(enabledFourLetterWords("ruok, *", false).size).toBe(fourLetterWords.length);
+    expect(parseFourLetterWhitelist("ruok, *", false).size).toBe(fourLetterWords.length);
   });
 
   test("refuses other words with Apache's sentence", () => {

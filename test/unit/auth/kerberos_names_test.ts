@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { userOfPrincipal } from "../../../src/auth/sasl/kerberos_names.ts";
+import { mapPrincipalToUser } from "../../../src/auth/sasl/kerberos_names.ts";
 import { authToLocal } from "../../../src/config/auth_to_local.ts";
 
 const rulesOf = (text: string) => authToLocal.schema().parse(text);
@@ -7,7 +7,7 @@ const all = { removesHost: true, removesRealm: true };
 
 /** The name of a principal at a server of the realm HERE. */
 const userOf = (principal: string, text = "DEFAULT", removes = all) =>
-  userOfPrincipal(principal, "HERE", { ...removes, rules: rulesOf(text) });
+  mapPrincipalToUser(principal, "HERE", { ...removes, rules: rulesOf(text) });
 
 test("only principals of the server's own realm lose it", () => {
   expect(userOf("bob@HERE")).toBe("bob");

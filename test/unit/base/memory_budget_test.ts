@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { memoryBudget, memoryShares } from "../../../src/base/memory_budget.ts";
+import { computeMemoryShares, memoryBudget } from "../../../src/base/memory_budget.ts";
 
 const mebibyte = 2 ** 20;
 
 test("from 256 MiB to 64 GiB the shares add up to the memory, and more memory gives a larger tree", () => {
   let treeBefore = 0;
   for (let memory = 256 * mebibyte; memory <= 65_536 * mebibyte; memory += 32 * mebibyte) {
-    const shares = memoryShares(memory);
+    const shares = computeMemoryShares(memory);
     expect(memory - Object.values(shares).reduce((sum, bytes) => sum + bytes)).toBeWithin(0, 16);
     expect(shares.tree).toBeGreaterThan(treeBefore);
     treeBefore = shares.tree;
@@ -18,7 +18,7 @@ test("the guide has the table", () => {
   const guide = readFileSync(new URL("../../../docs/guide/limits.md", import.meta.url), "utf8");
   const rows = [...guide.matchAll(/(?:\| +(?:\d+|of \d+ MiB) +){5}/g)]
     .map(([cells]) => cells.match(/\d+/g)!.map(Number));
-  const columns = rows[0].map((memory) => Object.values(memoryShares(memory * mebibyte)));
+  const columns = rows[0].map((memory) => Object.values(computeMemoryShares(memory * mebibyte)));
   expect(rows.slice(1)).toEqual(
     columns[0].map((_, row) => columns.map((column) => Math.round(column[row] / mebibyte))),
   );

@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import { expect, test } from "bun:test";
-import { hostAndPort } from "../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../src/base/host.ts";
 import {
   chooseListenAddress,
   isIpv4,
@@ -32,8 +32,8 @@ test("what is no address stays as it is", () => {
 });
 
 test("an IPv6 address goes into brackets before its port", () => {
-  expect(hostAndPort("10.0.0.1", 2181)).toBe("10.0.0.1:2181");
-  expect(hostAndPort("::1", 2181)).toBe("[::1]:2181");
+  expect(formatHostAndPort("10.0.0.1", 2181)).toBe("10.0.0.1:2181");
+  expect(formatHostAndPort("::1", 2181)).toBe("[::1]:2181");
 });
 
 test("an IPv4 address is recognized as by node:net", () => {

@@ -2,9 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
+  createFileWriter,
   createLogger,
   type FileWriter,
-  fileWriter,
   LineWriter,
   type LogOptions,
 } from "../../../src/io/log_sink.ts";
@@ -214,7 +214,7 @@ describe("LineWriter", () => {
     const directory = makeTempDir();
     const path = join(directory, "log");
     const descriptor = openSync(path, "w");
-    const lines = new LineWriter(fileWriter(descriptor));
+    const lines = new LineWriter(createFileWriter(descriptor));
     for (let line = 0; line < 1000; line++) lines.writeLine(`line ${line}\n`);
     await lines.drain();
     closeSync(descriptor);

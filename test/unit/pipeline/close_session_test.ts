@@ -14,7 +14,7 @@ test("the end of a session needs no pending znode for its ephemerals or their pa
     bench.create(`/${index}/e`, CreateFlag.ephemeral);
   }
   bench.prepare(OpCode.closeSession, () => {});
-  expect([...bench.preparation.pending.changedZnodes()]).toEqual([]);
+  expect([...bench.preparation.pending.listChangedZnodes()]).toEqual([]);
   expect(bench.prepare(OpCode.delete, pathAndVersion("/99"), { sessionId: 7n })).toBe(ErrorCode.ok);
   bench.applyAll();
   expect([bench.tree.ephemerals.count, bench.tree.digestMismatches]).toEqual([0, 0]);

@@ -3,7 +3,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { JuteError, JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { RequestPath } from "../../../src/pipeline/request_path.ts";
-import { parentPath, pathProblem, sequenceSuffix } from "../../../src/protocol/path.ts";
+import { findPathProblem, formatSequenceSuffix, parentPath } from "../../../src/protocol/path.ts";
 import { countCases } from "../../kit/quick_run.ts";
 
 const utf8 = new TextEncoder();
@@ -28,7 +28,7 @@ function written(path: RequestPath): string {
 }
 
 describe("RequestPath", () => {
-  test("accepts the same paths as pathProblem(), and finds their parent", () => {
+  test("accepts the same paths as findPathProblem(), and finds their parent", () => {
     const random = seededRandom(7);
     const pieces = ["/", "/", "/", "a", "bc", ".", "..", "\0", "\x1f", "~", "\x7f", "é", "€", "\ud83d\ude00"];
     for (let round = 0; round < countCases(20_000); round++) {
@@ -37,7 +37,7 @@ describe("RequestPath", () => {
         text += pieces[randomBelow(random, pieces.length)];
       }
       const path = read(utf8.encode(text));
-      expect(path.isValid, JSON.stringify(text)).toBe(pathProblem(text) === null);
+      expect(path.isValid, JSON.stringify(text)).toBe(findPathProblem(text) === null);
       expect(path.has(0), JSON.stringify(text)).toBe(text.includes("\0"));
       expect(written(path)).toBe(text);
       if (text.includes("/")) {
@@ -59,7 +59,7 @@ describe("RequestPath", () => {
       for (const counter of [0, 42, 2147483647, -2147483648]) {
         const path = read(utf8.encode(name));
         path.append(counter);
-        expect(written(path)).toBe(name + sequenceSuffix(counter));
+        expect(written(path)).toBe(name + formatSequenceSuffix(counter));
       }
     }
   });

@@ -191,7 +191,7 @@ test("a tree without a limit still stops before its store is full", () => {
   const exceeded = [limits.znodesMax - 1, limits.znodesMax].map((size) => {
     const limit = new TreeLimit({ bytes: 1e10, store: { size } }, Infinity);
     limit.growth = 100;
-    return limit.refuses(1n);
+    return limit.shouldRefuse(1n);
   });
   expect(exceeded).toEqual([false, true]);
 });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import {
+  classifyOwner,
   CreateFlag,
+  decodeTtlMs,
+  encodeTtlOwner,
   isEphemeralFlag,
   isSequentialFlag,
   isTtlFlag,
-  ownerKind,
   ttlMsMax,
-  ttlMsOf,
-  ttlOwner,
 } from "../../../src/protocol/create_mode.ts";
 import { containerOwner } from "../../../src/protocol/session_id.ts";
 
@@ -37,28 +37,28 @@ describe("flags", () => {
 describe("stored owners", () => {
   test("0 is a persistent znode, the smallest int64 a container, the rest sessions", () => {
     for (const rules of [off, on]) {
-      expect(ownerKind(0n, rules)).toBe("persistent");
-      expect(ownerKind(containerOwner, rules)).toBe("container");
-      expect(ownerKind(0x0100001335490000n, rules)).toBe("ephemeral");
-      expect(ownerKind(-0x200000000000000n, rules)).toBe("ephemeral");
+      expect(classifyOwner(0n, rules)).toBe("persistent");
+      expect(classifyOwner(containerOwner, rules)).toBe("container");
+      expect(classifyOwner(0x0100001335490000n, rules)).toBe("ephemeral");
+      expect(classifyOwner(-0x200000000000000n, rules)).toBe("ephemeral");
     }
   });
 
   test("a top byte of 0xff means a TTL only where extended types are on", () => {
     for (const ttlMs of [1, 1000, 0xffffffff, ttlMsMax]) {
-      const owner = ttlOwner(ttlMs);
+      const owner = encodeTtlOwner(ttlMs);
       expect(BigInt.asUintN(64, owner)).toBe((0xffn << 56n) | BigInt(ttlMs));
-      expect(ownerKind(owner, on)).toBe("ttl");
-      expect(ttlMsOf(owner, on)).toBe(ttlMs);
-      expect(ownerKind(owner, off)).toBe("ephemeral");
+      expect(classifyOwner(owner, on)).toBe("ttl");
+      expect(decodeTtlMs(owner, on)).toBe(ttlMs);
+      expect(classifyOwner(owner, off)).toBe("ephemeral");
     }
   });
 
   test("the form of 3.5.3 has the top bit and milliseconds, and is read on request", () => {
     const owner = containerOwner | 60_000n;
-    expect(ownerKind(owner, emulating)).toBe("ttl");
-    expect(ttlMsOf(owner, emulating)).toBe(60_000);
-    expect(ownerKind(owner, on)).toBe("ephemeral");
-    expect(ownerKind(containerOwner, emulating)).toBe("container");
+    expect(classifyOwner(owner, emulating)).toBe("ttl");
+    expect(decodeTtlMs(owner, emulating)).toBe(60_000);
+    expect(classifyOwner(owner, on)).toBe("ephemeral");
+    expect(classifyOwner(containerOwner, emulating)).toBe("container");
   });
 });

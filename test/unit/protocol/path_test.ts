@@ -1,8 +1,14 @@
 import { describe, expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { childPath, nodeName, parentPath, pathProblem, sequenceSuffix } from "../../../src/protocol/path.ts";
+import {
+  childPath,
+  findPathProblem,
+  formatSequenceSuffix,
+  nodeName,
+  parentPath,
+} from "../../../src/protocol/path.ts";
 
-describe("pathProblem()", () => {
+describe("findPathProblem()", () => {
   test("good paths have none", () => {
     for (
       const path of [
@@ -23,7 +29,7 @@ describe("pathProblem()", () => {
         "/\uffef",
         "/zookeeper/quota",
       ]
-    ) expect(pathProblem(path)).toBeNull();
+    ) expect(findPathProblem(path)).toBeNull();
   });
 
   test("each broken rule is named", () => {
@@ -50,7 +56,7 @@ describe("pathProblem()", () => {
       ["/\ufff0", /U\+FFF0/],
       ["/\uffff", /U\+FFFF/],
     ];
-    for (const [path, why] of broken) expect(pathProblem(path)).toMatch(why);
+    for (const [path, why] of broken) expect(findPathProblem(path)).toMatch(why);
   });
 
   test("any path is judged as by its components", () => {
@@ -67,7 +73,7 @@ describe("pathProblem()", () => {
           components.slice(1).every((name) =>
             name !== "" && name !== "." && name !== ".." && !badUnit.test(name)
           ));
-      expect(pathProblem(path) === null).toBe(fine);
+      expect(findPathProblem(path) === null).toBe(fine);
       if (fine) good++;
     }
     expect(good).toBeGreaterThan(100);
@@ -93,5 +99,5 @@ test("a sequence suffix has ten digits, of which a minus takes one", () => {
     [-214748364, "-214748364"],
     [-2147483648, "-2147483648"],
   ];
-  for (const [counter, suffix] of suffixes) expect(sequenceSuffix(counter)).toBe(suffix);
+  for (const [counter, suffix] of suffixes) expect(formatSequenceSuffix(counter)).toBe(suffix);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { AssertionError } from "../../../src/base/assert.ts";
-import { counterOf, epochOf, makeZxid, zxidOrNone, zxidToHex } from "../../../src/protocol/zxid.ts";
+import { counterOf, epochOf, formatZxidOrNone, makeZxid, zxidToHex } from "../../../src/protocol/zxid.ts";
 
 test("epoch and counter are put together and taken apart", () => {
   for (const epoch of [0, 1, 5, 0x1fffff]) {
@@ -26,5 +26,5 @@ test("zxids are shown in hexadecimal as file names have them", () => {
 });
 
 test("a log line says none where there is no zxid", () => {
-  expect([0, 0x500000001, -1, null].map(zxidOrNone)).toEqual(["0x0", "0x500000001", "none", "none"]);
+  expect([0, 0x500000001, -1, null].map(formatZxidOrNone)).toEqual(["0x0", "0x500000001", "none", "none"]);
 });

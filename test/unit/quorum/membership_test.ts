@@ -2,11 +2,11 @@ import { describe, expect, test } from "bun:test";
 import { Hierarchical } from "../../../src/quorum/hierarchical.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import {
-  comparableHost,
   findMember,
   formatMembership,
+  haveSameQuorumAddresses,
   makeQuorum,
-  sameQuorumAddresses,
+  normalizeHost,
   votersOf,
   weightOf,
 } from "../../../src/quorum/membership.ts";
@@ -101,13 +101,14 @@ test("an IPv6 address has one spelling to compare", () => {
       ["Name", "name"],
     ]
   ) {
-    expect(comparableHost(host)).toBe(spelling);
+    expect(normalizeHost(host)).toBe(spelling);
   }
 });
 
 test("quorum addresses are the same whatever their order and the other ports", () => {
   const [before] = membershipOf("server.1=a:1:2|[::1]:3:4;5").servers;
-  const isSame = (line: string) => sameQuorumAddresses(before, membershipOf(`server.1=${line}`).servers[0]);
+  const isSame = (line: string) =>
+    haveSameQuorumAddresses(before, membershipOf(`server.1=${line}`).servers[0]);
   expect(isSame("[0:0:0:0:0:0:0:1]:3:9|A:1:8;7")).toBe(true);
   for (const other of ["a:1:2", "a:3:4|[::1]:1:2", "b:1:2|[::1]:3:4"]) expect(isSame(other)).toBe(false);
 });

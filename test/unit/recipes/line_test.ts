@@ -1,6 +1,6 @@
 /** Who waits for whom, by the names that Zoon, Curator, kazoo and go-zookeeper give their znodes. */
 import { expect, test } from "bun:test";
-import { findBlockersAhead, isFree, parseLine, parsePlace } from "../../../src/recipes/_line.ts";
+import { findBlockersAhead, isFree, parseLine, parseParticipant } from "../../../src/recipes/_line.ts";
 
 const uuid = "47a90b44-dac5-449b-aaef-b162168c91dd";
 const nobody = { count: 0, last: null, secondLast: null };
@@ -47,8 +47,8 @@ test("a reader that Curator gave its own writer's number comes right after the w
 });
 
 test("after 2147483647 the numbers continue with -2147483648", () => {
-  expect(parsePlace("_c_x-lock--2147483648")?.number).toBe(-2147483648);
-  expect(parsePlace("_c_x-lock--000000001")?.number).toBe(-1);
+  expect(parseParticipant("_c_x-lock--2147483648")?.number).toBe(-2147483648);
+  expect(parseParticipant("_c_x-lock--000000001")?.number).toBe(-1);
   const names = ["a-lock--2147483647", "b-lock-2147483647", "c-lock--2147483648", "d-lock-2147483646"];
   expect(parseLine(names).map(({ name }) => name[0]).join("")).toBe("dbca");
 });

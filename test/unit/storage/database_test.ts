@@ -442,7 +442,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     fill(tree, later);
     for (const zxid of later) received.addTxn(txn(zxid));
     const told = { data: { history: [], zxid: tree.lastProcessedZxid }, replaces: false };
-    finish(disk, (done) => database.replaceByTree(told, done));
+    finish(disk, (done) => database.replaceWithLeaderTree(told, done));
   };
 
   test("leaves only that tree for the next start", () => {
@@ -524,7 +524,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     expect(received.isDiscarded).toBe(true);
     tree.clear();
     fill(tree, leaders[3]);
-    finish(disk, (done) => database.replaceByTree({ data: undefined, replaces: false }, done));
+    finish(disk, (done) => database.replaceWithLeaderTree({ data: undefined, replaces: false }, done));
     expect(recovered(disk)).toBe(statesOf(leaders[3]).at(-1)!);
   });
 
@@ -535,7 +535,8 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
       fill(tree, zxids(["3.1"]));
       finish(
         disk,
-        (done) => database.replaceByTree({ data: { history, zxid: zxid("3.1") }, replaces: false }, done),
+        (done) =>
+          database.replaceWithLeaderTree({ data: { history, zxid: zxid("3.1") }, replaces: false }, done),
       );
       expect(disk.list("/data")).toEqual(["version-2", movedDirectory + ending]);
     }

@@ -37,7 +37,7 @@ const plan = (name: EpochName, epoch: number): Event => ({ record, steps }) =>
   steps.push(record.planEpochWrite(name, epoch, () => name === "currentEpoch" ? zxid("3.7") : 0, () => {}));
 const accept = (epoch: number) => plan("acceptedEpoch", epoch);
 const begin = (epoch: number) => plan("currentEpoch", epoch);
-const recall = (epoch: number): Event => ({ record }) => record.recallAccepted(epoch);
+const recall = (epoch: number): Event => ({ record }) => record.recordPeerAccepted(epoch);
 const write: Event = ({ disk, steps }) => {
   const step = steps.shift()!;
   step.run!(step.onEnd);
@@ -50,7 +50,7 @@ const cut = (last: string, isOtherHistory = false): Event => ({ disk, record }) 
   record.beginRemoval();
   runNow(disk, record.forgetTxnsAfter(zxid(last), isOtherHistory));
 };
-const stop: Event = ({ disk, record }) => runNow(disk, record.noteLogEnd(zxid("3.9")));
+const stop: Event = ({ disk, record }) => runNow(disk, record.recordLogEnd(zxid("3.9")));
 
 // The result has the state, the accepted and the current epoch; then those of the files, and the named txn.
 // deno-fmt-ignore

@@ -56,7 +56,7 @@ const timer: Event = ({ clock }) => expect([clock.fireNext(Infinity), clock.unca
 const serve: Event = ({ record }) => record.onServing();
 const repair: Event = (server) => server.begin(server.record.repair());
 const close: Event = ({ record }) => record.close();
-const stop: Event = (server) => server.begin(server.record.noteStop(zxid("1.9")));
+const stop: Event = (server) => server.begin(server.record.recordShutdown(zxid("1.9")));
 const planEpoch = (isPlanned: boolean): Event => (server) => server.isEpochPlanned = isPlanned;
 const fillDisk = (isFull: boolean): Event => ({ disk }) => disk.fault = () => isFull ? "ENOSPC" : null;
 const cut = (last: string): Event => (server) => {

@@ -7,7 +7,7 @@ import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { LogWriter } from "../../../src/storage/log/log_writer.ts";
-import { paddedLogBytes } from "../../../src/storage/log/txn_log_format.ts";
+import { computePaddedLogBytes } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryOf } from "../../kit/txns.ts";
 import {
@@ -78,11 +78,11 @@ describe("bytes of a log", () => {
 
   test("are preallocated as by FilePadding", () => {
     const mebi = 1024 * 1024;
-    expect(paddedLogBytes(16, 16, 64 * mebi)).toBe(67108880);
-    expect(paddedLogBytes(67108880 - 4097, 67108880, 64 * mebi)).toBe(67108880);
-    expect(paddedLogBytes(67108880 - 4096, 67108880, 64 * mebi)).toBe(67108880 + 64 * mebi);
-    expect(paddedLogBytes(70 * mebi, 67108880, 64 * mebi)).toBe(128 * mebi);
-    expect(paddedLogBytes(1e9, 16, 0)).toBe(16);
+    expect(computePaddedLogBytes(16, 16, 64 * mebi)).toBe(67108880);
+    expect(computePaddedLogBytes(67108880 - 4097, 67108880, 64 * mebi)).toBe(67108880);
+    expect(computePaddedLogBytes(67108880 - 4096, 67108880, 64 * mebi)).toBe(67108880 + 64 * mebi);
+    expect(computePaddedLogBytes(70 * mebi, 67108880, 64 * mebi)).toBe(128 * mebi);
+    expect(computePaddedLogBytes(1e9, 16, 0)).toBe(16);
   });
 
   test("stay readable if a batch is larger than the preallocated length", () => {

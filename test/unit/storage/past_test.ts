@@ -1,6 +1,10 @@
 /** The tree as it was: from the right snapshot, and no txn too many. */
 import { expect, test } from "bun:test";
-import { findRecoverableRange, loadPast, zxidAt } from "../../../cli/lib/server_files/look_back/past.ts";
+import {
+  findRecoverableRange,
+  findZxidAtTime,
+  loadPast,
+} from "../../../cli/lib/server_files/look_back/past.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/txns.ts";
@@ -79,7 +83,7 @@ test("txns that the log lacks matter only for later moments", () => {
 
 test("a time stands for the newest txn up to then", () => {
   const disk = diskWith({ "log.3": range(3, 8), "log.9": range(9, 12), "log.d": [] });
-  expect([2999, 3000, 8999, 9000, 99_000].map((timeMs) => zxidAt({ disk, dirs }, timeMs))).toEqual([
+  expect([2999, 3000, 8999, 9000, 99_000].map((timeMs) => findZxidAtTime({ disk, dirs }, timeMs))).toEqual([
     ...[null, 3, 8, 9, 12],
   ]);
 });

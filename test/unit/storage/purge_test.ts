@@ -7,7 +7,7 @@ import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { computeFirstPurgeDelay } from "../../../src/storage/snapshots/first_purge.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
-import { findPurgeable, purgeFiles } from "../../../src/storage/snapshots/purge.ts";
+import { findPurgeableFiles, purgeFiles } from "../../../src/storage/snapshots/purge.ts";
 import { makeOldFilesDirName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
 import { prepareDataDirectory } from "../../../src/storage/recovery/prepare.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -95,7 +95,7 @@ describe("purging", () => {
       disk.put(`${dirs.logs}/log.${zxid.toString(16)}`, logFile([zxid, zxid + 1]));
     }
     const oldestSince = (seconds: number) =>
-      runNow(disk, findPurgeable(dirs, { keep: 3, sinceMs: seconds * 1000, nowMs: 0 })).length / 2;
+      runNow(disk, findPurgeableFiles(dirs, { keep: 3, sinceMs: seconds * 1000, nowMs: 0 })).length / 2;
     // Snapshots 40, 50 and 60 stay anyway.
     expect([0x10, 0x11, 0x20, 0x21, 0x25, 0x31, 0x61, 0x99].map(oldestSince)).toEqual([
       0,

@@ -65,7 +65,7 @@ function findingsOf(text: string): Findings {
     epochFiles: words.has("standalone")
       ? null
       : { current: file(words.get("current")), accepted: file(words.get("accepted")) },
-    logEnd: () => ({
+    findLogEnd: () => ({
       zxid: zxid("end", "4.5"),
       isReadable: !words.has("unreadable"),
       namedZxid: zxid("named", "0"),

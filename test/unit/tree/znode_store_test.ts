@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
-import { ttlOwner } from "../../../src/protocol/create_mode.ts";
+import { encodeTtlOwner } from "../../../src/protocol/create_mode.ts";
 import { nodeName, parentPath } from "../../../src/protocol/path.ts";
 import { containerOwner } from "../../../src/protocol/session_id.ts";
 import { decodeStat, statPersistedBytes } from "../../../src/protocol/stat.ts";
@@ -271,7 +271,7 @@ test("a stat can be replaced as a whole, and keeps bits that numbers cannot", ()
 
 test("a Stat hides the owners of containers and TTL znodes", () => {
   const store = makeStore();
-  for (const owner of [containerOwner, ttlOwner(1000)]) {
+  for (const owner of [containerOwner, encodeTtlOwner(1000)]) {
     const ref = put(store, `/owner${owner}`, null, { owner });
     expect(decodeStat(readerOf((writer) => store.writeStat(ref, writer))).ephemeralOwner).toBe(0n);
     expect(store.ownerOf(ref)).toBe(owner);

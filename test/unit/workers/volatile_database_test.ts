@@ -34,13 +34,13 @@ test("a worker's database keeps epochs in memory, knows when it needs a snapshot
   database.beginReceiving();
   expect(database.receiveTree()).toBeNull();
   fill(tree, [1, 2]);
-  database.replaceByTree(null, (error) => expect(error).toBeNull());
+  database.replaceWithLeaderTree(null, (error) => expect(error).toBeNull());
   expect(database.needsTree).toBe(false);
   // A second tree is on its way when the link breaks.
   database.beginReceiving();
   database.reload();
   expect(database.needsTree).toBe(true);
-  database.replaceByTree(null, (error) => expect(error).toBeNull());
+  database.replaceWithLeaderTree(null, (error) => expect(error).toBeNull());
   expect(finish<boolean>(disk, (done) => database.truncate(1, undefined, done))).toBe(false);
   expect(database.needsTree).toBe(true);
   expect(database.openHistory()).toBeNull();

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { DiffText } from "../diff_text.tsx";
 import { type AclEntry, formatAclEntry, mergeAcl, permissions, readAclText, schemes } from "./acl_entries.ts";
 import type { FormProps } from "./change.ts";
-import { forgetDrafts, getDraft, hasUnsavedInput, keepDraft, useDraft } from "./drafts.ts";
+import { forgetDrafts, getDraft, hasUnsavedInput, storeDraft, useDraft } from "./drafts.ts";
 import { Steps } from "./steps.tsx";
 
 interface Base {
@@ -19,7 +19,7 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
   const [note, setNote] = useState("");
   const setEntries = (next: readonly AclEntry[]) => {
     setDraft(next);
-    keepDraft(form, "base", base);
+    storeDraft(form, "base", base);
   };
   useEffect(() => {
     if (now === null || now.aclVersion === base.version) return;
@@ -27,7 +27,7 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
     const merged = mergeAcl(base.acl, entries.map(formatAclEntry), now.acl);
     const wasTyped = hasUnsavedInput(form);
     setDraft(merged.map(readAclText));
-    keepDraft(form, "base", next);
+    storeDraft(form, "base", next);
     if (!wasTyped) forgetDrafts(form);
     setBase(next);
     setNote("Somebody else changed the ACL meanwhile. Both changes were merged: review the entries.");

@@ -1,12 +1,12 @@
 /** Forms to create a znode, change its data, or restore an old version. */
 import { useEffect, useState } from "preact/hooks";
-import { encodeBase64, readData } from "../data_view.ts";
+import { buildDataViews, encodeBase64 } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
 import { Path } from "../path.tsx";
 import { formatBytes } from "../text.ts";
 import { type FormProps, joinPath } from "./change.ts";
 import { dataDraft, DataField, type Draft } from "./data_field.tsx";
-import { forgetDrafts, getDraft, hasUnsavedInput, keepDraft, useDraft } from "./drafts.ts";
+import { forgetDrafts, getDraft, hasUnsavedInput, storeDraft, useDraft } from "./drafts.ts";
 import { mergeDraft } from "./merge_draft.ts";
 import { Steps } from "./steps.tsx";
 import { formatCount } from "../../../lib/kit/text/quantities.ts";
@@ -30,7 +30,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   // change.
   const isForeign = isNew && hasUnsavedInput(form) && (data === null || !isSame(now.data, data));
   const startFrom = (next: Version, text: string) => {
-    if (hasUnsavedInput(form)) keepDraft(form, "base", next);
+    if (hasUnsavedInput(form)) storeDraft(form, "base", next);
     setBase(next);
     setData(next.data);
     setNote(text);
@@ -38,7 +38,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   const merge = async (next: Version) => {
     const draft = getDraft<Draft>(form, dataDraft);
     const merged = draft === undefined ? null : await mergeDraft(draft, base.data, next.data);
-    if (merged !== null) keepDraft(form, dataDraft, merged.draft);
+    if (merged !== null) storeDraft(form, dataDraft, merged.draft);
     startFrom(next, describeMerge(merged?.clashes ?? null));
   };
   useEffect(() => {
@@ -98,7 +98,7 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
         onChange={(next) => {
           setData(next);
           if (getDraft(form, dataDraft) === undefined) forgetDrafts(form);
-          else keepDraft(form, "base", base);
+          else storeDraft(form, "base", base);
         }}
       />
     </Steps>
@@ -188,7 +188,7 @@ export function PutBackForm({ change: { path, data }, now, onDone, onRefused }: 
 function DataDiff({ before, after }: { readonly before: Bytes; readonly after: Bytes }) {
   const [texts, setTexts] = useState<readonly [string, string] | null>(null);
   useEffect(() => {
-    void Promise.all([readData(before), readData(after)]).then(([old, now]) => {
+    void Promise.all([buildDataViews(before), buildDataViews(after)]).then(([old, now]) => {
       const form = now.views.find((view) => old.views.some((each) => each.form === view.form))?.form ?? "hex";
       const textIn = ({ views }: typeof old) => views.find((each) => each.form === form)?.text ?? "";
       setTexts([before.length === 0 ? "" : textIn(old), after.length === 0 ? "" : textIn(now)]);

@@ -25,7 +25,7 @@ export function getDraft<T>(form: string, field: string): T | undefined {
 }
 
 /** @param value The field's draft; undefined removes the draft. */
-export function keepDraft(form: string, field: string, value: unknown): void {
+export function storeDraft(form: string, field: string, value: unknown): void {
   const fields = { ...drafts.get(form), [field]: value };
   if (Object.values(fields).every((each) => each === undefined)) drafts.delete(form);
   else drafts.set(form, fields);
@@ -41,6 +41,6 @@ export function useDraft<T>(form: string, field: string, start: T): readonly [T,
   const [value, setValue] = useState(getDraft<T>(form, field) ?? start);
   return [value, (next) => {
     setValue(next);
-    keepDraft(form, field, next === first ? undefined : next);
+    storeDraft(form, field, next === first ? undefined : next);
   }];
 }

@@ -9,7 +9,7 @@ import {
   parseJaas,
   resolveJaasPath,
 } from "../../../../src/config/jaas.ts";
-import { kerberosInitiator } from "../../../../src/io/gssapi.ts";
+import { createKerberosInitiator } from "../../../../src/io/gssapi.ts";
 import { GssapiClient } from "../../../../src/protocol/sasl/gssapi.ts";
 import { readApacheClientSettings } from "./apache_client_settings.ts";
 import { CliError, wrongUsage } from "../errors.ts";
@@ -80,7 +80,7 @@ function parseLogin(
     if (kerberos.keyTab !== undefined) readNamedFile(kerberos.keyTab);
     return (host) => {
       const target = principal ?? `zookeeper/${host}`;
-      return new GssapiClient(kerberosInitiator(target, kerberos), target);
+      return new GssapiClient(createKerberosInitiator(target, kerberos), target);
     };
   }
   const user = modules === undefined ? { problem: "does not exist" } : findLoginUser(modules);

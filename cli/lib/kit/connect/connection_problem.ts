@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { describeEachAddress, isRefused, isReset } from "../../../../src/client/dial_problem.ts";
 import { makeDialOptions } from "../../../../src/io/network/node_network.ts";
-import { explainTimeout, isTooShort } from "../text/timeouts.ts";
+import { explainTimeout, isImplausibleTimeout } from "../text/timeouts.ts";
 
 export const nothingListensThere = "nothing listens there";
 
@@ -15,7 +15,7 @@ export async function findConnectionProblem(
   return await new Promise<string | undefined>((resolve) => {
     socket.once("connect", () => resolve(undefined));
     socket.once("timeout", () => {
-      const cause = isTooShort(timeoutMs) ? "" : ", possibly because of a firewall";
+      const cause = isImplausibleTimeout(timeoutMs) ? "" : ", possibly because of a firewall";
       resolve(`no answer within ${explainTimeout(timeoutMs)}${cause}`);
     });
     socket.once("error", (error) => {

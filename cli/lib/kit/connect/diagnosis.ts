@@ -29,7 +29,7 @@ export interface Finding {
 export async function diagnose(connectionString: string): Promise<Finding[]> {
   const { servers } = parseConnectionString(connectionString);
   try {
-    return await Promise.all((await deduplicateServers(servers)).map(ask));
+    return await Promise.all((await deduplicateServers(servers)).map(diagnoseServer));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     const server = formatServer(servers[0]);
@@ -58,7 +58,7 @@ export async function askOrExplain(
   return problem === null ? answer : { kind: "problem", problem, nothingListens: false };
 }
 
-async function ask(address: ServerAddress): Promise<Finding> {
+async function diagnoseServer(address: ServerAddress): Promise<Finding> {
   const server = formatServer(address);
   const answer = await sendFourLetterWord(address, "srvr", askTimeoutMs);
   if (answer.kind === "problem" && answer.nothingListens) {

@@ -3,7 +3,7 @@ import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
 import { describeDialError, isRefused, isReset, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
 import { connectSecurely, makeDialOptions } from "../../../../src/io/network/node_network.ts";
-import { explainTimeout, isTooShort } from "../text/timeouts.ts";
+import { explainTimeout, isImplausibleTimeout } from "../text/timeouts.ts";
 import { getClientTls } from "./client_tls.ts";
 
 /** Reply to a four-letter word, or what went wrong. */
@@ -91,7 +91,7 @@ type Step = "lookup" | "connect" | "answer";
 
 function describeSilence(step: Step, timeoutMs: number): string {
   const within = `within ${explainTimeout(timeoutMs)}`;
-  if (isTooShort(timeoutMs)) return `gave no answer ${within}`;
+  if (isImplausibleTimeout(timeoutMs)) return `gave no answer ${within}`;
   if (step === "lookup") return `the DNS lookup of its name got no answer ${within}`;
   if (step === "connect") return `does not answer ${within}`;
   return `accepts connections but does not answer ${within}: ${seemsFrozen}`;

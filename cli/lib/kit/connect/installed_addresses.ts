@@ -3,7 +3,7 @@
  * them: that is fast, and works for a user who may not read the server's keys and data.
  */
 import { readFileSync } from "node:fs";
-import { hostAndPort } from "../../../../src/base/host.ts";
+import { formatHostAndPort } from "../../../../src/base/host.ts";
 import { normalizeText } from "../../../../src/base/text.ts";
 import { parseMemberLines } from "../../../../src/quorum/member_lines.ts";
 import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../../src/quorum/membership.ts";
@@ -48,7 +48,7 @@ export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): Insta
   const named = (member: EnsembleMember | undefined, otherwise = "") => {
     const address = addressOf(kind, member);
     const host = [address?.host ?? "", otherwise].find((each) => !isWildcard(each)) ?? "127.0.0.1";
-    return address && hostAndPort(host, address.port);
+    return address && formatHostAndPort(host, address.port);
   };
   const isSecure = kind === "secureClient";
   // With TLS, use the server's host name: certificates rarely cover 127.0.0.1.

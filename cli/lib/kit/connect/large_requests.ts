@@ -5,7 +5,7 @@
  */
 import { type ClientOptions, ConnectionLossError, ZkError, type ZooKeeper } from "../../../../mod.ts";
 import { limits } from "../../../../src/base/limits.ts";
-import { badArguments } from "../../../../src/client/errors.ts";
+import { makeBadArgumentsError } from "../../../../src/client/errors.ts";
 
 /** Client options that leave the size limit of requests to the server. */
 export const anyRequestSize = { requestBytesMax: 0x7fff_ffff } satisfies ClientOptions;
@@ -17,13 +17,13 @@ const existsBytes = 13;
 const acceptedBytes = new WeakMap<ZooKeeper, number>();
 
 /** @returns True if this much data needs a raised `jute.maxbuffer`. */
-export function isLarge(dataBytes = 0): boolean {
+export function needsRaisedMaxBuffer(dataBytes = 0): boolean {
   return dataBytes >= limits.frameBytesMax;
 }
 
 /** @throws {BadArgumentsError} If the server does not accept a request with this much data. */
 export async function checkDataSize(client: ZooKeeper, path: string | null, dataBytes = 0): Promise<void> {
-  if (isLarge(dataBytes)) await checkRequestSize(client, dataBytes + existsBytes, path);
+  if (needsRaisedMaxBuffer(dataBytes)) await checkRequestSize(client, dataBytes + existsBytes, path);
 }
 
 /** @throws {BadArgumentsError} If the server's `jute.maxbuffer` is below this number of bytes. */
@@ -39,7 +39,7 @@ export async function checkRequestSize(client: ZooKeeper, bytes: number, path: s
     if (error.reason.startsWith("not sent")) throw error;
     const reason = `${bytes} bytes were not sent, because the server closes the connection at this size. ` +
       "Raise jute.maxbuffer on all servers";
-    throw badArguments("write", path, reason);
+    throw makeBadArgumentsError("write", path, reason);
   }
 }
 

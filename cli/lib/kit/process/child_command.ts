@@ -35,7 +35,7 @@ export function isTerminationSignal(name: CommandSignal): boolean {
 }
 
 /** @returns The exit code that shells use for a program that a signal ended. */
-export function exitCodeOf(name: NodeJS.Signals): number {
+export function getSignalExitCode(name: NodeJS.Signals): number {
   return 128 + constants.signals[name];
 }
 
@@ -130,7 +130,7 @@ export class ChildCommand implements Disposable {
 
   get #exitCode(): number {
     const { exitCode, signalCode } = this.#process;
-    return signalCode === null ? exitCode! : exitCodeOf(signalCode as NodeJS.Signals);
+    return signalCode === null ? exitCode! : getSignalExitCode(signalCode as NodeJS.Signals);
   }
 
   async #waitForExitOnTerminal(terminal: TerminalControl): Promise<number> {

@@ -16,7 +16,7 @@ import { parentPath } from "../../../../src/protocol/path.ts";
 import {
   ChildCommand,
   type CommandSignal,
-  exitCodeOf,
+  getSignalExitCode,
   isTerminationSignal,
   SignalListener,
 } from "./child_command.ts";
@@ -64,7 +64,7 @@ export class HeldRun implements AsyncDisposable {
 
   /** The exit code after a signal that asked zoon to end; null if there was none. */
   get signalExitCode(): number | null {
-    return this.#endedBy === null ? null : exitCodeOf(this.#endedBy);
+    return this.#endedBy === null ? null : getSignalExitCode(this.#endedBy);
   }
 
   /** Abort signal and timeout for a call that waits only for replies, not for other clients. */

@@ -17,7 +17,7 @@ const kinds = {
  *
  * @throws {CliError} If the other kind uses the path. The caller closes the session, which releases the lock.
  */
-export async function refuseOtherKind(
+export async function refuseMixedLockKinds(
   kind: keyof typeof kinds,
   zk: ZooKeeper,
   path: string,

@@ -23,13 +23,13 @@ export class ProcessGroups {
   /** Signals all process groups; signal 0 only probes the known ones. @returns False if all have ended. */
   sendToAll(signal: NodeJS.Signals | 0): boolean {
     // Find the descendants before signalling: once a parent has exited, its children cannot be traced.
-    if (signal !== 0) this.#findOthers();
+    if (signal !== 0) this.#findDescendantGroups();
     for (const group of this.#others) if (!trySend(-group, signal)) this.#others.delete(group);
     return this.sendToFirst(signal) || this.#others.size > 0;
   }
 
   /** A process belongs to the command if its parent, its group or its session does. */
-  #findOthers(): void {
+  #findDescendantGroups(): void {
     const ids = new Set([this.#pid, ...this.#others]);
     const all = listProcesses();
     for (let known = 0; known < ids.size;) {

@@ -3,7 +3,7 @@ import type { Disk } from "../../../../src/base/disk.ts";
 import { nodeDisk } from "../../../../src/io/node_disk.ts";
 import { writeErr } from "../output.ts";
 import { Progress } from "./progress.ts";
-import { isCursorTerminal } from "./style.ts";
+import { supportsCursorMovement } from "./style.ts";
 
 export function withReadProgress(disk: Disk, line: Progress): Disk {
   return {
@@ -30,7 +30,7 @@ export function withReadProgress(disk: Disk, line: Progress): Disk {
 
 /** Shown only if the command's output goes to the terminal. It would disturb a pager's screen. */
 export const progressLine = new Progress(
-  isCursorTerminal() && isatty(2) ? writeErr : null,
+  supportsCursorMovement() && isatty(2) ? writeErr : null,
   () => performance.now(),
   500,
 );

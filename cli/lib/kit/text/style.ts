@@ -12,7 +12,7 @@ export const plain: Paint = (_style, text) => text;
 export const colored: Paint = (style, text) => styleText(style, text, { validateStream: false });
 
 /** @returns True if stdout is a terminal that can move its cursor. */
-export function isCursorTerminal(): boolean {
+export function supportsCursorMovement(): boolean {
   return isatty(1) && process.env.TERM !== "dumb";
 }
 

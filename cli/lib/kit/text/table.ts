@@ -40,7 +40,7 @@ export function formatTableLines(
     shown.forEach((column, place) => {
       const before = place === 0 ? "" : gap;
       const cellWidth = Math.max(0, Math.min(widths[column], room - before.length));
-      const text = cut(cellText(row[column]), cellWidth);
+      const text = truncateToWidth(cellText(row[column]), cellWidth);
       const blanks = " ".repeat(cellWidth - Bun.stringWidth(text));
       const styled = applyCellStyle(row[column], text, paint);
       const last = place === shown.length - 1;
@@ -53,7 +53,7 @@ export function formatTableLines(
 }
 
 /** Cuts text to a width. An ellipsis marks the cut. */
-export function cut(text: string, width: number): string {
+export function truncateToWidth(text: string, width: number): string {
   if (width <= 0) return "";
   if (Bun.stringWidth(text) <= width) return text;
   let kept = "";

@@ -16,11 +16,11 @@ export function formatTimeout(ms: number): string {
 }
 
 /** @returns True if this timeout is so short that even a healthy server may miss it. */
-export function isTooShort(ms: number): boolean {
+export function isImplausibleTimeout(ms: number): boolean {
   return ms < plausibleMsMin;
 }
 
 /** Like {@link formatTimeout}, for flags that read a number as ms: `3 ms; for seconds write 3s`. */
 export function explainTimeout(ms: number): string {
-  return isTooShort(ms) ? `${ms} ms; for seconds write ${ms}s` : formatTimeout(ms);
+  return isImplausibleTimeout(ms) ? `${ms} ms; for seconds write ${ms}s` : formatTimeout(ms);
 }

@@ -31,7 +31,7 @@ export function showTime(timeMs: number): string {
 }
 
 /** @returns True if the text is a zxid, `now`, or a time in a format that {@link readTime} accepts. */
-export async function isMoment(text: string): Promise<boolean> {
+export async function isTimeOrZxid(text: string): Promise<boolean> {
   return readZxid(text) !== null || await parseTime(text.trim(), new Date()) !== null;
 }
 

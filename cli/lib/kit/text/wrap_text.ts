@@ -14,7 +14,7 @@ export function wrapText(text: string, width: number): string[] {
 }
 
 /** @returns The width for help text: the terminal's width, or 80 columns in a pipe. */
-export function helpWidth({ columns }: { readonly columns?: number } = process.stdout): number {
+export function getHelpWidth({ columns }: { readonly columns?: number } = process.stdout): number {
   return columns || 80;
 }
 

@@ -8,7 +8,7 @@ import {
   type TxnHeader,
   txnTimeOf,
 } from "../../../../src/protocol/txn.ts";
-import { type TxnType, typeOfTxn } from "../../../../src/protocol/txn_types.ts";
+import { lookUpTxnType, type TxnType } from "../../../../src/protocol/txn_types.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { listByZxid } from "../../../../src/storage/file_names.ts";
@@ -93,7 +93,7 @@ export function* listTxnChanges(txn: TxnBody): Generator<Omit<ZnodeChange, "head
     if (txn.txns.some((part) => part.type === OpCode.error)) return;
     for (const part of txn.txns) yield* listTxnChanges(part);
   } else {
-    const kind = typeOfTxn(txn.type)?.change;
+    const kind = lookUpTxnType(txn.type)?.change;
     if (kind !== undefined && "path" in txn) yield { kind, path: txn.path, txn };
   }
 }

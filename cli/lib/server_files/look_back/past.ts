@@ -79,7 +79,7 @@ export function findRecoverableRange({ disk, dirs }: PastFiles, tree: DataTree):
   for (const snapshot of listCompleteSnapshots(disk, dirs.snapshots)) {
     const exactFrom = tryLoadSnapshot(disk, snapshot, tree, null);
     if (exactFrom === null) continue;
-    const oldest = { zxid: exactFrom, timeMs: timeAt({ disk, dirs }, exactFrom) };
+    const oldest = { zxid: exactFrom, timeMs: findTxnTimeMs({ disk, dirs }, exactFrom) };
     return { oldest, newest: findNewestMoment({ disk, dirs }) ?? oldest };
   }
   return null;
@@ -91,7 +91,7 @@ export function findRecoverableRange({ disk, dirs }: PastFiles, tree: DataTree):
  *
  * @returns Null if all txns in the logs are later. @throws {CorruptLogError | DiskError}
  */
-export function zxidAt({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
+export function findZxidAtTime({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
   const logs = listByZxid(disk, dirs.logs, "log");
   const index = findLogAt(disk, logs, timeMs);
   return index < 0 ? null : findLastMoment(disk, logs, index, timeMs)?.zxid ?? null;
@@ -136,7 +136,7 @@ function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boo
 }
 
 /** @returns The timestamp of a txn in ms, or that of the next logged txn if this one is missing. */
-function timeAt({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
+function findTxnTimeMs({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
   using reader = new LogReader({ disk, directory: dirs.logs, fromZxid: zxid, logger: silentLogger });
   return reader.next() ? txnTimeOf(reader.bytes, reader.start) : null;
 }

@@ -1,7 +1,15 @@
 import { describe, expect, test } from "bun:test";
 import { buildReadWriteMix, parseMix } from "../../../../cli/bench/load/operations.ts";
-import { count, fault, goal, list, percent, range, vary } from "../../../../cli/bench/flags.ts";
-import { parseDurationFlag, wholeNumberParser } from "../../../../cli/lib/kit/flags.ts";
+import {
+  createCountParser,
+  createListParser,
+  parseFaultFlag,
+  parseGoalFlag,
+  parsePercentFlag,
+  parseSizeRange,
+  parseVaryFlag,
+} from "../../../../cli/bench/flags.ts";
+import { createWholeNumberParser, parseDurationFlag } from "../../../../cli/lib/kit/flags.ts";
 import type { BenchFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { planRound, readQuestion } from "../../../../cli/bench/question.ts";
@@ -54,39 +62,52 @@ describe("values of flags", () => {
   });
 
   test("sizes are fixed or a range, in bytes or by 1024", () => {
-    expect(range("100")).toEqual({ min: 100, max: 100 });
-    expect(range("0-4k")).toEqual({ min: 0, max: 4096 });
-    expect(["1KB", "1KiB", "0.5kb", "100B"].map((text) => range(text).max)).toEqual([1024, 1024, 512, 100]);
-    for (const bad of ["1.5", "", "4k-1", "1-2-3", "99000000", "61m"]) expect(() => range(bad)).toThrow();
+    expect(parseSizeRange("100")).toEqual({ min: 100, max: 100 });
+    expect(parseSizeRange("0-4k")).toEqual({ min: 0, max: 4096 });
+    expect(["1KB", "1KiB", "0.5kb", "100B"].map((text) => parseSizeRange(text).max)).toEqual([
+      1024,
+      1024,
+      512,
+      100,
+    ]);
+    for (const bad of ["1.5", "", "4k-1", "1-2-3", "99000000", "61m"]) {
+      expect(() => parseSizeRange(bad)).toThrow();
+    }
   });
 
   test("a list has counts, in which k is 1000", () => {
-    expect(list(count(2e6))("1, 10,1k,2.5K,2m")).toEqual([1, 10, 1000, 2500, 2e6]);
-    for (const bad of ["", "1,", "1,000", "1.5", "3m", "-1"]) expect(() => list(count(2e6))(bad)).toThrow();
+    expect(createListParser(createCountParser(2e6))("1, 10,1k,2.5K,2m")).toEqual([1, 10, 1000, 2500, 2e6]);
+    for (const bad of ["", "1,", "1,000", "1.5", "3m", "-1"]) {
+      expect(() => createListParser(createCountParser(2e6))(bad)).toThrow();
+    }
   });
 
   test("a list refuses a part with a leading zero, and gets a remark if it looks like one number", () => {
-    expect(() => list(count(1e6))("4,070")).toThrow("Write one number without commas");
-    expect(() => vary("snapCount=100,000")).toThrow("Write one number without commas");
-    const remarksOn = (text: string) => readQuestion({ rate: list(count(1e6))(text) }).remarks;
+    expect(() => createListParser(createCountParser(1e6))("4,070")).toThrow(
+      "Write one number without commas",
+    );
+    expect(() => parseVaryFlag("snapCount=100,000")).toThrow("Write one number without commas");
+    const remarksOn = (text: string) =>
+      readQuestion({ rate: createListParser(createCountParser(1e6))(text) }).remarks;
     expect(remarksOn("4,500")).toEqual(["--rate 4,500 is a list of 4 and 500. For one value, write 4500."]);
     expect(["4500", "1,10,100", "500,1k", "1000,200"].flatMap(remarksOn)).toEqual([]);
   });
 
   test("goals and percentages need their units", () => {
-    expect(percent("2.5%")).toBe(0.025);
-    for (const bad of ["10", "0.1", "100%"]) expect(() => percent(bad)).toThrow();
+    expect(parsePercentFlag("2.5%")).toBe(0.025);
+    for (const bad of ["10", "0.1", "100%"]) expect(() => parsePercentFlag(bad)).toThrow();
     for (const bad of ["", "p99", "p99<5", "p99>5ms", "p99<0ms", "put:p99<5ms", "p99<5ms,"]) {
-      expect(() => goal(bad)).toThrow();
+      expect(() => parseGoalFlag(bad)).toThrow();
     }
   });
 
   test("faults are sorted by their time, and a command may contain anything", () => {
-    expect(fault("run:ssh root@a 'kill 1+2'@1s", fault("pause:leader@3s+500ms"))).toMatchObject([
-      { action: "run", subject: "ssh root@a 'kill 1+2'", atMs: 1000 },
-      { action: "pause", subject: "leader", atMs: 3000, lengthMs: 500 },
-    ]);
-    expect(fault("slow=300ms:2@2s+1s", fault("slow:leader@1s"))).toMatchObject([
+    expect(parseFaultFlag("run:ssh root@a 'kill 1+2'@1s", parseFaultFlag("pause:leader@3s+500ms")))
+      .toMatchObject([
+        { action: "run", subject: "ssh root@a 'kill 1+2'", atMs: 1000 },
+        { action: "pause", subject: "leader", atMs: 3000, lengthMs: 500 },
+      ]);
+    expect(parseFaultFlag("slow=300ms:2@2s+1s", parseFaultFlag("slow:leader@1s"))).toMatchObject([
       { action: "slow", subject: "leader", delayMs: undefined },
       { action: "slow", subject: "2", delayMs: 300, lengthMs: 1000 },
     ]);
@@ -103,13 +124,13 @@ describe("values of flags", () => {
         "cut:1@soon",
       ]
     ) {
-      expect(() => fault(bad)).toThrow();
+      expect(() => parseFaultFlag(bad)).toThrow();
     }
   });
 
   test("whole numbers stay in their range", () => {
-    expect(wholeNumberParser(1, 5)("5")).toBe(5);
-    for (const bad of ["0", "6", "1.5", "-1", ""]) expect(() => wholeNumberParser(1, 5)(bad)).toThrow();
+    expect(createWholeNumberParser(1, 5)("5")).toBe(5);
+    for (const bad of ["0", "6", "1.5", "-1", ""]) expect(() => createWholeNumberParser(1, 5)(bad)).toThrow();
   });
 });
 
@@ -130,7 +151,9 @@ describe("the rounds of a list", () => {
   test("are fewer if the load is slow, and keep the duration with --rounds or a fault", () => {
     expect(plan({ rate: [2] })).toHaveLength(2);
     expect(plan({ rounds: 2 }).map(({ durationMs }) => durationMs)).toEqual([10_000, 10_000]);
-    expect(plan({ fault: fault("kill:leader@3s") }).map(({ durationMs }) => durationMs)).toEqual([10_000]);
+    expect(plan({ fault: parseFaultFlag("kill:leader@3s") }).map(({ durationMs }) => durationMs)).toEqual([
+      10_000,
+    ]);
   });
 });
 

@@ -1,14 +1,16 @@
 import { describe, expect, test } from "bun:test";
 import type { PhaseFigures } from "../../../../cli/bench/fault_phases.ts";
-import { goal } from "../../../../cli/bench/flags.ts";
-import { chooseInFlight, findRate, judge } from "../../../../cli/bench/goal.ts";
+import { parseGoalFlag } from "../../../../cli/bench/flags.ts";
+import { chooseInFlight, findHighestRate, judgeAgainstGoal } from "../../../../cli/bench/goal.ts";
 import { Counters } from "../../../../cli/bench/load/tick.ts";
 import { seededRandom } from "../../../../src/base/random.ts";
 import { outcomeOf } from "./_outcome.ts";
 
 describe("a goal", () => {
   const failed = (text: string, ...given: Parameters<typeof outcomeOf>) =>
-    judge(outcomeOf(given[0], { plan: { rate: 1100 }, ...given[1] }), { conditions: goal(text) })
+    judgeAgainstGoal(outcomeOf(given[0], { plan: { rate: 1100 }, ...given[1] }), {
+      conditions: parseGoalFlag(text),
+    })
       .lines.filter(({ passed }) => !passed).map((line) => line.text);
   const all = { gets: 1000, sets: 100, ms: 5 };
 
@@ -26,7 +28,7 @@ describe("a goal", () => {
     counters.recordSuccess(0, 500);
     const outcome = outcomeOf({ gets: 999, ms: 1 }, { plan: { rate: 1000 } });
     outcome.add([counters.drainTick(1001)]);
-    expect(judge(outcome, { conditions: goal("p99.9<2ms") }).passed).toBe(true);
+    expect(judgeAgainstGoal(outcome, { conditions: parseGoalFlag("p99.9<2ms") }).passed).toBe(true);
   });
 
   test("also demands the rate, and neither errors nor lost connections", () => {
@@ -47,7 +49,7 @@ describe("a goal", () => {
       counters.recordFailure(0, "CONNECTIONLOSS", 100);
       counters.recordWait(0, waitedMs, 100);
       const { tally: { errors } } = outcome.add([counters.drainTick(1000)]);
-      const { lines } = judge(outcome, { conditions: goal("max<500ms") }, [{
+      const { lines } = judgeAgainstGoal(outcome, { conditions: parseGoalFlag("max<500ms") }, [{
         phases: [{ phase, errors } as PhaseFigures],
       }]);
       return lines.filter(({ passed }) => !passed).map(({ text }) => text);
@@ -65,8 +67,8 @@ describe("a goal", () => {
   });
 
   test("has enough requests in flight for its limits", () => {
-    expect(chooseInFlight({ conditions: goal("p99<5ms") }, 10, 50)).toBe(1);
-    expect(chooseInFlight({ conditions: goal("p99<5ms,max<1s") }, 10_000, 50)).toBe(400);
+    expect(chooseInFlight({ conditions: parseGoalFlag("p99<5ms") }, 10, 50)).toBe(1);
+    expect(chooseInFlight({ conditions: parseGoalFlag("p99<5ms,max<1s") }, 10_000, 50)).toBe(400);
   });
 });
 
@@ -74,7 +76,7 @@ describe("the search for the highest rate", () => {
   /** Servers of this capacity, on a machine that spoils some steps. There is time for 22 steps. */
   async function search(capacity: number, isSpoilt: (step: number) => boolean = () => false) {
     let steps = 0;
-    const found = await findRate((rate) =>
+    const found = await findHighestRate((rate) =>
       Promise.resolve(
         ++steps > 22
           ? undefined

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { goal } from "../../../../cli/bench/flags.ts";
+import { parseGoalFlag } from "../../../../cli/bench/flags.ts";
 import { Counters } from "../../../../cli/bench/load/tick.ts";
 import type { BenchFlags } from "../../../../cli/bench/options.ts";
 import { Outcome } from "../../../../cli/bench/outcome.ts";
@@ -84,7 +84,7 @@ describe("the time left", () => {
   });
 
   test("of a search is between one step and its limit", () => {
-    expect(clockAfter({ goal: goal("p99<1s") }).estimate()).toEqual({ least: 3500, most: 84_000 });
+    expect(clockAfter({ goal: parseGoalFlag("p99<1s") }).estimate()).toEqual({ least: 3500, most: 84_000 });
   });
 
   test("with --ops follows from the first replies", () => {

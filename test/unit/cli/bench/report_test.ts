@@ -1,6 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import type { FaultReport } from "../../../../cli/bench/faults.ts";
-import { fault, fsyncDelay, goal, list, range } from "../../../../cli/bench/flags.ts";
+import {
+  createListParser,
+  parseFaultFlag,
+  parseFsyncDelay,
+  parseGoalFlag,
+  parseSizeRange,
+} from "../../../../cli/bench/flags.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
 import { Counters } from "../../../../cli/bench/load/tick.ts";
 import type { CpuUse } from "../../../../cli/bench/machine.ts";
@@ -223,7 +229,7 @@ describe("the text", () => {
 
 describe("a goal that the figures meet", () => {
   function runWithGoal(isStopped: boolean, faults?: FaultReport) {
-    const question = readQuestion({ rate: [100], duration: 60_000, goal: goal("p99<1s") });
+    const question = readQuestion({ rate: [100], duration: 60_000, goal: parseGoalFlag("p99<1s") });
     const outcome = outcomeOf({ gets: 100 }, { plan: question.variants[0].load });
     outcome.isStopped = isStopped;
     return runOf(question, [[roundOf(outcome, { faults })]]);
@@ -236,7 +242,7 @@ describe("a goal that the figures meet", () => {
   });
 
   test("has the names of equal limits side by side", () => {
-    const question = readQuestion({ rate: [100], goal: goal("p99<1s,max<1s") });
+    const question = readQuestion({ rate: [100], goal: parseGoalFlag("p99<1s,max<1s") });
     const outcome = outcomeOf({ gets: 100 }, { plan: question.variants[0].load });
     const page = formatHtml(runOf(question, [[roundOf(outcome)]]).presentation);
     const [first, second] = [...page.matchAll(/class="mark limit".*?<text x="(\d+)/g)].map(([, x]) =>
@@ -287,7 +293,11 @@ describe("a list", () => {
   });
 
   test("has reads and writes apart in its table, and the figure of its answer in bold", () => {
-    const question = readQuestion({ servers: [3], fsyncDelay: list(fsyncDelay)("0,10ms"), rate: [110] });
+    const question = readQuestion({
+      servers: [3],
+      fsyncDelay: createListParser(parseFsyncDelay)("0,10ms"),
+      rate: [110],
+    });
     const rounds = (setMs: number, failed = 0) =>
       [1, 2, 3].map(() =>
         roundOf(outcomeOf({ gets: 100, sets: 10, setMs, failed }), { fsyncMs: setMs / 10 })
@@ -316,7 +326,7 @@ describe("a list", () => {
 
   test("that is too wide for the terminal continues below, and keeps its values as typed", () => {
     const sizes = "1k,2k,3k,4k,5k,6k,7k,8k,9k,10k,11k,100k";
-    const question = readQuestion({ valueSize: list(range)(sizes) });
+    const question = readQuestion({ valueSize: createListParser(parseSizeRange)(sizes) });
     const { presentation } = runOf(question, question.variants.map(() => rounds(12_345)));
     const lines = formatText(presentation, { width: 80 }).split("\n");
     const heads = lines.filter((line) => line.startsWith("value-size"));
@@ -329,10 +339,17 @@ describe("a list", () => {
     const writes = { acknowledged: 9, unknown: 0, missing: 1, servers: [{ server: "a:1", missing: 1 }] };
     const pausing = (pauseMs: number, faults = harmless) =>
       roundOf(outcomeOf(some), { pauseMs, writesStoppedMs: pauseMs / 2, faults });
-    const { presentation } = runOf(readQuestion({ servers: [3, 5], rounds: 3, fault: fault("kill:1@1s") }), [
-      [pausing(90), pausing(300), pausing(100)],
-      [pausing(9, { ...harmless, writes }), pausing(200), pausing(200, { ...harmless, longestWaitMs: 200 })],
-    ]);
+    const { presentation } = runOf(
+      readQuestion({ servers: [3, 5], rounds: 3, fault: parseFaultFlag("kill:1@1s") }),
+      [
+        [pausing(90), pausing(300), pausing(100)],
+        [
+          pausing(9, { ...harmless, writes }),
+          pausing(200),
+          pausing(200, { ...harmless, longestWaitMs: 200 }),
+        ],
+      ],
+    );
     expect(formatText(presentation)).toContain(
       "variant 1: Writes stopped for 50 ms (45 to 150); the slowest request took 100 ms (90 to 300). These are medians of 3 rounds.",
     );
@@ -358,7 +375,7 @@ test("the answer of a search tells of lower rates that missed, and the page cros
     .map(([rate, ms]) => roundOf(outcomeOf({ gets: rate, ms }, { plan: { rate } })));
   const search = { steps, found: { rate: 4000, missedRate: 4100, isPrecise: true } };
   const round = { ...roundOf(steps[4].outcome, { highestRate: 4000 }), search };
-  const { presentation } = runOf(readQuestion({ goal: goal("p99<100ms") }), [[round]]);
+  const { presentation } = runOf(readQuestion({ goal: parseGoalFlag("p99<100ms") }), [[round]]);
   expect(presentation.answer.map(({ text }) => text)).toEqual([
     "The servers meet p99<100ms up to 4,000 requests per second. " +
     "But not every time: 1,000/s and 2,000/s missed it in one try of two.",

@@ -40,6 +40,6 @@ test("a late timer does not make the requests of one connection wait for each ot
 
 test("lanes take turns in order, however many requests have become due, and none after the last request", () => {
   const schedule = scheduleOf(1e6, 3, 1000);
-  expect([1, 2, 3, 4, 5].map(() => schedule.nextDue(10))).toEqual([0, 1, 2, 0, -1]);
+  expect([1, 2, 3, 4, 5].map(() => schedule.takeNextDueLane(10))).toEqual([0, 1, 2, 0, -1]);
   expect(schedule.lanes.map((lane) => schedule.countOverdue(lane, 10))).toEqual([334, 333, 333]);
 });

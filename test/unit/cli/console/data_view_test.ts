@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import { decodeBase64, encodeBase64, readData } from "../../../../cli/console/web/data_view.ts";
+import { buildDataViews, decodeBase64, encodeBase64 } from "../../../../cli/console/web/data_view.ts";
 
 const read = (data: string | number[]) =>
-  readData(typeof data === "string" ? new TextEncoder().encode(data) : Uint8Array.from(data));
+  buildDataViews(typeof data === "string" ? new TextEncoder().encode(data) : Uint8Array.from(data));
 const first = async (data: string | number[]) => (await read(data)).views[0];
 
 describe("data is shown in its most readable form", () => {
@@ -38,10 +38,10 @@ describe("data is shown in its most readable form", () => {
   });
 
   test("gzip unpacked, but not without end", async () => {
-    const packed = await readData(Bun.gzipSync("hello"));
+    const packed = await buildDataViews(Bun.gzipSync("hello"));
     expect(packed).toMatchObject({ packing: "gzip", bytes: 5, isCut: false });
     expect(packed.views[0]).toEqual({ form: "text", text: "hello" });
-    const bomb = await readData(Bun.gzipSync(new Uint8Array(50_000_000).fill(0x61)));
+    const bomb = await buildDataViews(Bun.gzipSync(new Uint8Array(50_000_000).fill(0x61)));
     expect(bomb).toMatchObject({ packing: "gzip", bytes: 1024 * 1024, isCut: true });
     expect((await read([0x1f, 0x8b, 1, 2])).packing).toBe(null);
   });

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readCertificateSettings, tlsSettings } from "../../../../cli/ensemble/ensemble_certificates.ts";
+import { buildTlsSettings, readCertificateSettings } from "../../../../cli/ensemble/ensemble_certificates.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 
 test("the keys of certificates follow an ensemble whose directory was moved, and others stay", () => {
@@ -9,9 +9,9 @@ test("the keys of certificates follow an ensemble whose directory was moved, and
   const config = join(directory, "zoo.cfg");
   expect(readCertificateSettings(directory, config)).toEqual([]);
   const own = "ssl.crl.location=/etc/revoked.pem\n";
-  const lines = tlsSettings("/elsewhere").map((setting) => `${setting.join("=")}\n`);
+  const lines = buildTlsSettings("/elsewhere").map((setting) => `${setting.join("=")}\n`);
   writeFileSync(config, own + lines.join(""));
-  const paths = tlsSettings(directory).filter(([key]) => key.startsWith("ssl."));
+  const paths = buildTlsSettings(directory).filter(([key]) => key.startsWith("ssl."));
   expect(readCertificateSettings(directory, config)).toEqual(paths);
   writeFileSync(config, own);
   expect(readCertificateSettings(directory, config)).toEqual([]);

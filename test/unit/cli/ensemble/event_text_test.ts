@@ -5,7 +5,7 @@ import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import { formatDataDirFlag } from "../../../../cli/lib/kit/local_ensemble.ts";
 import { formatExampleCommands } from "../../../../cli/ensemble/next_steps.ts";
-import { jsonDisplay, plainDisplay } from "../../../../cli/ensemble/line_displays.ts";
+import { createJsonDisplay, createPlainDisplay } from "../../../../cli/ensemble/line_displays.ts";
 import { view } from "./_view.ts";
 
 const wallMs = new Date(2026, 0, 2, 3, 4, 5, 6).getTime();
@@ -53,17 +53,23 @@ describe("events", () => {
 
 test("plain displays write whole lines without colours", () => {
   let out = "";
-  plainDisplay((text) => out += text, () => []).tell({ event: "node", node: view(1, "leader") });
+  createPlainDisplay((text) => out += text, () => []).reportEvent({ event: "node", node: view(1, "leader") });
   expect(out).toMatch(/^\d\d:\d\d:\d\d\.\d{3} node 1 leader at zxid 0x100000000\n$/);
 });
 
 test("JSON displays write one object per line", () => {
   const layout = planLayout({ voters: 1, observers: 0, basePort: 2181 });
   let out = "";
-  const json = jsonDisplay((text) => out += text);
-  json.tell({ event: "ensemble", layout, dataDir: "./e" });
-  json.tell({ event: "node", node: view(1, "down", { reason: "killed" }) });
-  json.tell({ event: "ready", connectionString: "127.0.0.1:2181", leader: 1, dataDir: "./e", startMs: 5 });
+  const json = createJsonDisplay((text) => out += text);
+  json.reportEvent({ event: "ensemble", layout, dataDir: "./e" });
+  json.reportEvent({ event: "node", node: view(1, "down", { reason: "killed" }) });
+  json.reportEvent({
+    event: "ready",
+    connectionString: "127.0.0.1:2181",
+    leader: 1,
+    dataDir: "./e",
+    startMs: 5,
+  });
   const time = expect.stringMatching(/^\d{4}-.*Z$/);
   expect(out.trimEnd().split("\n").map((line) => JSON.parse(line))).toEqual([
     { time, event: "ensemble", connectionString: "127.0.0.1:2181", dataDir: "./e", nodes: layout.nodes },

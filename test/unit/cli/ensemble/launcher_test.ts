@@ -52,7 +52,7 @@ class TestEnsemble {
       command: [process.execPath, stub],
       writeMissingFiles: (node) => writeMissingFiles(directory, layout, node, []),
       display: {
-        tell: (event) => {
+        reportEvent: (event) => {
           this.events.push(event);
           this.#wake();
         },

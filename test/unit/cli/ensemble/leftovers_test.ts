@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodePaths } from "../../../../cli/lib/servers/ensemble_directory.ts";
 import { planLayout } from "../../../../cli/lib/servers/layout.ts";
-import { endLeftovers } from "../../../../cli/ensemble/leftovers.ts";
+import { stopOrphanedNodes } from "../../../../cli/ensemble/leftovers.ts";
 import { startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 
@@ -26,16 +26,16 @@ async function start(...words: string[]) {
   return child;
 }
 
-describe("endLeftovers()", () => {
+describe("stopOrphanedNodes()", () => {
   test("does nothing where no node was left", async () => {
-    expect(await endLeftovers(directory, layout)).toEqual([]);
+    expect(await stopOrphanedNodes(directory, layout)).toEqual([]);
   });
 
   slowTest("stops a paused node whose launcher was killed", async () => {
     const child = await start("server", paths.config);
     child.signal("SIGSTOP");
     // It does not leave by itself, so that it has to be told.
-    expect(await endLeftovers(directory, layout)).toEqual([
+    expect(await stopOrphanedNodes(directory, layout)).toEqual([
       `node 1 was still running from an earlier start (process ${child.pid}) and was stopped`,
     ]);
     expect((await child.ended).code).not.toBe(0);
@@ -44,7 +44,7 @@ describe("endLeftovers()", () => {
 
   test("does not touch another process that has the id of an old node", async () => {
     const child = await start("server", join(directory, "2", "zoo.cfg"));
-    expect(await endLeftovers(directory, layout)).toEqual([]);
+    expect(await stopOrphanedNodes(directory, layout)).toEqual([]);
     expect(child.child.exitCode).toBeNull();
     expect(existsSync(paths.pidFile)).toBe(false);
     await child.stop();

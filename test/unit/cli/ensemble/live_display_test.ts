@@ -31,11 +31,11 @@ const ready = { event: "ready", connectionString: "", leader: 3, dataDir: "/e", 
 describe("the live table", () => {
   test("is updated in place, with events above it", () => {
     const { live, screen } = display();
-    live.tell(ready);
+    live.reportEvent(ready);
     const bannerLength = screen.lines.length;
-    live.tell({ event: "node", node: view(1, "looking") });
+    live.reportEvent({ event: "node", node: view(1, "looking") });
     live.show([view(1, "leader"), view(2, "follower")]);
-    live.tell({ event: "node", node: view(2, "down", { reason: "killed" }) });
+    live.reportEvent({ event: "node", node: view(2, "down", { reason: "killed" }) });
     live.show([
       view(1, "leader", { zxid: "0x100000001", connections: 2 }),
       view(2, "down", { reason: "killed" }),
@@ -67,7 +67,7 @@ describe("the live table", () => {
     expect(Math.max(...narrow.screen.lines.map((line) => line.length))).toBeLessThan(40);
     const flat = display(100, 3);
     flat.live.show([view(1, "leader"), view(2, "follower")]);
-    flat.live.tell({ event: "stopped" });
+    flat.live.reportEvent({ event: "stopped" });
     expect(flat.screen.lines).toEqual(["03:04:05.067 all nodes are down"]);
   });
 
@@ -89,10 +89,10 @@ describe("the start", () => {
     const layout = planLayout({ voters, observers: 0, basePort });
     const { live, screen } = display(80, 24, layout);
     const nodes = layout.nodes.map(({ id }) => view(id, id === 3 ? "leader" : "follower"));
-    live.tell({ event: "ensemble", layout, dataDir: "/e" });
-    for (const node of nodes) live.tell({ event: "node", node });
+    live.reportEvent({ event: "ensemble", layout, dataDir: "/e" });
+    for (const node of nodes) live.reportEvent({ event: "node", node });
     live.show(nodes);
-    live.tell(ready);
+    live.reportEvent(ready);
     return [...screen.lines];
   }
 

@@ -55,7 +55,7 @@ class World implements MonitorHost {
     return Promise.resolve(this.answers[id - 1]);
   }
 
-  later(delayMs: number, fire: () => void): () => void {
+  setTimer(delayMs: number, fire: () => void): () => void {
     const timer = { at: this.#nowMs + delayMs, fire };
     this.#timers.push(timer);
     return () => this.#timers = this.#timers.filter((each) => each !== timer);

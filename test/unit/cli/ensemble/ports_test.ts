@@ -8,9 +8,9 @@ import {
   describeBusyPorts,
   findBusyPorts,
   findFreeBasePort,
-  nextBasePorts,
   type NodePort,
   randomBasePorts,
+  suggestBasePorts,
 } from "../../../../cli/ensemble/ports.ts";
 import { startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
@@ -60,8 +60,8 @@ describe("busyPorts()", () => {
   });
 });
 
-test("nextBasePorts() goes on below the ports of outgoing connections, where all may be in use", () => {
-  const bases = [...nextBasePorts(40_000)];
+test("suggestBasePorts() goes on below the ports of outgoing connections, where all may be in use", () => {
+  const bases = [...suggestBasePorts(40_000)];
   expect(bases.slice(0, 2)).toEqual([41_000, 42_000]);
   expect(bases.filter((base) => base < 32_768).length).toBeGreaterThan(100);
 });

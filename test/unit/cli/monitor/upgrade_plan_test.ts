@@ -2,12 +2,12 @@ import { expect, test } from "bun:test";
 import { planUpgrade } from "../../../../cli/monitor/upgrade_check/plan.ts";
 import type { ServerEvidence } from "../../../../cli/lib/servers/server_evidence.ts";
 import { readSrvr } from "../../../../cli/lib/servers/server_report.ts";
-import { fullVersion } from "../../../../src/admin/version.ts";
+import { formatFullVersion } from "../../../../src/admin/version.ts";
 import { buildDate } from "../../../../src/io/process_info.ts";
 
 /** A standalone server of this version. */
 function serverBuilt(date: string): ServerEvidence {
-  const finding = readSrvr(`Zookeeper version: ${fullVersion(date)}
+  const finding = readSrvr(`Zookeeper version: ${formatFullVersion(date)}
 Latency min/avg/max: 0/0.0/0
 Zxid: 0x1
 Mode: standalone

@@ -3,7 +3,7 @@ import { slowTest } from "../../../kit/quick_run.ts";
 import { AuthFailedError, ConnectionLossError, ErrorCode, NoAuthError, ZkError } from "../../../../mod.ts";
 import { formatZkError } from "../../../../cli/lib/kit/error_text.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
-import { withoutSecret } from "../../../../cli/shell/find_command.ts";
+import { redactSecret } from "../../../../cli/shell/find_command.ts";
 import type { ShellHost } from "../../../../cli/shell/shell_state.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
@@ -194,9 +194,9 @@ describe("history", () => {
     await run("history");
     expect(seen.out).not.toContain("secret");
     expect(seen.out).toContain("0 - addauth digest ***");
-    expect(withoutSecret(commandTable, "  addauth digest x")).toBe("addauth digest ***");
-    expect(withoutSecret(commandTable, "id = digest bob:secret")).toBe("id = digest ***");
-    expect(withoutSecret(commandTable, "get /addauth")).toBe("get /addauth");
+    expect(redactSecret(commandTable, "  addauth digest x")).toBe("addauth digest ***");
+    expect(redactSecret(commandTable, "id = digest bob:secret")).toBe("id = digest ***");
+    expect(redactSecret(commandTable, "get /addauth")).toBe("get /addauth");
   });
 });
 

@@ -7,9 +7,9 @@ import { findClosestWord } from "../../../../src/base/nearest.ts";
 import {
   findFlag,
   findFlagsInUsage,
-  flagNames,
+  formatUsageLine,
+  listFlagNames,
   parseCall,
-  usageLine,
 } from "../../../../cli/shell/parse_call.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
 
@@ -114,7 +114,7 @@ describe("the table", () => {
       const command = findCommand(commandTable, name);
       if (command === null) throw new Error(`${name} is missing`);
       expect(command.name).toBe(name);
-      const names = flagNames(command);
+      const names = listFlagNames(command);
       for (const letter of letters) expect(names).toContain(`-${letter}`);
     }
     const reconfig = findCommand(commandTable, "reconfig");
@@ -130,7 +130,7 @@ describe("the table", () => {
       .map((name) => name.toLowerCase());
     expect(new Set(names).size).toBe(names.length);
     for (const command of commandTable) {
-      const flags = flagNames(command);
+      const flags = listFlagNames(command);
       expect(new Set(flags).size).toBe(flags.length);
     }
   });
@@ -148,15 +148,17 @@ describe("the table", () => {
   test("gives help with usage, flags and examples for each command", () => {
     for (const command of commandTable) {
       const help = formatCommandHelp(command);
-      expect(help.split("\n\n")[0].replace(/\n +/g, " ")).toBe(usageLine(command));
-      for (const flag of flagNames(command)) expect(help).toContain(flag);
+      expect(help.split("\n\n")[0].replace(/\n +/g, " ")).toBe(formatUsageLine(command));
+      for (const flag of listFlagNames(command)) expect(help).toContain(flag);
       for (const example of command.examples) expect(help).toContain(example);
     }
   });
 
   test("has usage lines that name each flag of their command, and no other", () => {
     for (const command of commandTable) {
-      const named = new Set(findFlagsInUsage(usageLine(command)).map((word) => findFlag(command, word)));
+      const named = new Set(
+        findFlagsInUsage(formatUsageLine(command)).map((word) => findFlag(command, word)),
+      );
       expect([command.name, named]).toEqual([command.name, new Set(Object.values(command.flags))]);
     }
   });

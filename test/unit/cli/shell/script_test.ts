@@ -7,7 +7,7 @@ import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { ChildList } from "../../../../cli/lib/subtrees/child_list.ts";
-import { isUnknown } from "../../../../cli/command_table.ts";
+import { isUnknownCommand } from "../../../../cli/command_table.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
 
@@ -129,7 +129,7 @@ test("the help, and so the manual page, names every command", () => {
 });
 
 test("the commands of zoon that the shell points to exist", () => {
-  expect([...zoonCommands].filter((name) => isUnknown(name))).toEqual([]);
+  expect([...zoonCommands].filter((name) => isUnknownCommand(name))).toEqual([]);
 });
 
 test("a line is printed with its end, so that shells can share a pipe", async () => {

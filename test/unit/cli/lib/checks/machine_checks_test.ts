@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import {
   checkMemory,
-  judgeDisk,
   parseMaxHeapBytes,
   parseSwappedBytes,
+  reportSlowFsyncs,
 } from "../../../../../cli/lib/checks/machine_checks.ts";
 
 test("the last -Xmx of a command line counts", () => {
@@ -26,9 +26,9 @@ test("data that exceed the machine's memory are a warning", () => {
 test("a slow disk is judged by its median, and the advice depends on what shares it", () => {
   const seen: string[] = [];
   const add = (_severity: string, text: string, advice: string) => void seen.push(`${text} → ${advice}`);
-  judgeDisk([1, 2, 500], true, "/log", add);
-  judgeDisk([30, 20, 40], true, "/log", add);
-  judgeDisk([30, 20, 40], false, "/log", add);
+  reportSlowFsyncs([1, 2, 500], true, "/log", add);
+  reportSlowFsyncs([30, 20, 40], true, "/log", add);
+  reportSlowFsyncs([30, 20, 40], false, "/log", add);
   expect(seen).toEqual([
     "the disk is slow: an fsync takes 30.0 ms, and snapshots and txn log share it → put dataLogDir on a device of its own",
     "the disk is slow: an fsync takes 30.0 ms → use a faster device for dataLogDir",

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { Style } from "../../../../../cli/lib/kit/text/style.ts";
-import { cut, formatTableLines } from "../../../../../cli/lib/kit/text/table.ts";
+import { formatTableLines, truncateToWidth } from "../../../../../cli/lib/kit/text/table.ts";
 
 const columns = [
   { title: "name" },
@@ -59,8 +59,8 @@ describe("tableLines()", () => {
 });
 
 test("cut() marks what it leaves out and never exceeds the width", () => {
-  expect(cut("abcdef", 6)).toBe("abcdef");
-  expect(cut("abcdef", 4)).toBe("abc…");
-  expect(cut("漢字漢字", 4)).toBe("漢…");
-  expect(cut("abc", 0)).toBe("");
+  expect(truncateToWidth("abcdef", 6)).toBe("abcdef");
+  expect(truncateToWidth("abcdef", 4)).toBe("abc…");
+  expect(truncateToWidth("漢字漢字", 4)).toBe("漢…");
+  expect(truncateToWidth("abc", 0)).toBe("");
 });

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
-import { isMoment, readTime, readZxid, showTime } from "../../../../../cli/lib/kit/text/times.ts";
+import { isTimeOrZxid, readTime, readZxid, showTime } from "../../../../../cli/lib/kit/text/times.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
 
 const now = new Date(2026, 11, 21, 10, 30, 15);
@@ -40,7 +40,7 @@ test("other text and future times are refused", async () => {
 
 test("a moment is a time, a zxid or now", async () => {
   const texts = ["now", "2h ago", "0x1a3", "2026-12-21", "backup.gz", "a"];
-  expect(await Promise.all(texts.map(isMoment))).toEqual([true, true, true, true, false, false]);
+  expect(await Promise.all(texts.map(isTimeOrZxid))).toEqual([true, true, true, true, false, false]);
 });
 
 test("zxids are hexadecimal with 0x, else decimal", () => {

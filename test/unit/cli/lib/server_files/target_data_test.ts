@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { chooseNode } from "../../../../../cli/lib/server_files/target_data.ts";
+import { chooseNodeDataDir } from "../../../../../cli/lib/server_files/target_data.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 test("the directory of a local ensemble stands for the node that wrote last", () => {
@@ -12,7 +12,7 @@ test("the directory of a local ensemble stands for the node that wrote last", ()
     writeFileSync(join(data, "log.1"), "");
     utimesSync(join(data, "log.1"), writtenS, writtenS);
   }
-  expect(chooseNode(directory)).toBe(directory);
+  expect(chooseNodeDataDir(directory)).toBe(directory);
   writeFileSync(join(directory, "ensemble.json"), "");
-  expect(chooseNode(directory)).toBe(join(directory, "2", "data"));
+  expect(chooseNodeDataDir(directory)).toBe(join(directory, "2", "data"));
 });

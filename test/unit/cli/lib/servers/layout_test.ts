@@ -2,10 +2,10 @@ import { describe, expect, test } from "bun:test";
 import { basePortMax } from "../../../../../cli/lib/servers/ensemble_limits.ts";
 import {
   connectionString,
+  countLayoutVoters,
   describeEnsembleSize,
   layoutSchema,
   planLayout,
-  votersOf,
   withBasePort,
 } from "../../../../../cli/lib/servers/layout.ts";
 import { listNodePorts } from "../../../../../cli/ensemble/ports.ts";
@@ -18,7 +18,7 @@ describe("planLayout()", () => {
       { id: 2, role: "participant", clientPort: 2182, quorumPort: 2282, electionPort: 2382 },
       { id: 3, role: "observer", clientPort: 2183, quorumPort: 2283, electionPort: 2383 },
     ]);
-    expect(votersOf(layout)).toBe(2);
+    expect(countLayoutVoters(layout)).toBe(2);
     expect(connectionString(layout)).toBe("127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183");
     expect(describeEnsembleSize(layout)).toBe("2 servers and 1 observer");
   });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { examineServer, type ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
-import { countLagTxns, ratesBetween } from "../../../../../cli/lib/servers/server_rates.ts";
+import { computeServerRates, countLagTxns } from "../../../../../cli/lib/servers/server_rates.ts";
 
 test("a follower lags by the txns between two zxids of one epoch", () => {
   expect(countLagTxns("0x100000005", "0x100000009")).toBe(4);
@@ -28,15 +28,15 @@ test("rates are for the time between two readings, and unknown after a restart",
     cnt_fsynctime: "5",
     sum_fsynctime: "13.5",
   });
-  expect(ratesBetween(before, now, 2)).toEqual({
+  expect(computeServerRates(before, now, 2)).toEqual({
     requestsPerSecond: 200,
     writeMs: 2,
     latencyMs: 2,
     fsyncMs: 2.5,
   });
-  expect(ratesBetween(before, before, 1)).toEqual({ requestsPerSecond: 0 });
-  expect(ratesBetween(now, before, 2)).toEqual({});
-  expect(ratesBetween(undefined, now, 2)).toEqual({});
+  expect(computeServerRates(before, before, 1)).toEqual({ requestsPerSecond: 0 });
+  expect(computeServerRates(now, before, 2)).toEqual({});
+  expect(computeServerRates(undefined, now, 2)).toEqual({});
 });
 
 test("evidence has what a server told, and names the words that it may not answer", async () => {

@@ -4,9 +4,9 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { afterAll, expect } from "bun:test";
 import {
   answerFourLetter,
-  enabledFourLetterWords,
   FourLetterSettings,
   type FourLetterWord,
+  parseFourLetterWhitelist,
 } from "../../../../../src/admin/four_letter_words.ts";
 import type { SicknessStatus, StatusView } from "../../../../../src/admin/status_view.ts";
 import { runProcess } from "../../../../kit/process.ts";
@@ -34,7 +34,7 @@ async function listen(onWord: (word: FourLetterWord, socket: Socket) => void): P
 
 /** @param whitelist By default only `srvr` is answered. */
 function server(view: Partial<StatusView>, whitelist = ""): Promise<string> {
-  const words = enabledFourLetterWords(whitelist, false);
+  const words = parseFourLetterWhitelist(whitelist, false);
   const settings = new FourLetterSettings(words, { resetConnectionStats() {} });
   return listen((word, socket) => socket.end(answerFourLetter(word, statusOf(view), settings)));
 }

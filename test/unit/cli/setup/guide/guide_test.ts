@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "bun:test";
 import { loadCommands, manualPages } from "../../../../../cli/command_table.ts";
 import { colored, plain } from "../../../../../cli/lib/kit/text/style.ts";
-import { toGuideCall } from "../../../../../cli/setup/guide/command.ts";
+import { toGuideArguments } from "../../../../../cli/setup/guide/command.ts";
 import { parsePage, selectBlocks } from "../../../../../cli/setup/guide/markdown.ts";
 import { PageRenderer } from "../../../../../cli/setup/guide/page_renderer.ts";
 import { listPages, readManual } from "../../../../../cli/setup/guide/read_pages.ts";
@@ -111,9 +111,9 @@ describe("the manual", () => {
   });
 
   test("opens with and without the word guide", () => {
-    expect(toGuideCall(["guide", "keys", "x"])).toEqual(["help guide", "keys", "x"]);
-    expect(toGuideCall(["exit-codes"])).toEqual(["help guide", "exit-codes"]);
-    expect(toGuideCall(["serer"])).toBeNull();
+    expect(toGuideArguments(["guide", "keys", "x"])).toEqual(["help guide", "keys", "x"]);
+    expect(toGuideArguments(["exit-codes"])).toEqual(["help guide", "exit-codes"]);
+    expect(toGuideArguments(["serer"])).toBeNull();
   });
 
   test("has each page that a message names, and no message names a file of it", () => {
