@@ -136,10 +136,10 @@ export class Launcher {
     switch (action) {
       case "kill":
         await node.end();
-        return { node: id, done: true, message: `node ${id} was killed` };
+        return { node: id, done: true, message: `node ${id} is killed` };
       case "stop":
         if (await awaitWithTimeout(node.end("SIGTERM").then(() => true), stopMaxMs)) {
-          return { node: id, done: true, message: `node ${id} was stopped` };
+          return { node: id, done: true, message: `node ${id} is stopped` };
         }
         return {
           node: id,
@@ -154,7 +154,7 @@ export class Launcher {
       case "resume":
         node.resume();
         this.#monitor.checkNow(id);
-        return { node: id, done: true, message: `node ${id} was resumed` };
+        return { node: id, done: true, message: `node ${id} is resumed` };
       case "cut":
       case "heal":
         node.setCut(action === "cut");
@@ -170,7 +170,7 @@ export class Launcher {
         this.#monitor.checkNow(id);
         const disk = action === "slow"
           ? `a slow disk: each fsync takes ${delayMs} ms longer`
-          : "normal disk speed again";
+          : "its normal disk again";
         return { node: id, done: true, message: `node ${id} has ${disk}` };
       }
       case "start": {
@@ -334,6 +334,6 @@ function explainWhyNotPossible(
 
 function makeStartResult({ id, state, reason, log }: NodeView): NodeResult {
   if (state === "down") return { node: id, done: false, message: `node ${id} ${reason}; its log is ${log}` };
-  if (isServing(state)) return { node: id, done: true, message: `node ${id} has started: ${state}` };
-  return { node: id, done: true, message: `node ${id} has started, but is still ${state}` };
+  if (isServing(state)) return { node: id, done: true, message: `node ${id} is started: ${state}` };
+  return { node: id, done: true, message: `node ${id} is started, but is still ${state}` };
 }

@@ -97,7 +97,7 @@ describe("three servers", () => {
 
     expect(await ensemble.order("kill", "leader")).toEqual({
       code: 0,
-      out: `node ${leader} was killed\n`,
+      out: `node ${leader} is killed\n`,
       err: "",
     });
     const next = await otherLeader(ensemble);
@@ -110,7 +110,7 @@ describe("three servers", () => {
 
     expect(await ensemble.order("start", String(leader))).toEqual({
       code: 0,
-      out: `node ${leader} has started: follower\n`,
+      out: `node ${leader} is started: follower\n`,
       err: "",
     });
     expect((await ensemble.status()).leader).toBe(next);
@@ -166,7 +166,7 @@ describe("three servers", () => {
     const ensemble = await launch();
     const others = [1, 2, 3].filter((id) => id !== ensemble.leader).map(String);
     expect((await ensemble.order("stop", ...others)).out).toBe(
-      others.map((id) => `node ${id} was stopped\n`).join(""),
+      others.map((id) => `node ${id} is stopped\n`).join(""),
     );
     // The leader steps down when it notices that they are missing.
     await until("the leader to step down", async () => (await ensemble.status()).leader === null);

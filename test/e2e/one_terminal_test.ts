@@ -34,7 +34,7 @@ test("a script's session and its ephemeral znode outlast each fault", async () =
   expect(results.filter(({ error }) => error !== undefined)).toEqual([]);
   const leaders = results.filter(({ servers }) => servers !== undefined).map(({ leader }) => leader);
   expect(leaders).toEqual(faults.map(() => expect.stringMatching(/^127/)));
-  expect(results[1].results).toMatchObject([{ done: true, message: expect.stringMatching(/was killed/) }]);
+  expect(results[1].results).toMatchObject([{ done: true, message: expect.stringMatching(/is killed/) }]);
   expect(results.at(-1)).toMatchObject({ data: "again" });
 });
 
@@ -78,7 +78,7 @@ test.if(hasOwnNetwork)("commands in another directory find the ensemble on the d
   const [[status, ...out], err] = [run.out.split("\n"), run.err];
   const dataDir = join(home, "zoon-ensemble");
   expect(JSON.parse(status).servers).toHaveLength(3);
-  const killed = [1, 2, 3].map((id) => `node ${id} was killed`);
+  const killed = [1, 2, 3].map((id) => `node ${id} is killed`);
   expect(out).toEqual(["Created /a", "1", ...killed, `the ensemble in ${dataDir} is down`, ""]);
   const using = `zoon: using the ensemble in ${dataDir}\n`;
   const refusal = `zoon: there is no ensemble in ./zoon-ensemble: "${zoonBinary} ensemble" makes one\n`;

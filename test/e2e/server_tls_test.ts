@@ -49,7 +49,7 @@ test("three rolling restarts turn TLS on, and no write is lost", async () => {
   expect(written.filter((name) => !found.has(name))).toEqual([]);
   for (const id of ids) {
     expect(readFileSync(ensemble.member(id).logFile, "utf8")).not.toMatch(
-      /TLS connection from another server refused|speaks TLS/,
+      /TLS connection of another server refused|speaks TLS/,
     );
   }
 });

@@ -200,7 +200,7 @@ export class TlsGate {
     this.#options.logger.warn(
       this.#options.peers === undefined
         ? "TLS connection refused"
-        : "TLS connection from another server refused",
+        : "TLS connection of another server refused",
       { address, reason, ...more },
     );
   }

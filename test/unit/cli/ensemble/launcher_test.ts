@@ -151,7 +151,7 @@ describe("an ensemble", () => {
     });
     expect(await ensemble.untilReady()).toMatchObject({ leader: 2 });
     rmSync(join(nodePaths(directory, 1).home, "fail"));
-    expect(await ensemble.order("start", "1")).toEqual(["node 1 has started: follower"]);
+    expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
   }, 30_000);
 
   test("looks for the reason of an end only in the log of the last run", async () => {
@@ -173,12 +173,12 @@ describe("commands", () => {
   slowTest("kill, stop and start nodes, by id or by the word leader", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
-    expect(await ensemble.order("kill", "leader", "3")).toEqual(["node 2 was killed", "node 3 was killed"]);
-    expect(await ensemble.order("stop", "1")).toEqual(["node 1 was stopped"]);
+    expect(await ensemble.order("kill", "leader", "3")).toEqual(["node 2 is killed", "node 3 is killed"]);
+    expect(await ensemble.order("stop", "1")).toEqual(["node 1 is stopped"]);
     expect(await ensemble.states()).toEqual(["down", "down", "down"]);
     expect(await ensemble.order("start", "1", "2")).toEqual([
-      "node 1 has started: follower",
-      "node 2 has started: leader",
+      "node 1 is started: follower",
+      "node 2 is started: leader",
     ]);
     expect(await ensemble.states()).toEqual(["follower", "leader", "down"]);
   }, 30_000);
@@ -191,7 +191,7 @@ describe("commands", () => {
     const planned = readFileSync(config, "utf8");
     for (const path of [data, config]) rmSync(path, { recursive: true });
     expect(await ensemble.order("start", "1")).toEqual([
-      "node 1 has started: follower. Its data directory was missing, so it started empty",
+      "node 1 is started: follower. Its data directory was missing, so it started empty",
     ]);
     expect([join(data, "myid"), config].map((path) => readFileSync(path, "utf8"))).toEqual(["1\n", planned]);
   }, 30_000);
@@ -230,7 +230,7 @@ describe("commands", () => {
       `not done: node 1 cannot start: port ${electionPort} (node 1, elections) is used by `,
     );
     await new Promise((done) => other.close(done));
-    expect(await ensemble.order("start", "1")).toEqual(["node 1 has started: follower"]);
+    expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
   }, 30_000);
 
   slowTest("to start the same node twice at once start it once", async () => {
@@ -239,7 +239,7 @@ describe("commands", () => {
     await ensemble.order("stop", "1");
     const answers = await Promise.all([ensemble.order("start", "1"), ensemble.order("start", "1")]);
     expect(answers.flat().sort()).toEqual([
-      "node 1 has started: follower",
+      "node 1 is started: follower",
       expect.stringMatching(/^not done: /),
     ]);
   }, 30_000);
@@ -253,10 +253,10 @@ describe("commands", () => {
       expect(await ensemble.order("pause", "1")).toEqual(["node 1 is paused"]);
       await until("the process to stop", () => kernelState(pid) === "T");
       expect((await ensemble.states())[0]).toBe("paused");
-      expect(await ensemble.order("resume", "1")).toEqual(["node 1 was resumed"]);
+      expect(await ensemble.order("resume", "1")).toEqual(["node 1 is resumed"]);
       expect((await ensemble.states())[0]).toBe("follower");
       await ensemble.order("pause", "1");
-      expect(await ensemble.order("stop", "1")).toEqual(["node 1 was stopped"]);
+      expect(await ensemble.order("stop", "1")).toEqual(["node 1 is stopped"]);
     },
     30_000,
   );
