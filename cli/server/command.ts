@@ -17,31 +17,31 @@ Examples:
 export function defineServerCommand() {
   return new Command("server")
     .description("Run one server in the foreground.")
-    .argument("[zoo_cfg]", "configuration file of Apache ZooKeeper")
+    .argument("[zoo_cfg]", "configuration file, in Apache ZooKeeper's format")
     .option("--sample-config", "print a commented zoo.cfg and exit")
     .option("--client-port <port>", "port for clients; 0 picks a free one and prints it (default: 2181)")
     .option("--client-address <host>", "address for clients (default: 127.0.0.1 without ZOO_CFG, else all)")
-    .option("--data-dir <dir>", "directory of the snapshots (default: ./zoon-data)")
-    .option("--data-log-dir <dir>", "directory of the transaction logs (default: the snapshot directory)")
-    .option("--tick-time <ms>", "unit of all timeouts (default: 3000)")
+    .option("--data-dir <dir>", "directory for snapshots (default: ./zoon-data)")
+    .option("--data-log-dir <dir>", "directory for transaction logs (default: the snapshot directory)")
+    .option("--tick-time <ms>", "length of a tick, the base unit for timeouts (default: 3000)")
     .option("--min-session-timeout <ms>", "shortest session timeout (default: 2 ticks)")
     .option("--max-session-timeout <ms>", "longest session timeout (default: 20 ticks)")
-    .option("--max-client-cnxns <n>", "connections from one address; 0 for no limit (default: 60)")
-    .option("--snap-count <n>", "transactions between two snapshots (default: 100000)")
+    .option("--max-client-cnxns <n>", "maximum connections per client address; 0 for no limit (default: 60)")
+    .option("--snap-count <n>", "transactions between snapshots (default: 100000)")
     .option(
       "--four-letter-words <list>",
       "four-letter words to answer, such as ruok,mntr or * (default: srvr)",
     )
-    .option("--jute-maxbuffer <bytes>", "longest request (default: 1048575)")
-    .option("--set <key=value>", "any key of zoo.cfg; may be repeated", collect)
+    .option("--jute-maxbuffer <bytes>", "maximum request size (default: 1048575)")
+    .option("--set <key=value>", "set any zoo.cfg key; may be repeated", collect)
     .option("--id <n>", "id of this server in its ensemble (default: read from the myid file)")
     .option(
       "--workers <n>",
-      "processes that serve clients on one port, this one included; Linux only (default: 1)",
+      "number of processes that serve clients, including the main one; Linux only (default: 1)",
     )
     .option(
       "--console <port>",
-      "serve a page that shows this server and its znodes, on 127.0.0.1",
+      "serve a web console for this server and its znodes on 127.0.0.1",
       createWholeNumberParser(0, 65535),
     )
     .option("--console-write", "allow the --console page to change znodes")

@@ -4,8 +4,8 @@ import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 const more = `
 Runs the read-only commands of "zoon shell" with their flags: ls, get, stat, exists, tree, find, du,
 export, getAcl and getAllChildrenNumber. It reads the snapshots and txn logs of a server, Zoon's or
-Apache's, running or not, and changes nothing. The oldest snapshot that was not purged is the
-earliest state there is; the error for an earlier moment names it.
+Apache's, running or not, and changes nothing. It can go back as far as the oldest remaining
+snapshot; for an earlier time, the error names that limit.
 
 ${timesHelp} A zxid looks like 0x1a3. "now" is the newest state on the disk.
 

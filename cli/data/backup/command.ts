@@ -30,10 +30,10 @@ HTTP, which needs admin.enableServer=true in their zoo.cfg and the super user's 
 server gives an exact snapshot over HTTP only while nobody writes; reading its directory has no such
 limit.
 
-A server that is stopped or has no leader may have old data. That causes a warning, or with
---require-serving a failure.
+A server that is stopped or has no leader may have old data. This is a warning, or an error with
+--require-serving.
 
-The file appears under its name when it is complete. It is compressed if the name ends in .gz.
+The file gets its final name only once it is complete. It is compressed if the name ends in .gz.
 
 Credentials can also come from the variable ${credentialsVariable}, which keeps them out of the
 output of ps.
@@ -58,13 +58,13 @@ function defineSave() {
         .conflicts("at"),
     )
     .addOption(
-      new Option("--require-serving", "fail unless the server serves clients now; for cron jobs").conflicts([
+      new Option("--require-serving", "fail unless the server is serving clients (for cron jobs)").conflicts([
         "server",
         "at",
       ]),
     )
-    .option("--auth <credentials>", "with -s: the super user, digest:super:password", collect)
-    .option("--auth-file <file>", "with -s: a file with these credentials")
+    .option("--auth <credentials>", "with -s: super user credentials, as digest:super:password", collect)
+    .option("--auth-file <file>", "with -s: read the credentials from this file")
     .option("--json", "print one JSON object")
     .addHelpText("after", saveMore)
     .action(async (directory, file, flags) => {
@@ -75,7 +75,7 @@ function defineSave() {
 }
 
 const statusMore = `
-It reads the whole file and compares its checksums and its digest.
+It reads the whole file and verifies its checksums and its digest.
 
 Exit code: 0 it can be restored, 1 it cannot, 2 wrong usage.
 
@@ -111,7 +111,7 @@ function defineRestore() {
     .description("Create the data of a new ensemble from a backup.")
     .argument("<file>", "a backup")
     .argument("<servers...>", "data directory or zoo.cfg of each server on this machine")
-    .option("--move-old", "move existing data to a directory beside it, instead of refusing")
+    .option("--move-old", "move existing data to a sibling directory instead of failing")
     .option("--json", "print one JSON object")
     .addHelpText("after", restoreMore)
     .action(async (file, targets, flags) => {
@@ -122,9 +122,9 @@ function defineRestore() {
 
 const repairMore = `
 For a server that does not start because its snapshots or txn logs are damaged or missing. It builds
-new data from everything that is intact, including txns after the damaged place. The old files move
-to a directory beside it. Txns that cannot be read are lost; if there is a backup, "zoon diff" shows
-what differs. The new data begins in a new epoch and without sessions, as after a restore.
+new data from everything that is intact, including txns after the damaged part. The old files are
+moved to a sibling directory. Txns that cannot be read are lost; if there is a backup, "zoon diff"
+shows what differs. The new data begins in a new epoch and without sessions, as after a restore.
 
 A member of an ensemble needs no repair: start it, and it takes the data of the leader. Repair one
 only if "zoon status" advises it, that is, if no member with intact data has all of its txns.

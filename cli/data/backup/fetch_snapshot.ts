@@ -115,7 +115,7 @@ async function requestSnapshot(
   } catch (error) {
     return `${
       explainFetchError(error)
-    }. It must be the HTTP port (admin.serverPort), which admin.enableServer=true opens`;
+    }. Use the server's HTTP port (admin.serverPort), which requires admin.enableServer=true`;
   }
   const isFile = response.headers.get("content-type")?.startsWith("application/octet-stream") === true;
   return response.ok && isFile ? response : explainRefusal(response.status, await response.text());

@@ -36,7 +36,7 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
   if (words.length !== (server === undefined ? 2 : 1)) {
     throw wrongUsage(
       server === undefined
-        ? "name a server's data directory or zoo.cfg, and the file to write; or a running server with -s"
+        ? "name a server's data directory or zoo.cfg, and the file to write; for a running server, you can use -s instead"
         : "with -s, name only the file to write",
     );
   }

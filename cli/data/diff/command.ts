@@ -7,7 +7,7 @@ import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
 Each side is one of these:
-  a time or zxid     the state of the server of --data-dir at that moment; "now" is the newest on its disk
+  a time or zxid     the state in --data-dir at that moment; "now" is the newest state on disk
   a directory        the newest state in the data directory of a server
   a file             a snapshot, or a backup from "zoon backup"
   an export          JSON or a directory from "zoon shell export"
@@ -17,8 +17,8 @@ A znode has changed if its data, its ACL or its kind differ. Versions and times 
 running ensemble, /zookeeper is compared only if the path names it. If a znode is not
 world-readable, the text output shows only sizes.
 
-An export stands for the subtree at the path, which defaults to the one in the JSON. Ephemeral znodes do
-not count then. With an exported directory, neither do ACLs and names that begin with a dot.
+An export is compared with the subtree at PATH (default: the path in the JSON), ignoring ephemeral
+znodes. For an exported directory, ACLs and names that begin with a dot are ignored too.
 
 ${timesHelp}
 
@@ -37,7 +37,7 @@ export function defineDiffCommand() {
       "Compare the znodes of two ensembles, files or times.",
     )
     .argument("<before>", "a time, zxid, data directory, snapshot, backup, export or host:port")
-    .argument("<after>", "the same")
+    .argument("<after>", "the state to compare it with, in any of the same forms")
     .argument("[path]", "compare this znode and its subtree (default: /)")
     .addOption(createDataDirOption("for times and zxids: "))
     .option("--auth <credentials>", authHelp, collect)

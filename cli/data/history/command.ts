@@ -3,7 +3,7 @@ import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 
 const more = `
 It reads the txn logs of a server, Zoon's or Apache's, running or not. They go back to the oldest
-snapshot that was not purged. Each change is shown with the data after it and the session that made
+snapshot that was not purged. Each change is shown with the resulting data and the session that made
 it; the logs do not have the client's address.
 
 ${timesHelp}
@@ -21,7 +21,7 @@ export function defineHistoryCommand() {
     .description("Show who changed or deleted a znode, and when.")
     .argument("<path>", "path of the znode, which need not exist any more")
     .addOption(createDataDirOption())
-    .option("--below", "also show changes of znodes below it")
+    .option("--below", "also show changes to the znode's descendants")
     .option("--since <time>", "show only changes since this time")
     .option("--json", "print one JSON object for each change")
     .addHelpText("after", more)

@@ -66,7 +66,7 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
   }
   if (count > 0) return ExitCode.done;
   const since = sinceMs === undefined ? "" : ` since ${showTime(sinceMs)}`;
-  note(begin === "" ? `there are no txns in ${directory}${since}` : `no changes of ${path} since ${begin}`);
+  note(begin === "" ? `there are no txns in ${directory}${since}` : `no changes to ${path} since ${begin}`);
   return ExitCode.failed;
 }
 

@@ -4,8 +4,8 @@ import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
 HOSTS are client ports of running servers, Zoon's or Apache's. The copy in DIRECTORY has all znodes
-with their versions and zxids, the counters of sequential znodes, and the ephemerals of the clients
-there. It follows the leader without being a member: it has no vote, and changes no znode there.
+with their versions and zxids, the counters of sequential znodes, and the ephemeral znodes. The
+mirror follows the leader without being a member: it has no vote, and changes no source znodes.
 
 It runs until Ctrl-C or SIGTERM, and waits while no server can be reached. The same command continues
 the copy. With --client-port it answers clients that accept a read-only server, such as zoon shell -r.
@@ -37,11 +37,11 @@ export function defineMirrorCommand() {
       "port for clients (default: none; with --promote 2181)",
       createWholeNumberParser(0, 65_535),
     )
-    .option("--client-address <host>", "address for clients who read the copy (default: 127.0.0.1)")
+    .option("--client-address <host>", "address to listen on for read-only clients (default: 127.0.0.1)")
     .option("--config <file>", "a zoo.cfg with the settings for connections between servers")
     .option("--promote", "turn the copy into a separate ensemble")
     .option("--members <hosts>", "with --promote: hosts of the new ensemble (default: a single server)")
-    .option("--json", "print JSON: a line for each change and every 10 seconds")
+    .option("--json", "print a JSON status line when the state changes, and every 10 seconds")
     .addHelpText("after", more)
     .action(async (hosts, directory, flags) => {
       const words = [hosts, directory].filter((word) => word !== undefined);

@@ -26,7 +26,7 @@ export function definePurgeCommand() {
       createWholeNumberParser(3, 1_000_000),
       3,
     )
-    .option("--older-than <time>", "keep the files needed to go back this far, such as 7d")
+    .option("--older-than <time>", "keep enough files to cover this period, such as 7d")
     .option("--dry-run", "only print what would be removed")
     .addHelpText("after", more)
     .action(async (directories, flags) => {

@@ -7,9 +7,9 @@ continues alone, and the lost ones are removed from the ensemble.
 Stop the surviving servers. Name the zoo.cfg of the one that will continue. If this machine can
 read the data of other survivors, name their data directories, too: the newest data is used.
 
-It first shows what data is there, what may be lost, and what will change, and then asks. It refuses
-while a port of another member answers: running servers need no recovery, or must be stopped first.
-Old data and the old zoo.cfg are kept.
+It first shows what data is there, what may be lost, and what will change, and then asks for
+confirmation. It refuses to run while another member is reachable: running servers need no recovery,
+or must be stopped first. Old data and the old zoo.cfg are kept.
 
 Exit code: 0 done, 1 refused or failed, 2 wrong usage.
 

@@ -114,7 +114,7 @@ function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<S
     `${formatServerIds(alive)} may be alive, so nothing was changed.`,
     "If enough servers are left for a quorum, start them all: then nothing is lost.",
     "If not, stop them, and continue with the one that has the newest txn.",
-    `If another program uses the address: --lost ${alive.join()}`,
+    `If an unrelated program is answering at that address, add --lost ${alive.join()}`,
   ].join("\n"));
 }
 

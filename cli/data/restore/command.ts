@@ -7,7 +7,7 @@ replicated and logged, fire watches and need permission. Data and ACLs become th
 Ephemeral znodes are left alone. If another client changes a znode meanwhile, it stops there; run
 the same command again to continue.
 
-Znodes that the backup lacks stay, unless --delete is given. "zoon diff" shows them.
+Znodes that are not in the backup are kept, unless --delete is given. "zoon diff" shows them.
 
 If a whole ensemble has lost its data, use "zoon backup restore" instead.
 
@@ -32,7 +32,10 @@ export function defineRestoreCommand() {
     .option("--plan <id>", planHelp)
     .option("--show-data", showDataHelp)
     .option("--missing", "only create what is missing, and leave what exists as it is")
-    .option("--delete", "also delete what the backup lacks; refuses a znode without children")
+    .option(
+      "--delete",
+      "also delete znodes that are not in the backup; as a safeguard, it refuses to empty the whole subtree",
+    )
     .option("--json", "print one JSON object for each difference")
     .addHelpText("after", more)
     .action(async (file, flags) => {

@@ -28,7 +28,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   const to = flags.to === undefined ? undefined : requireValidPath(flags.to);
   const foreign = [path, to ?? path].find(isReservedPath);
   if (foreign !== undefined) {
-    throw wrongUsage(`${foreign} belongs to the servers, and a client cannot restore it`);
+    throw wrongUsage(`${foreign} is reserved for the servers and cannot be restored by a client`);
   }
   if (isJsonFile(file)) {
     throw failure(

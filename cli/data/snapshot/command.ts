@@ -3,8 +3,8 @@ import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
 Replaces ZooKeeper's zkSnapShotToolkit.sh and zkSnapshotRecursiveSummaryToolkit.sh, with the same
-output. It changes nothing. A snapshot is written while the server takes writes, so the last txns
-may be in it only in part; the txn log has them in full.
+output. It changes nothing. A snapshot is written while the server accepts writes, so it may reflect
+only some of the latest txns; the txn log has them all.
 
 Exit code: 0 done, 1 the snapshot is damaged, 2 wrong usage.
 

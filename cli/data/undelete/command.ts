@@ -15,7 +15,8 @@ high for that, a warning names the znode.
 ${timesHelp}
 
 ${serversHelp}
-It reads the data of those servers. If it cannot find that here, name it with --data-dir.
+It reads the data directory of one of those servers. If it finds none on this machine, use
+--data-dir.
 
 Exit code: 0 done, 1 failed or never deleted, 2 wrong usage.
 
@@ -32,7 +33,7 @@ export function defineUndeleteCommand() {
     .option("--to <path>", "restore it to another path; the parent must exist")
     .option("--at <time|zxid>", "use the state at this time (default: before it was deleted)")
     .addOption(createDataDirOption())
-    .option("--dry-run", "only print what would be done, and the id of that plan")
+    .option("--dry-run", "only print the planned changes and the plan's id")
     .option("--plan <id>", planHelp)
     .option("--show-data", showDataHelp)
     .option("--json", "print one JSON object for each znode")

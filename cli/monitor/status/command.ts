@@ -8,7 +8,7 @@ the servers in ZOON_SERVER, your running "zoon ensemble", the members
 in the installed zoo.cfg, or else 127.0.0.1:2181. If it connects by TLS, it also tries each port of
 each member without a certificate, and names those that answer.
 
-Exit code: 0 one leader or standalone server serves; 1 none does, or several do; 2 wrong usage.
+Exit code: 0 exactly one leader or standalone server is serving; 1 otherwise; 2 wrong usage.
 
 Examples:
   $ zoon status
@@ -19,7 +19,7 @@ Examples:
 /** `zoon status`: shows state and load of the servers. */
 export function defineStatusCommand() {
   return withTlsFlags(new Command("status"))
-    .description("Show which server leads, and the load of each.")
+    .description("Show the leader and each server's load.")
     .argument("[zoo_cfg]", "configuration that lists the servers to ask")
     .option("-s, --server <hosts>", "servers to ask: host:port,host:port…")
     .option(

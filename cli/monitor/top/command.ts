@@ -20,7 +20,7 @@ export function defineTopCommand() {
     .description("Show live request rates, latencies and the busiest clients.")
     .option("-s, --server <hosts>", "servers to watch: host:port,host:port…")
     .addOption(
-      new Option("-i, --interval <time>", "time between two measurements").argParser(parseDurationFlag)
+      new Option("-i, --interval <time>", "time between measurements").argParser(parseDurationFlag)
         .default(
           2_000,
           "2s",

@@ -88,7 +88,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
       severity: "error",
       where: server,
       seen: `runs ZooKeeper ${report?.version}; mixed ensembles are tested with ${tested.text}`,
-      advice: "upgrade Apache's servers to one of those first",
+      advice: "upgrade the Apache servers to a tested version first",
     });
   }
   obstacles.push(...checkFollowersSynced(servers), ...servers.flatMap(checkRunningTreeFitsLimit));

@@ -118,7 +118,7 @@ function planForFiles(path: string): UpgradePlan {
   }
   const data = loadData(config);
   if ("problem" in data) {
-    const advice = "restore a backup, or in an ensemble let the server copy the data from the others";
+    const advice = "restore a backup or, in an ensemble, let the server copy the data from the other members";
     return {
       obstacles: [{ severity: "error", where: dataDir, seen: data.problem, advice }],
       order: [],

@@ -24,8 +24,8 @@ export function checkTreeFitsLimit(where: string, treeBytes: number, memoryBytes
     severity: "error",
     where,
     seen:
-      `the tree takes ${formatBytes(treeBytes)}. With ${Math.round(memoryBytes / mebibyte)} MiB of memory ` +
-      `the default of maxTreeBytes is now ${formatBytes(bytesMax)}, so writes would be refused`,
+      `the tree takes ${formatBytes(treeBytes)}. With ${Math.round(memoryBytes / mebibyte)} MiB of memory, ` +
+      `maxTreeBytes now defaults to ${formatBytes(bytesMax)}, so writes would be refused`,
     advice: `delete znodes, or restart each server with ${
       computeRequiredMemoryMib(treeBytes)
     } MiB or more, or with maxTreeBytes in zoo.cfg`,

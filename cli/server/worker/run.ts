@@ -46,7 +46,9 @@ async function readAndCheckOrders(onEnd: () => void): Promise<WorkerOrders> {
   try {
     const orders = await readWorkerSettings(onEnd);
     if (orders.version === processStatus.version) return orders;
-    throw new Error(`the server is ${orders.version} but this worker is ${processStatus.version}`);
+    throw new Error(
+      `the server is version ${orders.version} but this worker is version ${processStatus.version}`,
+    );
   } catch (error) {
     throw wrongUsage(
       `server-worker is started by "zoon server --workers N" only: ${(error as Error).message}`,

@@ -2,11 +2,11 @@ import { Command } from "@commander-js/extra-typings";
 import { collect, createWholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
-Creates an authority in DIR (ca.pem, ca.key), and for each host and client a file with its key and
-certificate, such as zk1.example.pem. Append a host's other names and addresses with commas;
-localhost is always included. Existing files are kept, so run the command again to add a server. The
-files are PEM, which Apache's servers and clients accept, too. To use your own authority, put it
-into DIR as ca.pem and ca.key first.
+Creates a certificate authority in DIR (ca.pem, ca.key), and for each host and client a file with
+its key and certificate, such as zk1.example.pem. Append a host's other names and addresses with
+commas; localhost is always included. Existing files are kept, so run the command again to add a
+server. The files are PEM, which Apache's servers and clients accept, too. To use your own
+authority, put it into DIR as ca.pem and ca.key first.
 
 --renew replaces the certificates of the given hosts and clients, or all in DIR. --revoke adds a
 certificate to the list DIR/revoked.pem, which servers read if zoo.cfg names it as ssl.crl.location.
@@ -22,7 +22,7 @@ export function defineCertificatesCommand() {
   return new Command("certificates")
     .description("Create TLS certificates for servers and clients.")
     .argument("<dir>", "directory of the certificates")
-    .argument("[hosts...]", "servers by host name or address")
+    .argument("[hosts...]", "host names or addresses of the servers")
     .option("--client <name>", "name of a client; may be repeated (default: client)", collect)
     .option(
       "--days <n>",

@@ -1,11 +1,11 @@
 import { Command } from "@commander-js/extra-typings";
 
 const more = `
-This is the entry point of Zoon's container image. It takes the variables of the official image
-"zookeeper" (ZOO_MY_ID, ZOO_SERVERS, ZOO_TICK_TIME, ZOO_CFG_EXTRA …), those of Bitnami's
-(ZOO_SERVER_ID, ZOO_PORT_NUMBER …) and those of Confluent's (ZOOKEEPER_SERVERS …), also from files via
-NAME_FILE. It warns about variables that have no effect. Before the server or another command
-starts, it writes zoo.cfg and myid, unless you have supplied them.
+This is the entry point of Zoon's container image. It accepts the environment variables of the
+official "zookeeper" image (ZOO_MY_ID, ZOO_SERVERS, ZOO_TICK_TIME, ZOO_CFG_EXTRA …), Bitnami's image
+(ZOO_SERVER_ID, ZOO_PORT_NUMBER …) and Confluent's image (ZOOKEEPER_SERVERS …). Set NAME_FILE to
+read a value from a file. It warns about variables that have no effect. Before the server or another
+command starts, it writes zoo.cfg and myid, unless you have supplied them.
 
 Examples:
   $ docker run -p 2181:2181 zoon

@@ -96,7 +96,7 @@ function splitList(text: string): string[] {
 function requireVariable(variables: Variables, name: string): string {
   const value = variables.get(name);
   if (value === undefined) {
-    throw new VariableError(name, "it is needed, since other variables turn on logins or TLS");
+    throw new VariableError(name, "must be set, because other variables enable authentication or TLS");
   }
   return value;
 }

@@ -68,7 +68,7 @@ export class Variables {
     if (/^(["']).*\1$/s.test(text) && !isSecret(name)) {
       throw new VariableError(
         name,
-        `the quotes are part of its value, as with - ${name}="…" in a Compose file: remove them`,
+        `the quotes are part of its value: remove them. In a Compose file, - ${name}="…" keeps the quotes`,
       );
     }
     return text || undefined;

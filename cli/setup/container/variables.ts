@@ -106,7 +106,7 @@ export function buildContainerFiles(
   if (variables.get("ZOOKEEPER_SERVERS") !== undefined && servers.length > 1 && id.idVariable === undefined) {
     throw new VariableError(
       "ZOOKEEPER_SERVER_ID",
-      "it is needed with ZOOKEEPER_SERVERS: this server's position in that list, starting at 1",
+      "must be set to this server's position in ZOOKEEPER_SERVERS, starting at 1",
     );
   }
   // With only a port for TLS, Confluent's image opens no other. Lines of the official image have the port

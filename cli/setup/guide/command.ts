@@ -3,7 +3,7 @@ import { listPages } from "./read_pages.ts" with { type: "macro" };
 
 const more = `
 Without a page it lists all pages. On a terminal it shows a long page with $PAGER, or else with less.
-"guide" may be left out if no command has the page's name.
+You can omit "guide" unless a command has the same name as the page.
 
 Examples:
   $ zoon help guide tutorial

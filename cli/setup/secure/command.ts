@@ -7,7 +7,7 @@ It makes certificates in DIR, and says for each step which lines of zoo.cfg to c
 server to restart. It waits for each restart, and checks that the server is back before it names
 the next. It changes nothing on the servers itself. Clients are served throughout.
 
-  1  each server understands TLS, from clients and from other servers
+  1  each server accepts TLS connections from clients and from other servers
   2  the servers connect to each other by TLS
   3  the ports without TLS are closed; before that, move all clients to the TLS port
 

@@ -7,7 +7,7 @@ Each script sources zookeeper-env.sh and java.env, and does what ZooKeeper's scr
 A system without a shell gets links to zoon instead. The names are:
   ${scriptNames.join(", ")}
 
-If the directory is a non-system "bin", it also writes conf/zoo_sample.cfg next to it.
+If the directory is named "bin" and is not a system directory, it also writes ../conf/zoo_sample.cfg.
 
 Examples:
   $ sudo zoon install-links /usr/local/bin
@@ -32,7 +32,7 @@ export function defineZkServerCommand() {
     .description("Do what zkServer.sh does.")
     .argument("[action]", "start, start-foreground, stop, restart, status, version or print-cmd")
     .argument("[zoo_cfg]", "name of the file in the configuration directory, or a path")
-    .addHelpText("after", "\n--config DIR names the configuration directory; $ZOOCFGDIR otherwise.")
+    .addHelpText("after", "\n--config DIR sets the configuration directory (default: $ZOOCFGDIR).")
     .action(async (action, file) => {
       const { runZkServer } = await import("./zk_server.ts");
       process.exitCode = await runZkServer(action, file);

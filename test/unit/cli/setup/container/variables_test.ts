@@ -129,7 +129,7 @@ describe("Bitnami's protection", () => {
   });
 
   test("incomplete protection stops the start", () => {
-    expect(() => filesOf({ ZOO_ENABLE_AUTH: "yes" })).toThrow("ZOO_SERVER_USERS: it is needed");
+    expect(() => filesOf({ ZOO_ENABLE_AUTH: "yes" })).toThrow("ZOO_SERVER_USERS: must be set");
     expect(() => filesOf({ ...users, ZOO_SERVER_USERS: "bob" })).toThrow(
       "has 1 names, and ZOO_SERVER_PASSWORDS has 2",
     );
@@ -150,7 +150,7 @@ describe("Confluent's variables", () => {
     expect(ensemble?.membership.servers.map(({ addresses }) => addresses[0].host)).toEqual(["a", "b", "::1"]);
     expect([serverId, client?.port, filesOf(member).warnings]).toEqual([2, 22181, []]);
     expect(() => filesOf({ ZOOKEEPER_SERVERS: member.ZOOKEEPER_SERVERS })).toThrow(
-      "ZOOKEEPER_SERVER_ID: it is needed",
+      "ZOOKEEPER_SERVER_ID: must be set",
     );
   });
 
